@@ -20,6 +20,7 @@ export interface Subject {
   readonly modes: readonly Mode[];
   /** The replication protocol, if the system offers a choice. */
   readonly protocol?: string;
+  readonly revision?: number;
   /** The user's file that defines the target. */
   readonly module?: Plan['target'];
   /** The names that `--option` accepts. */

@@ -8,7 +8,7 @@ import type { Target } from '../harness/target.ts';
 import type { BuiltInStore } from '../harness/target/built-in-store.ts';
 import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
-import type { Protocol } from './protocols/protocol.ts';
+import { type Protocol, restoreOptions } from './protocols/protocol.ts';
 import { resolveProtocol } from './protocols/resolve-protocol.ts';
 import { LOG_PROTOCOLS } from './protocols/rsm/log-protocols.ts';
 import { drawConditions } from './sim/conditions.ts';
@@ -28,6 +28,7 @@ export default {
     return {
       target: replicaTarget({ protocol: protocol.name }),
       protocol: protocol.name,
+      revision: protocol.revision,
       modes: protocol.modes ?? [],
       options: Object.keys(protocol.options),
       knobs: listKnobs(protocol),
@@ -42,7 +43,7 @@ export default {
         drawConditions,
         open: openSimulated,
       },
-      createTarget,
+      createTarget: (plan, run) => createTarget(plan, run, protocol),
       findBug: (name) => getBug(protocol, name),
       warnings: (plan) => [
         ...scheduleWarnings(plan, protocol),
@@ -64,13 +65,17 @@ function keyPrefix(run: string): string {
   return `k${run}:`;
 }
 
-function createTarget(plan: Plan, { name, workload, traceDir }: RunContext): Target {
-  const { protocol, mode, bugs, options, timing } = plan;
+function createTarget(
+  plan: Plan,
+  { name, workload, traceDir }: RunContext,
+  protocol: Protocol,
+): Target {
+  const { mode, bugs, timing } = plan;
   return replicaTarget({
-    protocol,
+    protocol: plan.protocol,
     ...(mode !== undefined && { mode: mode.name }),
     bugs,
-    options,
+    options: restoreOptions(protocol, plan.options, plan.revision),
     timeScale: timing.scale,
     ...(plan.regions !== undefined && { wideArea: true }),
     wire: { keyPrefix: keyPrefix(name), ...encodingForPlan(plan, workload) },

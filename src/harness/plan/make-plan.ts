@@ -108,6 +108,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     commit: context.commit,
     seed,
     protocol: subject.protocol ?? '',
+    ...given({ revision: subject.revision }),
     ...planMode(request.mode ?? context.mode, context),
     ...planExpect(request.expect),
     ...given({ caveat: planCaveat(request, context, faults) }),

@@ -18,6 +18,8 @@ export interface Plan {
   readonly commit: string;
   readonly seed: number;
   readonly protocol: string;
+  /** The protocol's revision, which determines the defaults of its options. Older plans lack it. */
+  readonly revision?: number;
   /** The consistency mode and its guarantees. If it is omitted, every operation must be linearizable. */
   readonly mode?: Pick<Mode, 'name' | 'promises' | 'unconditional'>;
   /** The checkers and consistency models that replace the mode's guarantees. */

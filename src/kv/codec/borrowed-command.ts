@@ -5,7 +5,8 @@ import type { Command } from '../../base/operation.ts';
 
 type BorrowedCommand =
   | { readonly f: 'get'; readonly key: KeyView }
-  | { readonly f: 'set'; readonly key: KeyView; readonly value: ByteView };
+  | { readonly f: 'set'; readonly key: KeyView; readonly value: ByteView }
+  | { readonly f: 'add'; readonly key: KeyView; readonly delta: bigint };
 
 export type CommandLike = Command | BorrowedCommand;
 
@@ -13,6 +14,7 @@ export type CommandLike = Command | BorrowedCommand;
 export function retainCommand(command: CommandLike): Command {
   if (typeof command.key === 'string') return command as Command;
   const key = String(command.key);
+  if (command.f === 'add') return { f: 'add', key, delta: command.delta };
   return command.f === 'set'
     ? { f: 'set', key, value: retainBytes(command.value) }
     : { f: 'get', key };

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Bytes } from '../../base/operation.ts';
 import { packEdit } from '../resp/collections/edits.ts';
-import { type Evaluation, type UpdateCommand, evaluate } from './evaluate.ts';
+import { type Evaluation, Evaluator, type UpdateCommand, evaluate } from './evaluate.ts';
 
 const LIMIT = 12;
 const b = (text: string) => Buffer.from(text, 'latin1');
@@ -142,4 +142,27 @@ test('string commands neither modify nor create a collection', () => {
   expect(
     evaluate({ f: 'append', key: 'k', value: list.subarray(5) }, list.subarray(0, 5), 100),
   ).toMatchObject({ next: undefined, result: { code: 'ERR' } });
+});
+
+test('an Evaluator gives the same results and value as evaluating each update separately', () => {
+  const delta = fc.constantFrom(1n, -7n, 2n ** 62n, -(2n ** 63n));
+  const value = fc.constantFrom('1', 'x').map(b);
+  const update = fc.oneof(
+    { weight: 4, arbitrary: delta.map((by): UpdateCommand => ({ f: 'add', key: 'k', delta: by })) },
+    value.map((tail): UpdateCommand => ({ f: 'append', key: 'k', value: tail })),
+    value.map((old): UpdateCommand => ({ f: 'cas', key: 'k', expected: old, value: b('5') })),
+    fc.constant<UpdateCommand>({ f: 'delete', key: 'k' }),
+  );
+  fc.assert(
+    fc.property(fc.array(update), (updates) => {
+      const evaluator = new Evaluator(null, LIMIT);
+      let current: Bytes | null = null;
+      for (const command of updates) {
+        const { next, result }: Evaluation = evaluate(command, current, LIMIT);
+        if (next !== undefined) current = next;
+        expect(evaluator.apply(command)).toEqual(result);
+        expect(text(evaluator.value)).toBe(text(current));
+      }
+    }),
+  );
 });

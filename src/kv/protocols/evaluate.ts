@@ -67,6 +67,42 @@ export function evaluate(
   }
 }
 
+/** Evaluates updates in order, each on the value that the previous one left. */
+export class Evaluator {
+  hasWritten = false;
+  #value: Bytes | null;
+  /** The sum that replaces `#value` during a run of additions, which saves formatting and parsing it for each. */
+  #sum: bigint | undefined = undefined;
+  readonly #maxBytes: number;
+
+  constructor(value: Bytes | null, maxBytes: number) {
+    this.#value = value;
+    this.#maxBytes = maxBytes;
+  }
+
+  get value(): Bytes | null {
+    return this.#sum === undefined ? this.#value : latin1Bytes(String(this.#sum));
+  }
+
+  /** The size in bytes of the last value that was copied. */
+  get size(): number {
+    return this.#value?.length ?? 0;
+  }
+
+  apply(command: UpdateCommand): Result {
+    if (command.f === 'add' && this.#sum !== undefined) {
+      const sum = this.#sum + command.delta;
+      if (BigInt.asIntN(64, sum) === sum) return { type: 'integer', value: (this.#sum = sum) };
+    }
+    const { next, result } = evaluate(command, this.value, this.#maxBytes);
+    if (next === undefined) return result;
+    this.hasWritten = true;
+    this.#value = next;
+    this.#sum = command.f === 'add' && result.type === 'integer' ? result.value : undefined;
+    return result;
+  }
+}
+
 function add(value: Bytes | null, delta: bigint): Evaluation {
   const current = value === null ? 0n : parseInt64(value);
   if (current === undefined) return error('value is not an integer or out of range');

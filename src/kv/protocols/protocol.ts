@@ -41,6 +41,8 @@ export interface TimingParameter {
 
 export interface ProtocolOption {
   readonly default: boolean | number;
+  /** The revision that turned a Boolean option on by default. Older traces and plans are replayed with it off. */
+  readonly sinceRevision?: number;
   /** For a number, the other values that `hermes hunt` tries, with the most extreme one first. */
   readonly others?: readonly number[];
   /** A one-line description. */
@@ -116,6 +118,11 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
    * connection's pipelined writes of a key one at a time.
    */
   readonly reordersWrites?: boolean;
+  /**
+   * Reports whether a read-modify-write takes effect after all earlier updates of its key at the same node, even if those
+   * are retried. The server then submits a connection's pipelined read-modify-writes without waiting.
+   */
+  ordersUpdates?(config: Config): boolean;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */
@@ -167,6 +174,18 @@ export function scaledTiming<N extends string>(
     Math.round(us * scale),
   ]);
   return Object.fromEntries(entries) as Readonly<Record<N, number>> & Timing;
+}
+
+/** Returns the options that reproduce a run which was recorded with `recorded` under an earlier or the current revision. */
+export function restoreOptions(
+  { options }: Pick<Protocol, 'options'>,
+  recorded: Config['options'],
+  revision = 0,
+): Config['options'] {
+  const newer = Object.keys(options).filter(
+    (name) => (options[name]?.sinceRevision ?? 0) > revision,
+  );
+  return { ...Object.fromEntries(newer.map((name) => [name, false])), ...recorded };
 }
 
 /** Returns the named mode, or the default if no name is given. Returns undefined for an unknown name. */

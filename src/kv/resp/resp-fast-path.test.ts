@@ -42,7 +42,20 @@ function cut(bytes: Buffer, cutPoints: readonly number[]): Buffer[] {
     .filter((piece) => piece.length > 0);
 }
 
-const name = fc.constantFrom('GET', 'get', 'SET', 'set', 'Set', 'DEL', 'PING', 'STRLEN', 'GEX');
+const name = fc.constantFrom(
+  'GET',
+  'get',
+  'SET',
+  'set',
+  'Set',
+  'DEL',
+  'PING',
+  'STRLEN',
+  'GEX',
+  'INCR',
+  'incr',
+  'INCX',
+);
 const word = fc.oneof(
   fc.string({ unit: 'binary-ascii', maxLength: 5 }),
   fc.constant('v'.repeat(300)),

@@ -1,5 +1,5 @@
 /**
- * A fast path for the two requests that clients send most, `GET key` and `SET key value`, in the form that every
+ * A fast path for the requests that clients send most, `GET key`, `SET key value` and `INCR key`, in the form that every
  * library uses: arrays of bulk strings. They are read into a reusable command, and the key and the value stay in the
  * receive buffer.
  */
@@ -21,6 +21,9 @@ const GET = toWord('get\r');
 const SET = toWord('set\r');
 const LOWER_CASE = toWord('   ');
 const NAME_BYTES = 13;
+const INCR_NAME_HEADER = toWord('$4\r\n');
+const INCR = toWord('incr');
+const LOWER_CASE_WORD = toWord('    ');
 const CRLF = toWord('\r\n');
 const LF = 10;
 const DOLLAR = 36;
@@ -32,15 +35,19 @@ const MAX_BUFFER_BYTES = 256 * 1024;
 const VALUE = new ByteView();
 
 /**
- * Holds one GET or SET after another. The command is also the view of its key, because every further object would cost a
+ * Holds one GET, SET or INCR after another. The command is also the view of its key, because every further object would cost a
  * cache miss per request.
  */
 export class ReusableCommand extends KeyView {
-  f: 'get' | 'set' = 'get';
+  f: 'get' | 'set' | 'add' = 'get';
   readonly key: KeyView = this;
   readonly command = this as CommandLike;
   valueStart = 0;
   valueLength = 0;
+
+  get delta(): bigint {
+    return 1n;
+  }
 
   /** The value of a SET. The view is valid only until the value of another command is read. */
   get value(): ByteView {
@@ -56,7 +63,7 @@ export class FastPathReader {
   #data = toDataView(this.#bytes);
 
   /**
-   * Reads a GET or a SET at offset `at` into `command`, and returns the offset after it. Returns −1 for any other command
+   * Reads a GET, a SET or an INCR at offset `at` into `command`, and returns the offset after it. Returns −1 for any other command
    * or an incomplete request.
    */
   read(bytes: Uint8Array, at: number, command: ReusableCommand): number {
@@ -70,7 +77,8 @@ export class FastPathReader {
     const header = data.getInt32(at, true);
     const name = data.getInt32(at + 8, true) | LOWER_CASE;
     const isGet = header === GET_HEADER && name === GET;
-    if (!isGet && !(header === SET_HEADER && name === SET)) return -1;
+    if (!isGet && !(header === SET_HEADER && name === SET))
+      return header === GET_HEADER ? this.#readIncr(data, at, size, command) : -1;
     if (data.getInt32(at + 4, true) !== NAME_HEADER || data.getUint8(at + 12) !== LF) return -1;
     const keyEnd = this.#argument(data, at + NAME_BYTES, size);
     if (keyEnd < 0) return -1;
@@ -82,6 +90,17 @@ export class FastPathReader {
     command.valueStart = this.#start;
     command.valueLength = valueEnd - this.#start;
     return valueEnd + 2;
+  }
+
+  #readIncr(data: DataView, at: number, size: number, command: ReusableCommand): number {
+    if (size - at <= NAME_BYTES || data.getInt32(at + 4, true) !== INCR_NAME_HEADER) return -1;
+    const name = data.getInt32(at + 8, true) | LOWER_CASE_WORD;
+    if (name !== INCR || data.getUint16(at + 12, true) !== CRLF) return -1;
+    const keyEnd = this.#argument(data, at + NAME_BYTES + 1, size);
+    if (keyEnd < 0) return -1;
+    command.moveTo(data, this.#start, keyEnd - this.#start);
+    command.f = 'add';
+    return keyEnd + 2;
   }
 
   /** Finds the argument whose header is at `at` and returns its end, or −1 if the general parser must handle it. */

@@ -72,7 +72,7 @@ export class RequestParser {
   }
 
   /**
-   * Reads the next request into `command` if it is a complete GET or a SET without options. Returns false for all other
+   * Reads the next request into `command` if it is a complete GET, INCR or SET without options. Returns false for all other
    * requests, which must be parsed with `next()`.
    */
   nextFast(command: ReusableCommand): boolean {

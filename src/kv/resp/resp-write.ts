@@ -32,7 +32,8 @@ export function writeError(w: Writer, text: string): void {
 }
 
 export function writeInteger(w: Writer, value: number | bigint): void {
-  if (typeof value === 'number' && value >= 0 && value <= 0x7fff_ffff) writeCount(w, 58, value);
+  const number = Number(value);
+  if (number >= 0 && number <= 0x7fff_ffff) writeCount(w, 58, number);
   else writeLine(w, 58, String(value));
 }
 

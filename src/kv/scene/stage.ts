@@ -238,6 +238,8 @@ function buildConfig({ nodes, seed, mode, bugs }: Scene, protocol: Protocol): Wo
     ...(mode !== undefined && { mode }),
     timing: scaledTiming(protocol),
     options: Object.assign({}, ...injectedBugs.map(({ options }) => options)),
+    // Links refer to steps by number and name no revision, so the options keep their first defaults.
+    revision: 1,
     keys: ['register'],
   };
 }

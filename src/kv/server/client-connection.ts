@@ -2,7 +2,7 @@
  * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
  * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
  * so that a client reads its own writes as with Redis. When too many requests are in flight on the connection or the
- * node, reading stops, which applies backpressure instead of returning errors. The reply to a GET or a SET is encoded
+ * node, reading stops, which applies backpressure instead of returning errors. The reply to a GET, SET or INCR is encoded
  * as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
  */
 import type { Socket } from 'node:net';
@@ -18,7 +18,7 @@ import {
   type ClientRequest,
   PendingHostReply,
   MultiCommandRequest,
-  ORDER,
+  listConflicts,
   SingleCommandRequest,
   type PendingRequest,
 } from './client-request.ts';
@@ -33,6 +33,8 @@ export interface Submitter {
   hasCapacity(): boolean;
   /** Whether the state machine may reorder concurrent blind writes of one key. */
   readonly reordersWrites?: boolean;
+  /** Whether the state machine applies a read-modify-write after the earlier updates of its key. */
+  readonly ordersUpdates?: boolean;
   /** Assigns an id to a request and submits it. */
   submit(request: ClientRequest): void;
   /** Abandons a request whose client has disconnected. */
@@ -75,6 +77,7 @@ export class ClientConnection implements ReplyListener {
   #submitting: PartiallySubmittedRequest | undefined;
   /** The number of in-flight commands of each kind (reads, blind writes, collection edits and other updates). */
   readonly #inFlight = [0, 0, 0, 0];
+  readonly #conflicts: readonly number[];
   #waiting = false;
   #ending = false;
   /** Whether a flush is already scheduled. */
@@ -85,6 +88,7 @@ export class ClientConnection implements ReplyListener {
     this.#socket = socket;
     this.session = session;
     this.#node = node;
+    this.#conflicts = listConflicts(node);
     session.held = () => ({
       requests: this.#parser.bufferedBytes,
       replies: this.#out.length + socket.writableLength,
@@ -171,9 +175,10 @@ export class ClientConnection implements ReplyListener {
     this.#socket.destroy();
   }
 
-  #commandsInFlight(): number {
+  /** Returns a bitmask of the ordering classes that have commands in flight. */
+  #classesInFlight(): number {
     const counts = this.#inFlight;
-    return counts[0]! + counts[1]! + counts[2]! + counts[3]!;
+    return (counts[0]! && 1) | (counts[1]! && 2) | (counts[2]! && 4) | (counts[3]! && 8);
   }
 
   #isFull(): boolean {
@@ -276,15 +281,11 @@ export class ClientConnection implements ReplyListener {
 
   /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
   #canSubmit({ command }: ClientRequest, pending: PendingRequest): boolean {
-    const sameClass = this.#inFlight[pending.order] as number;
-    const others = this.#commandsInFlight() - sameClass;
-    const mayOverlap =
-      pending.order === ORDER.write ? !this.#node.reordersWrites : pending.order < ORDER.update;
-    if (others === 0 && (sameClass === 0 || mayOverlap)) return true;
+    const conflicts = this.#conflicts[pending.order] as number;
+    if ((this.#classesInFlight() & conflicts) === 0) return true;
     for (let earlier = this.#first; earlier !== undefined; earlier = earlier.next) {
       if (earlier === pending) return true;
-      if (earlier.missing === 0 || earlier.order === ORDER.host) continue;
-      if (earlier.order === pending.order && mayOverlap) continue;
+      if (earlier.missing === 0 || (conflicts & (1 << earlier.order)) === 0) continue;
       if (earlier.command === undefined || isSameKey(earlier.command.key, command.key))
         return false;
     }

@@ -24,14 +24,28 @@ export interface ClientRequest {
   takeValue?(value: BytesLike | null): void;
 }
 
-/**
- * The classes of commands that may be in flight together on one key. Reads may be reordered freely, the state machine
- * preserves the order of blind writes (unless `Protocol.reordersWrites` is set), and the host preserves that of edits.
- * Any other combination must wait, because a read could overtake a write, or an update could overtake one that is being
- * retried.
- */
+/** The classes of commands, which determine whether two may be in flight together on one key. */
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
+
+/**
+ * Returns, for each class, a bitmask of the earlier classes that it must wait for. Reads may be reordered freely, the host
+ * preserves the order of edits, and the protocol declares the orders that it preserves. Any other combination must wait,
+ * because a read could overtake a write, or a write could overtake a read-modify-write.
+ */
+export function listConflicts(protocol: {
+  readonly reordersWrites?: boolean;
+  readonly ordersUpdates?: boolean;
+}): number[] {
+  const allBut = (...classes: OrderingClass[]): number =>
+    classes.reduce<number>((mask, order) => mask & ~(1 << order), (1 << ORDER.host) - 1);
+  return [
+    allBut(ORDER.read),
+    protocol.reordersWrites === true ? allBut() : allBut(ORDER.write),
+    allBut(ORDER.edit),
+    protocol.ordersUpdates === true ? allBut(ORDER.write, ORDER.update) : allBut(),
+  ];
+}
 
 export function orderingClass(command: CommandLike): OrderingClass {
   if (command.f === 'get') return ORDER.read;

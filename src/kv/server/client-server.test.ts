@@ -4,9 +4,11 @@ import { afterEach, expect, test } from 'vitest';
 import type { Command } from '../../base/operation.ts';
 import { encodeRequest, ReplyParser, type Reply } from '../../harness/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
-import { ClientServer, MAX_FLUSH_BYTES } from './client-server.ts';
+import { ClientServer, type ClientServerOptions, MAX_FLUSH_BYTES } from './client-server.ts';
 
 const VALUE_BYTES = 200_000;
+
+type Ordering = Pick<ClientServerOptions, 'reordersWrites' | 'ordersUpdates'>;
 
 /** A client server with a stub state machine that completes every GET immediately and runs in turns like a replica. */
 class Harness {
@@ -18,7 +20,7 @@ class Harness {
   readonly #value = Buffer.alloc(VALUE_BYTES, 'v');
   #waiting = false;
 
-  constructor(reordersWrites: boolean) {
+  constructor(ordering: Ordering) {
     const requests: [number, Command][] = [];
     const turn = (): void => {
       this.#waiting = false;
@@ -39,7 +41,7 @@ class Harness {
       onGone: () => {},
       handleHostCommand: () => ({ type: 'simple', text: 'PONG' }),
       wake,
-      reordersWrites,
+      ...ordering,
     });
   }
 
@@ -67,8 +69,8 @@ afterEach(async () => {
   for (const lab of harnesses.splice(0)) await lab.close();
 });
 
-function createHarness(reordersWrites = false): Harness {
-  const lab = new Harness(reordersWrites);
+function createHarness(ordering: Ordering = {}): Harness {
+  const lab = new Harness(ordering);
   harnesses.push(lab);
   return lab;
 }
@@ -164,10 +166,26 @@ test.each([
 ])(
   'if reordersWrites is %s, pipelined writes of a, b and a arrive as %j',
   async (flag, batches) => {
-    const lab = createHarness(flag);
+    const lab = createHarness({ reordersWrites: flag });
     const socket = await lab.open();
     const all = replies(socket, 3);
     socket.write(Buffer.concat(['a', 'b', 'a'].map((key) => encodeRequest(['SET', key, 'v']))));
+    await all;
+    expect(lab.batches).toEqual(batches);
+  },
+);
+
+test.each([
+  [false, [1, 1, 1, 1, 1, 1]],
+  [true, [3, 2, 1]],
+])(
+  'if ordersUpdates is %s, SET, INCR, INCR, SET, INCR and GET of one key arrive as %j',
+  async (flag, batches) => {
+    const lab = createHarness({ ordersUpdates: flag });
+    const socket = await lab.open();
+    const all = replies(socket, 6);
+    const commands = ['SET k 1', 'INCR k', 'INCR k', 'SET k 1', 'INCR k', 'GET k'];
+    socket.write(Buffer.concat(commands.map((command) => encodeRequest(command.split(' ')))));
     await all;
     expect(lab.batches).toEqual(batches);
   },

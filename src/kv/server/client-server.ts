@@ -36,11 +36,14 @@ export interface ClientServerOptions {
   readonly wake: () => void;
   /** Whether the state machine may reorder concurrent blind writes of one key. */
   readonly reordersWrites?: boolean;
+  /** Whether the state machine applies a read-modify-write after the earlier updates of its key. */
+  readonly ordersUpdates?: boolean;
 }
 
 export class ClientServer implements Submitter {
   readonly handleHostCommand: HostCommandHandler;
   readonly reordersWrites: boolean;
+  readonly ordersUpdates: boolean;
   readonly #options: ClientServerOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
@@ -55,6 +58,7 @@ export class ClientServer implements Submitter {
     this.#options = options;
     this.handleHostCommand = options.handleHostCommand;
     this.reordersWrites = options.reordersWrites ?? false;
+    this.ordersUpdates = options.ordersUpdates ?? false;
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */

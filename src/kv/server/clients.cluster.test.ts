@@ -186,6 +186,11 @@ describe('the built-in RESP client', () => {
     const errors = replies.filter((reply) => reply.type === 'error').map(show);
     expect(errors).toEqual([]);
     expect(await a.command('GET hot')).toBe('6000');
+    // The increments of each connection take effect in order, although the replicas abort each other's batches.
+    const sums = replies.map((reply) => Number(show(reply).slice(1)));
+    expect(new Set(sums).size).toBe(6000);
+    for (const own of [sums.slice(0, 3000), sums.slice(3000)])
+      expect(own).toEqual(own.toSorted((x, y) => x - y));
   }, 120_000);
 
   test('stalls a client that does not read its replies while serving others', async () => {

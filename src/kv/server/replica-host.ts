@@ -75,6 +75,7 @@ export class ReplicaHost implements Replica {
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
       wake: () => this.#loop.wake(),
       reordersWrites: protocol.reordersWrites === true,
+      ordersUpdates: protocol.ordersUpdates?.(config) === true,
     });
     this.#effects = new HostEffects({
       protocol,

@@ -1,5 +1,5 @@
 /**
- * A GET or a SET from the fast path of the parser. One object is both the request and its command, and is reused,
+ * A GET, a SET or an INCR from the fast path of the parser. One object is both the request and its command, and is reused,
  * and the reply is normally written to the connection's buffer as soon as the state machine responds.
  */
 import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
@@ -8,19 +8,22 @@ import type { Result } from '../../base/operation.ts';
 import { Pool } from '../../base/pool.ts';
 import { mayBeCollection } from '../codec/value-kind.ts';
 import { ReusableCommand } from '../resp/resp-fast-path.ts';
-import { asDone, asString } from '../resp/resp-results.ts';
-import { writeBulk, writeNull, writeOk } from '../resp/resp-write.ts';
+import { asDone, asInteger, asString } from '../resp/resp-results.ts';
+import { writeBulk, writeInteger, writeNull, writeOk } from '../resp/resp-write.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
 import {
   type ClientRequest,
   type CompletionListener,
   ORDER,
   type OrderingClass,
+  orderingClass,
   type PendingRequest,
 } from './client-request.ts';
 
 /** A longer value is copied if its reply has to wait, so that idle requests do not hold large buffers. */
 const MAX_HELD_BYTES = 256;
+
+const RESULT_WRITERS = { get: asString, set: asDone, add: asInteger } as const;
 
 export interface ReplyListener extends CompletionListener {
   /**
@@ -59,7 +62,7 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
   /** Starts the request after its command has been parsed. */
   begin(listener: ReplyListener, version: RespVersion): void {
     this.id = 0;
-    this.order = this.f === 'get' ? ORDER.read : ORDER.write;
+    this.order = orderingClass(this.command);
     this.missing = 1;
     this.#listener = listener;
     this.#version = version;
@@ -81,13 +84,14 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
 
   take(result: Result): void {
     const listener = this.#listener as ReplyListener;
-    const isWritten = result.type === 'done' && this.order === ORDER.write;
-    const out = isWritten ? listener.replyNow(this) : undefined;
+    const isSuccess = result.type === 'integer' || (result.type === 'done' && this.f === 'set');
+    const out = isSuccess ? listener.replyNow(this) : undefined;
     if (out === undefined) {
       this.#result = result;
       return listener.decided(this);
     }
-    writeOk(out);
+    if (result.type === 'integer') writeInteger(out, result.value);
+    else writeOk(out);
     this.release();
   }
 
@@ -111,7 +115,7 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
   write(w: Writer): void {
     const result = this.#result;
     if (result === undefined) w.copy(this.#held!.dataView, 0, this.#held!.length);
-    else (this.order === ORDER.read ? asString : asDone)(w, result, this.#version);
+    else RESULT_WRITERS[this.f](w, result, this.#version);
     // The host fails all requests when an incarnation ends, including those that are still queued for the next one.
     if (result?.type === 'error') this.abandon();
     else this.release();

@@ -96,7 +96,7 @@ export class SimulatedTrial implements Trial {
 }
 
 function toRunText({ protocol, config, steps }: ShrunkSteps): RunText {
-  return { protocol: protocol.name, config, steps };
+  return { protocol: protocol.name, config: { revision: protocol.revision, ...config }, steps };
 }
 
 /** Formats the history as the recorder would write it. */

@@ -37,6 +37,7 @@ const HISTORY_SEEDS = 500;
 const TO_SHRINK = IS_WRITING ? 4 : 1;
 /** The number of seeds after the first failure in which to look for more. */
 const EXTRA_SEEDS = 100;
+const MAX_STEPS = 40;
 
 /** The lengths of the shortest known violations, from the protocol's bug table. */
 const SHORTEST: Readonly<Record<string, string>> = {
@@ -155,21 +156,28 @@ describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== TOO_RARE))('$zoo $name', (b
       const { protocol, options } = search;
       const stuck = LIVENESS_BUGS.has(bug.zoo);
       const maxSeeds = stuck ? MAX_SEEDS_LIVENESS : MAX_SEEDS;
-      const found = find(bug, search, stuck ? 1 : TO_SHRINK, maxSeeds, options);
-      expect(found.length, `not found in ${maxSeeds} seeds`).toBeGreaterThan(0);
       const maxTries = stuck ? 500 : 4000;
-      const [small] = found
-        .map((scenario) =>
-          shrinkScenario(protocol, scenario, { ...options, mustPassWithoutBugs: true, maxTries }),
-        )
-        .toSorted((a, b) => a.steps.length - b.steps.length) as [ShrunkRun];
+      const shrinkBest = (count: number): ShrunkRun => {
+        const found = find(bug, search, count, maxSeeds, options);
+        expect(found.length, `not found in ${maxSeeds} seeds`).toBeGreaterThan(0);
+        firstSeed = found[0]?.seed;
+        return found
+          .map((scenario) =>
+            shrinkScenario(protocol, scenario, { ...options, mustPassWithoutBugs: true, maxTries }),
+          )
+          .toSorted((a, b) => a.steps.length - b.steps.length)[0] as ShrunkRun;
+      };
+      let firstSeed: number | undefined;
+      let small = shrinkBest(stuck ? 1 : TO_SHRINK);
+      // Shrinking may end in a local minimum, which other failing runs do not share.
+      if (small.steps.length > MAX_STEPS) small = shrinkBest(3);
       const { kind, name } = small.failure;
       if (IS_WRITING) {
         const [byHistory] = find(bug, search, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
         rows.push([
           bug.zoo,
           bug.name,
-          String(found[0]?.seed),
+          String(firstSeed),
           byHistory ? `seed ${byHistory.seed}` : '–',
           name,
           String(small.steps.length),
@@ -182,7 +190,7 @@ describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== TOO_RARE))('$zoo $name', (b
       expect(failure).toMatchObject({ kind, name });
       const real = replay(protocol, { ...small.config, bugs: [] }, small.steps, replayed);
       expect(real.failure).toBeUndefined();
-      expect(small.steps.length).toBeLessThanOrEqual(40);
+      expect(small.steps.length).toBeLessThanOrEqual(MAX_STEPS);
     },
   );
 });

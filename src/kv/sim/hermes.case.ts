@@ -22,6 +22,9 @@ export const RANDOMIZED_OPTIONS = [
   'x4',
   'coalesce',
   'retry',
+  'batchRmws',
+  'batchWrites',
+  'turns',
 ] as const;
 
 /** Checks a history with both the production checkers and the test's reference search, which must agree. */

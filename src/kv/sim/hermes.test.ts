@@ -61,7 +61,7 @@ describe('fixed seeds', () => {
 test('batches of read-modify-writes are linearizable, also when they abort', () => {
   const seen = new Coverage();
   for (let seed = 1; seed <= cases(150); seed++) {
-    const options = { batchRmws: true, coalesce: false };
+    const options = { batchRmws: true, batchWrites: false, coalesce: false };
     seen.add(
       runs(seed, { nodes: [2, 3], views: seed % 3 === 0, keys: [1, 2], clients: [6, 12], options }),
     );
@@ -69,6 +69,28 @@ test('batches of read-modify-writes are linearizable, also when they abort', () 
   // Writes are not coalesced here, so this counter counts only batched requests.
   expect(seen.counters.get('coalesced')).toBeGreaterThan(cases(150));
   expect(seen.counters.get('aborted')).toBeGreaterThan(seen.counters.get('doomed') as number);
+});
+
+test('nodes that compete for one key take turns, so no read-modify-write runs out of attempts', () => {
+  const countAborted = (turns: boolean): number => {
+    let aborted = 0;
+    for (let seed = 1; seed <= cases(40); seed++) {
+      // Each of the two other nodes can overtake a request twice.
+      const options = { turns, retry: true, maxAttempts: 5, x2: false, o3: false, x3: false };
+      const { ledger } = runs(seed, {
+        nodes: [3],
+        keys: [1, 1],
+        clients: [6, 9],
+        requests: [80, 120],
+        deadlines: false,
+        options,
+      });
+      aborted += ledger.events.filter(({ error }) => String(error).includes('ABORTED')).length;
+    }
+    return aborted;
+  };
+  expect(countAborted(true)).toBe(0);
+  expect(countAborted(false)).toBeGreaterThan(0);
 });
 
 test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {

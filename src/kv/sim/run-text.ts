@@ -39,7 +39,7 @@ export function formatAnnotatedRun(
   );
   const end = failure ? `${failure.kind} ${failure.name}: ${failure.message}`.split('\n') : [];
   return [
-    formatHeader(protocol.name, config),
+    formatHeader(protocol.name, { revision: protocol.revision, ...config }),
     ...lines,
     ...end.map((line) => `# ${line}`),
     '',
@@ -66,7 +66,8 @@ export function parseRun(text: string): RunText {
     .filter((line) => line !== header)
     .map(parseStep)
     .filter((step) => step !== undefined);
-  return { protocol, config, steps };
+  // Step lists did not record the revision before the second.
+  return { protocol, config: { ...config, revision: config.revision ?? 1 }, steps };
 }
 
 function parseHeader(line: string): WorldConfig & { readonly protocol: string } {

@@ -70,7 +70,8 @@ describe.each(TINY_BUGS)('%s', (bug) => {
 
     const text = formatAnnotatedRun(TINY, small.config, small.steps, REPLAY_OPTIONS);
     const read = parseRun(text);
-    expect(read).toEqual({ protocol: 'tiny', config: small.config, steps: small.steps });
+    const config = { ...small.config, revision: TINY.revision };
+    expect(read).toEqual({ protocol: 'tiny', config, steps: small.steps });
     const settle = failure.kind === 'progress';
     const replayed = replay(TINY, read.config, read.steps, { ...REPLAY_OPTIONS, settle });
     expect(replayed.failure).toMatchObject({ kind: failure.kind, name: failure.name });

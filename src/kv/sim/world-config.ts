@@ -14,6 +14,8 @@ export interface WorldConfig {
   readonly acceptors?: number;
   readonly timing: Timing;
   readonly options: Readonly<Record<string, boolean | number>>;
+  /** The protocol revision whose defaults apply to the other options. The default is the current one. */
+  readonly revision?: number;
   /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string;
   readonly bugs: readonly string[];

@@ -9,7 +9,7 @@ import { outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { random } from '../../base/random.ts';
 import { toCommand, toOutcome, type ValueEncoding } from '../codec/translate.ts';
 import type { Config, Input, ProtocolEvent } from '../protocols/machine.ts';
-import type { Protocol } from '../protocols/protocol.ts';
+import { type Protocol, restoreOptions } from '../protocols/protocol.ts';
 import { Host, SENDS_PER_STEP, type HostEnvironment } from './host.ts';
 import { Fingerprint } from './fingerprint.ts';
 import { InvariantMonitor } from './invariant-monitor.ts';
@@ -364,7 +364,11 @@ export class World implements HostEnvironment {
       members: host.members,
       acceptors: ids(this.config.acceptors ?? this.config.nodes),
       timing: this.config.timing,
-      options: this.config.options,
+      options: restoreOptions(
+        this.protocol,
+        this.config.options,
+        this.config.revision ?? this.protocol.revision,
+      ),
       ...(this.config.mode !== undefined && { mode: this.config.mode }),
       bugs: this.#bugs,
       seed: this.config.seed === null ? undefined : deriveSeed(this.config.seed, host),

@@ -2,6 +2,7 @@
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../harness/clients/workload.ts';
+import { restoreOptions } from '../protocols/protocol.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { SimSystem } from '../sim/sim-system.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
@@ -41,7 +42,7 @@ export function simulatedSystem(
     seed: plan.seed,
     conditions: plan.sim,
     regions: plan.regions,
-    options: plan.options,
+    options: restoreOptions(protocol, plan.options, plan.revision),
     ...(plan.mode !== undefined && { mode: plan.mode.name }),
     bugs: plan.bugs,
     timeScale: plan.timing.scale,

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { drawMembership, RELIABLE } from '../sim/membership.case.ts';
+import type { Scenario } from '../sim/scenario.case.ts';
 import { simulate } from '../sim/simulate.case.ts';
 import { EffectsWriter } from './step-codec.ts';
 import type { Effects } from '../protocols/machine.ts';
@@ -14,7 +15,7 @@ import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
  * hash. Replace the last hash only if the simulator or its scenarios changed and the protocol did not.
  */
 const HASHES: Readonly<Record<string, readonly string[]>> = {
-  hermes: ['ebbf1426bf2a1f25'],
+  hermes: ['ebbf1426bf2a1f25', '8562f36335c54dd3'],
   abd: ['c87bc7594cc5c079'],
   craq: ['56a8c85ad7a94825'],
   raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
@@ -39,8 +40,23 @@ test.each(PROTOCOL_NAMES)(
   },
 );
 
+test('hermes behaves as in revision 1 under the options of that revision', () => {
+  expect(hashEffects(RELIABLE, 1)).toBe(HASHES['hermes']?.[0]);
+});
+
+/** Returns the scenario without the options that were turned on after the revision. */
+function atRevision({ options }: Protocol, revision: number, scenario: Scenario): Scenario {
+  const older = Object.entries(scenario.world.options).filter(
+    ([name]) => (options[name]?.sinceRevision ?? 0) <= revision,
+  );
+  return {
+    ...scenario,
+    world: { ...scenario.world, revision, options: Object.fromEntries(older) },
+  };
+}
+
 /** Hashes the bytes that a trace would record for the effects of each step. */
-function hashEffects(protocol: Protocol): string {
+function hashEffects(protocol: Protocol, revision = protocol.revision): string {
   const hash = createHash('sha256');
   const writer = new EffectsWriter(protocol, 0);
   const { machine, modes } = protocol;
@@ -53,9 +69,10 @@ function hashEffects(protocol: Protocol): string {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const drawn = generateScenario(protocol, seed, modes[seed % modes.length]?.name);
     const scenario = { ...drawn, endUs: DURATION * (drawn.backOffUs ?? 0) };
-    simulate(hashed, scenario, options);
+    simulate(hashed, atRevision(protocol, revision, scenario), options);
     // The common scenarios never kill a node that keeps its data in memory.
-    if (protocol === RELIABLE) simulate(hashed, drawMembership(seed), options);
+    if (protocol === RELIABLE)
+      simulate(hashed, atRevision(protocol, revision, drawMembership(seed)), options);
   }
   return hash.digest('hex').slice(0, 16);
 }

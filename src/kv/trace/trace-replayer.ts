@@ -8,7 +8,7 @@ import { Reader } from '../../base/bytes.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { BootRecord, TraceEvent } from '../../base/trace-event.ts';
 import type { Config, Timing } from '../protocols/machine.ts';
-import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
+import { type Protocol, type RecordCodec, restoreOptions } from '../protocols/protocol.ts';
 import { type AnyInput, EffectsWriter, inputCodec } from './step-codec.ts';
 
 /** A step that the replay does not reproduce. */
@@ -161,7 +161,7 @@ export class TraceReplayer {
 
 function bootMachine({ protocol, boot, out }: ReplayedIncarnation, former: unknown): unknown {
   const { machine, records } = protocol;
-  const config = toConfig(boot);
+  const config = toConfig(protocol, boot);
   if (boot.state !== undefined) return machine.load(base64Bytes(boot.state), config);
   const log = (boot.records ?? []).map(
     (text) => records.decode(new Reader(base64Bytes(text))) as unknown,
@@ -170,9 +170,10 @@ function bootMachine({ protocol, boot, out }: ReplayedIncarnation, former: unkno
   return machine.init(config, { incarnation, records: log, former }, nowUs, out);
 }
 
-function toConfig({ config }: BootRecord): Config {
+function toConfig(protocol: Protocol, { config, revision }: BootRecord): Config {
   return {
     ...config,
+    options: restoreOptions(protocol, config.options, revision),
     timing: config.timing as unknown as Timing,
     bugs: new Set(config.bugs),
     seed: config.seed,

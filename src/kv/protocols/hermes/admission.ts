@@ -16,6 +16,7 @@ import {
   getOrCreateRecord,
   touch,
 } from './state.ts';
+import { mustWaitForTurn } from './turns.ts';
 
 export function onRequest(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
   if (s.out.quiet !== true)
@@ -57,7 +58,11 @@ function onUpdate(s: Core, id: number, command: CommandLike, deadlineUs: number)
   const request = s.open.create(id, command, deadlineUs, keyRecord);
   const first = keyRecord.waiting === undefined || keyRecord.waiting.updates.length === 0;
   s.admitted[0] = request;
-  if (!first || !admit(s, s.installed as InstalledView, keyRecord, s.admitted))
+  if (
+    !first ||
+    mustWaitForTurn(s, keyRecord, request) ||
+    !admit(s, s.installed as InstalledView, keyRecord, s.admitted)
+  )
     queueRequest(s, request);
   else if (request.phase !== 'done') track(s, request);
 }
@@ -86,7 +91,7 @@ export function admit(
     return true;
   }
   if (rec.state !== 'V' && !s.bugs['rmw-from-invalid']) return false;
-  readModifyWrite(s, installed, rec, command, clients);
+  readModifyWrite(s, installed, rec, command as UpdateCommand, clients);
   return true;
 }
 

@@ -1,53 +1,69 @@
 /**
- * Combines the queued read-modify-writes of a key into one update (option `batchRmws`), so that a hot key serves many
- * per round trip. The batch is a single read-modify-write to all other nodes: it commits or aborts as a whole, and no
- * client receives its result before the commit, even if its own command wrote nothing.
+ * Combines the queued updates of a key into one (options `batchRmws` and `batchWrites`), so that a hot key serves many
+ * per round trip. The batch is a single update to all other nodes: it commits or aborts as a whole, and no client
+ * receives its result before the commit, even if its own command wrote nothing.
  */
-import { evaluate, type UpdateCommand } from '../evaluate.ts';
+import { type CommandLike, retainCommand } from '../../codec/borrowed-command.ts';
+import { Evaluator, type UpdateCommand } from '../evaluate.ts';
 import { DONE } from '../results.ts';
-import { issueRmw } from './coordinator.ts';
-import { takeUpdate } from './queue.ts';
+import { issueRmw, issueWrite } from './coordinator.ts';
+import { isWrite, takeUpdates } from './queue.ts';
 import { emitRead, respond } from './responses.ts';
 import type { Core, InstalledView, KeyRecord, KeyWaiters, Request } from './state.ts';
 
 /** Each command may copy the value, so a batch ends at this total to keep its step short. */
 const MAX_BATCH_BYTES = 1024 * 1024;
 
-/** Returns whether the key is ready for a read-modify-write, and its queue starts with at least two. */
+/** Returns whether the queue starts with at least two entries of a batch, and the key's state admits the first. */
 export function canBatch(s: Core, rec: KeyRecord, { updates }: KeyWaiters): boolean {
-  return s.options.batchRmws && rec.state === 'V' && isRmw(s, updates[0]) && isRmw(s, updates[1]);
+  const isBlind = isWrite(updates[0]);
+  if (!(isBlind ? s.options.batchWrites : s.options.batchRmws)) return false;
+  if (rec.state !== 'V' && !(isBlind && s.options.x1)) return false;
+  // The option `coalesce` decides whether two writes are combined.
+  return mayJoin(s, updates[0], isBlind) && mayJoin(s, updates[1], false);
 }
 
-/** Evaluates the read-modify-writes at the front of the queue in order, each on the value that the previous one left. */
+/**
+ * Evaluates the updates at the front of the queue in order, each on the value that the previous one left. A batch that
+ * starts with a write does not depend on the key's value, so it is issued as a write, which cannot abort.
+ */
 export function issueBatch(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
   waiting: KeyWaiters,
 ): void {
+  const { updates } = waiting;
+  const isBlind = isWrite(updates[0]);
+  const evaluator = new Evaluator(rec.value, s.options.maxValueBytes);
   const clients: Request[] = [];
-  let { value } = rec;
-  let hasWritten = false;
-  for (let bytes = 0; bytes < MAX_BATCH_BYTES && isRmw(s, waiting.updates[0]);) {
-    const request = waiting.updates[0]?.[0] as Request;
-    const command = request.command as UpdateCommand;
-    const { next, result } = evaluate(command, value, s.options.maxValueBytes);
-    takeUpdate(s, waiting);
-    clients.push(request);
-    request.result = result;
-    if (next !== undefined) [value, hasWritten] = [next, true];
-    bytes += value?.length ?? 0;
+  let count = 0;
+  for (let bytes = 0; bytes < MAX_BATCH_BYTES && mayJoin(s, updates[count], isBlind); count++) {
+    for (const request of updates[count] as Request[]) {
+      request.result = evaluator.apply(toUpdate(request.command));
+      clients.push(request);
+    }
+    // The leading write does not count, or large writes would starve the read-modify-writes behind them.
+    if (!isBlind || count > 0) bytes += evaluator.size;
   }
-  s.counters.coalesced += clients.length - 1;
-  if (hasWritten) return issueRmw(s, installed, rec, value, DONE, clients);
+  takeUpdates(s, waiting, count);
+  s.counters.coalesced += count - 1;
+  if (isBlind) return issueWrite(s, installed, rec, evaluator.value, clients);
+  if (evaluator.hasWritten) return issueRmw(s, installed, rec, evaluator.value, DONE, clients);
   for (const client of clients) {
     emitRead(s, rec, client.id);
     respond(s, client, client.result ?? DONE);
   }
 }
 
-/** An overdue request ends the batch, so that it expires without being issued. */
-function isRmw(s: Core, entry: readonly Request[] | undefined): boolean {
-  const request = entry?.[0];
-  return request !== undefined && request.command.f !== 'set' && request.deadlineUs > s.nowUs;
+/** Evaluation ignores the key, so only a borrowed value has to be copied. */
+function toUpdate(command: CommandLike): UpdateCommand {
+  return (command.f === 'set' ? retainCommand(command) : command) as UpdateCommand;
+}
+
+/** A write never joins a batch that can abort. An overdue request ends the batch, so that it expires without being issued. */
+function mayJoin(s: Core, entry: readonly Request[] | undefined, isBlind: boolean): boolean {
+  if (entry === undefined || (isWrite(entry) && !isBlind)) return false;
+  for (const request of entry) if (request.deadlineUs <= s.nowUs) return false;
+  return true;
 }

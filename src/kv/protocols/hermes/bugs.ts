@@ -292,6 +292,17 @@ export const HERMES_BUGS = [
     explore: LIVENESS_ONLY,
     run: { cannot: 'the result is an indeterminate operation, which any history allows' },
   },
+  {
+    name: 'ignore-claims',
+    zoo: 'M41',
+    breaks: 'a coordinator ignores the claims of nodes whose requests it has overtaken',
+    anomaly: 'no incorrect value, but a read or a read-modify-write can starve',
+    smallest: '2 nodes, 3 writes, 1 read-modify-write: 10 steps',
+    explore: '2-w30-r01-retry',
+    options: { turns: true },
+    sim: { nemesis: 'none', workload: 'rmw', keys: 1, concurrency: '15' },
+    run: { cannot: 'the result is a slow operation, which any history allows' },
+  },
 ] as const satisfies readonly BugInfo[];
 
 export type HermesBug = (typeof HERMES_BUGS | typeof MEMBERSHIP_BUGS)[number]['name'];

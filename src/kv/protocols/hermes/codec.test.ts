@@ -22,7 +22,8 @@ const message: fc.Arbitrary<HermesMessage> = fc.oneof(
     re: fc.boolean(),
   }),
   fc.record({ kind: fc.constant('ACK' as const), ...head, sup: fc.boolean() }),
-  fc.record({ kind: fc.constant('VAL' as const), ...head }),
+  fc.record({ kind: fc.constant('ACK' as const), ...head, sup: fc.boolean(), claim: head.ts }),
+  fc.record({ kind: fc.constantFrom('VAL', 'RELEASE', 'POLL'), ...head }),
   fc.record({ kind: fc.constant('CHUNK_REQ' as const), epoch: head.epoch, cursor }),
   fc.record({
     kind: fc.constant('CHUNK' as const),
@@ -84,7 +85,7 @@ test('rejects a truncated message or one with trailing bytes', () => {
 
 test('never throws on random bytes, and re-encodes whatever it decodes identically', () => {
   fc.assert(
-    fc.property(fc.integer({ min: 16, max: 19 }), fc.uint8Array(), (kind, bytes) => {
+    fc.property(fc.integer({ min: 16, max: 22 }), fc.uint8Array(), (kind, bytes) => {
       const m = hermesCodec.decode(kind, new Reader(bytes));
       if (m === undefined) return;
       expect(hermesCodec.decode(kind, new Reader(encode(m).bytes))).toEqual(m);
@@ -113,7 +114,9 @@ test('decodes in place exactly what the codec decodes, unless a number has more 
   };
   const small = fc.oneof(fc.nat(200), fc.nat(2 ** 28 - 1));
   const numbers = fc.record({ epoch: small, ts: fc.record({ v: small, c: small, g: small }) });
-  const keyMessage = message.filter((m) => 'ts' in m);
+  const keyMessage = message.filter(
+    (m) => ['INV', 'ACK', 'VAL'].includes(m.kind) && !('claim' in m),
+  );
   fc.assert(
     fc.property(keyMessage, numbers, fc.nat(), fc.nat(255), (large, smaller, at, byte) => {
       const { kind, bytes } = encode({ ...large, ...smaller });

@@ -10,6 +10,7 @@ import { VERSION } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';
 import type {
+  Ack,
   Chunk,
   ChunkItem,
   HermesMessage,
@@ -24,15 +25,19 @@ const ACK = 17;
 const VAL = 18;
 const CHUNK_REQ = 19;
 const CHUNK = 20;
+const RELEASE = 21;
+const POLL = 22;
 
 const CURSOR = nullable(LATIN1);
 
 const RMW = 1;
 const RESENT = 2;
 const VALID = 2;
+const SUPERSEDED = 1;
+const CLAIMED = 2;
 
 export const hermesCodec: MessageCodec<HermesMessage> = {
-  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK'],
+  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK', 'RELEASE', 'POLL'],
 
   encode(m, w) {
     switch (m.kind) {
@@ -40,6 +45,12 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
       case 'ACK':
       case 'VAL':
         return encodeKeyMessage(m, w);
+      case 'RELEASE':
+      case 'POLL':
+        w.key(m.key);
+        w.uint(m.epoch);
+        TS.write(w, m.ts);
+        return m.kind === 'POLL' ? POLL : RELEASE;
       case 'CHUNK_REQ':
         w.uint(m.epoch);
         CURSOR.write(w, m.cursor);
@@ -71,7 +82,8 @@ export function encodeKeyMessage(m: KeyMessage<BytesLike>, w: Writer): number {
   }
   w.length = at + 1;
   if (kind === 'ACK') {
-    buffer[at] = m.sup ? 1 : 0;
+    buffer[at] = (m.sup ? SUPERSEDED : 0) | (m.claim === undefined ? 0 : CLAIMED);
+    if (m.claim !== undefined) TS.write(w, m.claim);
     return ACK;
   }
   buffer[at] = (m.rmw ? RMW : 0) | (m.re ? RESENT : 0);
@@ -81,7 +93,7 @@ export function encodeKeyMessage(m: KeyMessage<BytesLike>, w: Writer): number {
 
 /**
  * Decodes an INV, an ACK or a VAL into `m`, leaving its key and value in `data`. Returns false for any other frame, for
- * invalid input, and if a number has more than 28 bits.
+ * invalid input, for an ACK with a claim, and if a number has more than 28 bits.
  */
 export function decodeInPlace(
   m: ReusableMessage,
@@ -113,8 +125,8 @@ export function decodeInPlace(
   const flags = data.getUint8(at++);
   if (kind === ACK) {
     m.kind = 'ACK';
-    m.sup = flags === 1;
-    return flags <= 1 && at === end;
+    m.sup = flags === SUPERSEDED;
+    return flags <= SUPERSEDED && at === end;
   }
   const header = readUint(data, at, end);
   const length = Math.max(0, valueOf(header) - 1);
@@ -160,7 +172,11 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case INV:
       return readInv(r);
     case ACK:
-      return { kind: 'ACK', key: r.latin1(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
+      return readAck(r);
+    case RELEASE:
+      return { kind: 'RELEASE', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
+    case POLL:
+      return { kind: 'POLL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
     case VAL:
       return { kind: 'VAL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
     case CHUNK_REQ:
@@ -170,6 +186,13 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     default:
       return undefined;
   }
+}
+
+function readAck(r: Reader): Ack {
+  const [key, epoch, ts, flags] = [r.latin1(), r.uint(), TS.read(r), r.u8()];
+  if (flags > (SUPERSEDED | CLAIMED)) r.failed = true;
+  const ack: Ack = { kind: 'ACK', key, epoch, ts, sup: (flags & SUPERSEDED) !== 0 };
+  return (flags & CLAIMED) === 0 ? ack : { ...ack, claim: TS.read(r) };
 }
 
 function readInv(r: Reader): Inv {

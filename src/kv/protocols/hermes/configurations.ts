@@ -49,4 +49,6 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '2-w01-r30-batchRmws', states: 22_603 },
   { name: '2-r31-batchRmws-rem1', states: 108_543 },
   { name: '3-r210-batchRmws', states: 118_639 },
+  { name: '2-r11-turns-retry', states: 127 },
+  { name: '2-w10-r11-turns-retry-x1-batchWrites', states: 16_099 },
 ];

@@ -20,6 +20,7 @@ import {
   touch,
 } from './state.ts';
 import { type MutableTs, type Ts, ZERO, copyTs, virtualId } from './timestamp.ts';
+import { onClaim, releaseClaim } from './turns.ts';
 import { listClients, setClients } from './update-clients.ts';
 
 /** Issues a blind write on behalf of these requests. The key must have no pending update. */
@@ -27,7 +28,7 @@ export function issueWrite(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
-  value: BytesLike,
+  value: BytesLike | null,
   clients: readonly Request[],
 ): void {
   const pending = (rec.spareWrite ??= newPending('write', false, DONE, false));
@@ -217,6 +218,7 @@ export function onAck(
   m: Ack,
   rec: KeyRecord,
 ): void {
+  if (m.claim !== undefined) onClaim(s, from.id, m, rec);
   const pending = rec.pend;
   if (pending === undefined) return;
   if (s.compare(m.ts, pending.ts) !== 0 && !s.bugs['ack-any-timestamp']) return;
@@ -245,6 +247,9 @@ function complete(s: Core, installed: InstalledView, rec: KeyRecord, pending: Pe
   const current = s.compare(pending.ts, rec.ts) === 0;
   if (pending.resent === 0 && s.nowUs > pending.sentUs)
     observeRoundTrip(s, s.nowUs - pending.sentUs);
+  // Under option X2, the update may have completed without some member's ACK, and so without its claim.
+  if (s.options.turns && pending.kind !== 'replay' && !(s.options.x2 && pending.sup))
+    emitEvent(s, 'acknowledged', rec, pending.ts);
   if (!current) {
     setState(s, rec, rec.state, undefined);
     // O1: the key already has a higher timestamp, so the VAL can be omitted.
@@ -287,6 +292,7 @@ export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): v
   }
   for (let client = pending.firstClient; client !== undefined; client = client.nextClient)
     respond(s, client, client.result ?? pending.result);
+  if (pending.kind === 'rmw') releaseClaim(s, rec);
   touch(s, rec);
 }
 

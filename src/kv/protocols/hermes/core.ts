@@ -29,6 +29,7 @@ import {
 } from './state.ts';
 import { ZERO, compareTs, compareVersions, copyTs } from './timestamp.ts';
 import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './transfer.ts';
+import { onTurnMessage, pollClaims } from './turns.ts';
 
 /** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<HermesTiming>, incarnation: number): Core {
@@ -85,6 +86,12 @@ function handle(
     case 'VAL': {
       const keyRecord = s.keys.getInUse(m.key);
       if (keyRecord !== undefined) onVal(s, m, keyRecord);
+      return;
+    }
+    case 'RELEASE':
+    case 'POLL': {
+      const keyRecord = s.keys.get(m.key);
+      if (keyRecord !== undefined) onTurnMessage(s, from.id, m, keyRecord);
       return;
     }
     case 'CHUNK_REQ':
@@ -152,4 +159,5 @@ const KEY_TIMERS: Readonly<
   retransmit,
   replay: onReplay,
   retry: (s, _installed, rec) => onRetry(s, rec),
+  poll: (s, _installed, rec) => pollClaims(s, rec),
 };

@@ -18,6 +18,7 @@ import {
   touch,
   getWaiters,
 } from './state.ts';
+import { claimIfOvertaken } from './turns.ts';
 import { listClients } from './update-clients.ts';
 
 export function onInv(
@@ -57,7 +58,8 @@ function adopt(
   setState(s, rec, 'I', survivor);
   if (superseded !== undefined) supersede(s, rec, survivor ?? superseded);
   if (s.out.quiet !== true) emitEvent(s, 'adopt', rec, m.ts, undefined, retainMessage(m));
-  acknowledge(s, installed, from, m, false);
+  if (rec.waiting !== undefined) claimIfOvertaken(s, rec);
+  acknowledge(s, installed, from, m, rec, false);
   restartReplayTimer(s, rec);
 }
 
@@ -132,7 +134,7 @@ function onDuplicateInv(
     send(s, from.id, buildVal(s, installed, rec, rec.ts));
     return;
   }
-  acknowledge(s, installed, from, m, false);
+  acknowledge(s, installed, from, m, rec, false);
   restartReplayTimer(s, rec);
 }
 
@@ -149,7 +151,7 @@ function onStaleInv(
     sendLocalVersion(s, installed, from, rec);
     return;
   }
-  acknowledge(s, installed, from, m, true);
+  acknowledge(s, installed, from, m, rec, true);
   const sendsNewerVersion =
     !s.bugs['no-help'] && (installed.full || !s.bugs['help-by-full-members']);
   if (m.re && rec.state === 'I' && rec.pend === undefined && sendsNewerVersion) {
@@ -164,9 +166,10 @@ function acknowledge(
   installed: InstalledView,
   from: NodeRef,
   m: Inv<BytesLike>,
+  rec: KeyRecord,
   sup: boolean,
 ): void {
-  const ack = buildAck(s, installed, m, sup);
+  const ack = buildAck(s, installed, rec, m, sup);
   if (!sup && usesEarlyValidation(s, m.rmw)) broadcast(s, installed, ack);
   else send(s, from.id, ack);
 }

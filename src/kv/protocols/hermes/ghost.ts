@@ -20,6 +20,7 @@ import {
   onView,
   refName,
 } from './membership-ghost.ts';
+import { type OvertakenRequest, countOvertaking, recordOvertaking } from './overtaking.ts';
 import { type Ts, ZERO, compareTs, ownerOf, parseTs, formatTs } from './timestamp.ts';
 
 /** The history of one update, identified by its timestamp. */
@@ -64,6 +65,8 @@ export interface GhostKey {
   done: Ts;
   /** The highest timestamp that precedes, in real time, some update that was completed or read. */
   floor: Ts;
+  /** The latest request of each node that was overtaken while it was first in line. */
+  overtaken?: Map<NodeId, OvertakenRequest>;
 }
 
 interface GhostOp {
@@ -200,6 +203,19 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   replay: onReplay,
   adopt(g, node, event) {
     recordHeld(g, node, getGhostKey(g, event), event);
+  },
+  overtake(g, node, event) {
+    const overtaken = (getGhostKey(g, event).overtaken ??= new Map());
+    recordOvertaking(overtaken, node, g.nodes.get(node)?.epoch ?? 0, event);
+  },
+  reorder(g, node, event) {
+    g.keys.get(event.key as Key)?.overtaken?.delete(node);
+  },
+  acknowledged(g, node, event) {
+    const { overtaken } = getGhostKey(g, event);
+    const violation =
+      overtaken && countOvertaking(overtaken, node, g.nodes.get(node)?.epoch ?? 0, event);
+    if (violation !== undefined) recordViolation(g, 'I14', violation);
   },
   commit: onCommit,
   validate(g, _node, event) {

@@ -8,6 +8,7 @@ import { type Core, type InstalledView, type KeyRecord, setState, touch } from '
 import { inKeyOrder } from './records.ts';
 import { ZERO } from './timestamp.ts';
 import { updateTransfer } from './transfer.ts';
+import { resetTurns } from './turns.ts';
 
 /** Installs a newer view that includes this node. */
 export function install(s: Core, view: View): void {
@@ -27,7 +28,7 @@ function affectedKeys(s: Core): KeyRecord[] {
   for (const rec of s.keys.loaded()) {
     rec.tally = undefined;
     s.keys.mayBeIdle(rec);
-    if (rec.state !== 'V' || rec.pend !== undefined) records.push(rec);
+    if (rec.state !== 'V' || rec.pend !== undefined || rec.turns !== undefined) records.push(rec);
   }
   return inKeyOrder(records);
 }
@@ -75,6 +76,7 @@ function toBitmask(ids: readonly NodeId[], from: number): number {
 function resetKey(s: Core, installed: InstalledView, rec: KeyRecord, wasPromoted: boolean): void {
   // When this node becomes a full member, a key that the state transfer did not supply is absent and Valid.
   if (wasPromoted && s.compare(rec.ts, ZERO) === 0) setState(s, rec, 'V', undefined);
+  resetTurns(rec);
   if (rec.pend !== undefined) restartUpdate(s, installed, rec, rec.pend);
   touch(s, rec);
 }

@@ -195,7 +195,7 @@ function latestChosen(g: HermesGhost): View | undefined {
   return highestView(g.chosen);
 }
 
-/** The invariants I1 to I13, M1 to M4 and M6, keyed by id. */
+/** The invariants I1 to I14, M1 to M4 and M6, keyed by id. */
 export const hermesInvariants: Readonly<Record<string, Check>> = {
   I1: sameValue,
   I2: oneValue,
@@ -210,6 +210,7 @@ export const hermesInvariants: Readonly<Record<string, Check>> = {
   I11: onlyMembersAct,
   I12: recordedViolation('I12'),
   I13: recordedViolation('I13'),
+  I14: recordedViolation('I14'),
   M1: recordedViolation('M1'),
   M2: onlyMembersHoldLeases,
   M3: recordedViolation('M3'),

@@ -4,7 +4,7 @@ import type { KeyLike } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import { type KeyTable, NO_ROW } from '../../table/key-table.ts';
 import type { TimerId, TimerOwner } from '../machine.ts';
-import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
+import type { KeyState, KeyWaiters, PendingUpdate, Turns, WitnessSet } from './state.ts';
 import { type Ts, copyTs } from './timestamp.ts';
 
 const NOT_LOADED = -1;
@@ -34,6 +34,7 @@ export class KeyRecord implements TimerOwner, Ts {
   lastWriter = NO_WRITER;
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
+  turns: Turns | undefined = undefined;
   /** The host's handle of the retransmission timer. */
   timer: number | undefined = undefined;
   readonly #table: KeyTable;

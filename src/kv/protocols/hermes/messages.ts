@@ -35,6 +35,13 @@ export interface Ack extends KeyMessageHeader {
    * (R-2.6).
    */
   readonly sup: boolean;
+  /** The sender's claim on the key, if it has one (R-9.1). */
+  readonly claim?: Ts | undefined;
+}
+
+/** A RELEASE ends the sender's claim `ts`, and a POLL asks for the RELEASE of the receiver's claim (R-9.3, R-9.4). */
+export interface TurnMessage extends KeyMessageHeader {
+  readonly kind: 'RELEASE' | 'POLL';
 }
 
 /** A validation: every member has this version, so it may be served. */
@@ -62,10 +69,10 @@ export interface ChunkItem {
 
 export type Chunk = TransferChunk<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
 
-/** The messages that concern a single key. */
+/** The messages that replicate an update. */
 export type KeyMessage<V = Bytes> = Inv<V> | Ack | Val;
 
-export type HermesMessage<V = Bytes> = KeyMessage<V> | ChunkRequest | Chunk;
+export type HermesMessage<V = Bytes> = KeyMessage<V> | TurnMessage | ChunkRequest | Chunk;
 
 /**
  * An object that holds one INV, ACK or VAL after another. The fields that its current kind lacks are stale. A decoder
@@ -80,6 +87,7 @@ export class ReusableMessage {
   value: BytesLike | null = null;
   re = false;
   sup = false;
+  claim: Ts | undefined = undefined;
   /** The view to which `value` refers after decoding. */
   readonly valueView = new ByteView();
 }
@@ -87,11 +95,12 @@ export class ReusableMessage {
 /** Returns the message in a form that may be stored, which is a copy if it is reusable. */
 export function retainMessage(m: HermesMessage<BytesLike>): HermesMessage {
   if (!(m instanceof ReusableMessage)) return m as HermesMessage;
-  const { kind, epoch, rmw, re, sup } = m as ReusableMessage;
+  const { kind, epoch, rmw, re, sup, claim } = m as ReusableMessage;
   const key = String(m.key);
   const ts = copyTs(m.ts);
   if (kind === 'INV') return { kind, key, epoch, ts, rmw, value: retainBytes(m.value), re };
-  return kind === 'ACK' ? { kind, key, epoch, ts, sup } : { kind, key, epoch, ts };
+  if (kind === 'VAL') return { kind, key, epoch, ts };
+  return claim === undefined ? { kind, key, epoch, ts, sup } : { kind, key, epoch, ts, sup, claim };
 }
 
 /** Formats a message as its kind, key and timestamp, followed by any flags that are set. */
@@ -105,8 +114,10 @@ export function formatMessage(m: HermesMessage<BytesLike>): string {
     case 'INV':
       return `${head} =${formatValue(retainBytes(m.value))}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
     case 'ACK':
-      return `${head}${m.sup ? ' sup' : ''}${epoch}`;
+      return `${head}${m.sup ? ' sup' : ''}${m.claim ? ` claim ${formatTs(m.claim)}` : ''}${epoch}`;
     case 'VAL':
+    case 'RELEASE':
+    case 'POLL':
     case 'CHUNK_REQ':
       return head + epoch;
     case 'CHUNK':

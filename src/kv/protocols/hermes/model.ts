@@ -15,6 +15,16 @@ import { compareTs } from './timestamp.ts';
 
 type State = ReplicaState<undefined>;
 
+/** The extensions multiply the number of states, so a configuration enables those that it examines. */
+const BASIC_OPTIONS = {
+  x1: false,
+  x3: false,
+  retry: false,
+  batchRmws: false,
+  batchWrites: false,
+  turns: false,
+};
+
 /**
  * Builds the model checker's model of Hermes. Throws a `UserError` if the bounds include reads, because the model
  * already reads every key after every step.
@@ -30,7 +40,7 @@ export function hermesModel(
   const updates = clientRequests(bounds);
   // If replays may start at any time, eager replays after a view change add no behaviour, so they are disabled.
   const eagerReplays = bounds.replays === 'any' ? 0 : 64;
-  const options = { x1: false, x3: false, retry: false, eagerReplays, ...bounds.options };
+  const options = { ...BASIC_OPTIONS, eagerReplays, ...bounds.options };
   return {
     ...boundedModel(hermesDataPath, { ...bounds, options }, updates),
     environment: viewsEnvironment<State>(bounds, updates, {
@@ -39,8 +49,8 @@ export function hermesModel(
         epoch: core.installed?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
       }),
-      // Only queued requests are batched.
-      atOnce: bounds.options['batchRmws'] !== true,
+      // Only queued requests are batched or wait for their turn.
+      atOnce: !options.batchRmws && !options.turns,
       promoteEarly: bounds.bugs.includes('promote-early'),
     }),
     timer: (name) =>
@@ -69,6 +79,7 @@ const STALE_MESSAGE_BUGS = [
 function isObsolete(m: HermesMessage, { core }: State): boolean {
   if (m.epoch < (core.installed?.view.epoch ?? 0)) return true;
   if (m.kind !== 'ACK' && m.kind !== 'VAL') return false;
+  if (m.kind === 'ACK' && m.claim !== undefined) return false;
   const keyRecord = core.keys.get(m.key);
   if (keyRecord === undefined || m.epoch !== core.installed?.view.epoch) return false;
   if (keyRecord.pend !== undefined && compareTs(m.ts, keyRecord.pend.ts) === 0) return false;

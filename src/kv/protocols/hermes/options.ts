@@ -17,8 +17,19 @@ export const HERMES_OPTIONS = {
     about: 'coalesce adjacent queued writes into one update',
   },
   batchRmws: {
-    default: false,
+    default: true,
+    sinceRevision: 2,
     about: 'combine adjacent queued read-modify-writes into one update',
+  },
+  batchWrites: {
+    default: true,
+    sinceRevision: 2,
+    about: 'combine queued writes and read-modify-writes into one write',
+  },
+  turns: {
+    default: true,
+    sinceRevision: 2,
+    about: 'nodes that compete for a key take turns instead of backing off',
   },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
   maxAttempts: {

@@ -36,9 +36,16 @@ export function buildInv(
   return m;
 }
 
-export function buildAck(s: Core, installed: InstalledView, inv: Outgoing, sup: boolean): Outgoing {
+export function buildAck(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  inv: Outgoing,
+  sup: boolean,
+): Outgoing {
   const m = build(s, installed, 'ACK', inv.key, inv.ts);
   m.sup = sup;
+  m.claim = rec.turns?.own;
   return m;
 }
 

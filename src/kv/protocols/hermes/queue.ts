@@ -1,6 +1,6 @@
 /** The per-key request queues, with their ordering, limits and write coalescing. */
 import { failure } from '../results.ts';
-import { respond } from './responses.ts';
+import { emitEvent, respond } from './responses.ts';
 import { type Core, type KeyRecord, type Request, type KeyWaiters, getWaiters } from './state.ts';
 
 /**
@@ -24,7 +24,26 @@ export function enqueue(s: Core, request: Request): boolean {
   s.queued++;
   if (f === 'get') waiters.reads.push(request);
   else waiters.updates.push([request]);
+  if (f === 'set') moveWriteFirst(s, request.rec);
   return true;
+}
+
+/**
+ * Moves the first queued write ahead of the read-modify-writes before it, with which it is concurrent. They then join its
+ * batch, which neither waits for a Valid key nor aborts.
+ */
+export function moveWriteFirst(s: Core, rec: KeyRecord): void {
+  if (!s.options.batchWrites || !s.options.x1) return;
+  const { updates } = getWaiters(rec);
+  const index = updates.findIndex(isWrite);
+  if (index <= 0) return;
+  updates.unshift(...updates.splice(index, 1));
+  emitEvent(s, 'reorder', rec);
+}
+
+/** Reports whether a queue entry consists of blind writes. */
+export function isWrite(entry: readonly Request[] | undefined): boolean {
+  return entry?.[0]?.command.f === 'set';
 }
 
 function queueLength(waiting: KeyWaiters): number {
@@ -38,10 +57,10 @@ export function takeReads(s: Core, waiting: KeyWaiters): Request[] {
   return reads;
 }
 
-/** Removes the first queued update, which is one request or a group of coalesced writes. */
-export function takeUpdate(s: Core, waiting: KeyWaiters): void {
-  waiting.updates.shift();
-  s.queued--;
+/** Removes the first queued updates, each of which is one request or a group of coalesced writes. */
+export function takeUpdates(s: Core, waiting: KeyWaiters, count: number): void {
+  waiting.updates.splice(0, count);
+  s.queued -= count;
 }
 
 /** Puts a retried request at the front of its key's queue, because it has waited longest. */

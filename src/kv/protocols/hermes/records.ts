@@ -213,6 +213,7 @@ function isIdle(rec: KeyRecord): boolean {
     rec.pend === undefined &&
     rec.waiting === undefined &&
     rec.tally === undefined &&
+    rec.turns === undefined &&
     !rec.touched &&
     !rec.replayArmed
   );

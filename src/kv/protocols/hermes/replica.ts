@@ -69,6 +69,8 @@ function isDataPathMessage(message: { readonly kind: string }): message is Herme
     case 'INV':
     case 'ACK':
     case 'VAL':
+    case 'RELEASE':
+    case 'POLL':
     case 'CHUNK_REQ':
     case 'CHUNK':
       return true;

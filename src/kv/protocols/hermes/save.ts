@@ -13,6 +13,7 @@ import {
   LATIN1,
   RANDOM,
   UINT,
+  list,
   nullable,
   oneOf,
   struct,
@@ -24,13 +25,16 @@ import { REF, VIEW } from '../view-codec.ts';
 import { TS } from './codec.ts';
 import { newCore } from './core.ts';
 import { deriveInstalled } from './install.ts';
+import type { HermesOptions } from './options.ts';
 import {
+  type Claim,
   type Core,
   type KeyRecord,
   type PendingUpdate,
   type Request,
   type WitnessSet,
   type Transfer,
+  type Turns,
   type KeyWaiters,
   setState,
   setValue,
@@ -52,12 +56,12 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, pendingRequests, (_, request) =>
     REQUEST.write(w, { ...request, command: retainCommand(request.command) }),
   );
-  // Traces contain saved states, so the fields of batches are saved only if the option is on.
-  const { batchRmws } = s.options;
-  if (batchRmws) for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
+  // Traces contain saved states, so the fields of batches and turns are saved only if their options are on.
+  if (s.options.batchRmws)
+    for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
   const indexes = new Map(pendingRequests.map((request, i) => [request, i]));
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
-    writeKey(w, s.keys.peek(key) as KeyRecord, indexes, batchRmws),
+    writeKey(w, s.keys.peek(key) as KeyRecord, indexes, s.options),
   );
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
@@ -142,6 +146,12 @@ const PENDING_UPDATE = struct<Omit<PendingUpdate, 'firstClient'> & { value: Byte
 
 const WITNESS_SET = struct<WitnessSet>({ ts: TS, low: INT32, high: INT32 });
 
+const TURNS = struct<Turns>({
+  own: { write: (w, ts) => writeMaybe(w, ts, TS.write), read: (r) => readMaybe(r, TS.read) },
+  claims: list(struct<Claim>({ id: UINT, since: TS })),
+  isPolling: BOOL,
+});
+
 type RequestIndexes = ReadonlyMap<Request, number>;
 
 function readRequest(r: Reader, s: Core): Request {
@@ -151,7 +161,12 @@ function readRequest(r: Reader, s: Core): Request {
   return request;
 }
 
-function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes, batchRmws: boolean): void {
+function writeKey(
+  w: Writer,
+  rec: KeyRecord,
+  indexes: RequestIndexes,
+  { batchRmws, turns }: HermesOptions,
+): void {
   w.key(rec.key);
   KEY.write(w, rec);
   writeMaybe(w, rec.pend, (_, pend) => {
@@ -160,6 +175,7 @@ function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes, batchRmws:
   });
   writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes, batchRmws));
   writeMaybe(w, rec.tally, WITNESS_SET.write);
+  if (turns) writeMaybe(w, rec.turns, TURNS.write);
 }
 
 function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
@@ -175,6 +191,7 @@ function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
   setState(s, keyRecord, state, pendingUpdate);
   keyRecord.waiting = readMaybe(r, () => readWaiting(r, requests, s.options.batchRmws));
   keyRecord.tally = readMaybe(r, WITNESS_SET.read);
+  if (s.options.turns) keyRecord.turns = readMaybe(r, TURNS.read);
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
 }
 

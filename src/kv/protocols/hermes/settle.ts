@@ -9,7 +9,15 @@ import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
 import { respond, respondToRead, emitEvent, unavailableError } from './responses.ts';
 import { replay } from './coordinator.ts';
-import { dropIfEmpty, enqueueFirst, hasWaiters, remove, takeReads, takeUpdate } from './queue.ts';
+import {
+  dropIfEmpty,
+  enqueueFirst,
+  hasWaiters,
+  moveWriteFirst,
+  remove,
+  takeReads,
+  takeUpdates,
+} from './queue.ts';
 import {
   type Core,
   type Doomed,
@@ -21,6 +29,7 @@ import {
   replayTimer,
   touch,
 } from './state.ts';
+import { mustWaitForTurn, updateTurns } from './turns.ts';
 
 /**
  * Serves the waiting requests of every key that this step changed. Serving them may change keys again, but the loop
@@ -46,6 +55,7 @@ function advanceKey(s: Core, rec: KeyRecord): void {
     serveUpdates(s, installed, rec, rec.waiting);
     dropIfEmpty(rec);
   }
+  if (rec.turns !== undefined) updateTurns(s, rec, rec.turns);
   updateReplayTimer(s, installed, rec);
   s.keys.mayBeIdle(rec);
 }
@@ -78,11 +88,13 @@ function serveUpdates(
       // Every request of this queue entry has expired, so there is nothing to issue.
     } else if (!isOperational(s)) {
       for (const request of head) respond(s, request, unavailableError(s));
+    } else if (mustWaitForTurn(s, rec, head[0] as Request)) {
+      return;
     } else if (canBatch(s, rec, waiting)) {
       issueBatch(s, installed, rec, waiting);
       continue;
     } else if (!admit(s, installed, rec, head)) return;
-    takeUpdate(s, waiting);
+    takeUpdates(s, waiting, 1);
     // In a single-node view the update has already completed, so the loop continues with the next one.
   }
 }
@@ -97,13 +109,14 @@ function expireOverdue(s: Core, group: Request[]): void {
 }
 
 /**
- * R-3.4: the key is Valid at a higher timestamp, so the read-modify-write can no longer commit. It is retried after a
- * random backoff, or reported as aborted.
+ * R-3.4: the key is Valid at a higher timestamp, so the read-modify-write can no longer commit. It is reported as
+ * aborted, or else retried, in its turn or after a random backoff.
  */
 function resolveDoomed(s: Core, rec: KeyRecord, waiting: KeyWaiters, doomed: Doomed): void {
   waiting.doomed = undefined;
   // The requests of a batch share one backoff, so that they are batched again.
   let retryAtUs: number | undefined;
+  const retries: Request[] = [];
   for (const request of doomed.requests) {
     s.counters.aborted++;
     emitEvent(s, 'abort', rec, doomed.ts, request.id);
@@ -111,6 +124,8 @@ function resolveDoomed(s: Core, rec: KeyRecord, waiting: KeyWaiters, doomed: Doo
       respond(s, request, failure('EXPIRED', 'the deadline passed between two attempts'));
     } else if (!s.options.retry || request.attempts >= s.options.maxAttempts) {
       respond(s, request, failure('ABORTED', 'a concurrent update came first'));
+    } else if (s.options.turns) {
+      retries.push(request);
     } else {
       request.phase = 'backoff';
       request.retryAtUs = retryAtUs ??= s.nowUs + backoffUs(s, request.attempts);
@@ -118,6 +133,17 @@ function resolveDoomed(s: Core, rec: KeyRecord, waiting: KeyWaiters, doomed: Doo
     }
   }
   if (retryAtUs !== undefined) armRetry(s, rec, waiting);
+  requeue(s, rec, retries);
+}
+
+/** Returns aborted requests to the front of their queue, in the same order. */
+function requeue(s: Core, rec: KeyRecord, requests: readonly Request[]): void {
+  for (const request of requests.toReversed()) {
+    s.counters.retries++;
+    emitEvent(s, 'retry', rec, rec.ts, request.id);
+    enqueueFirst(s, request);
+  }
+  moveWriteFirst(s, rec);
 }
 
 /** Returns an exponential backoff of one to 64 round trips, with ±50% jitter. */
@@ -137,11 +163,7 @@ export function onRetry(s: Core, rec: KeyRecord): void {
   if (waiters === undefined || waiters.backoffs.length === 0) return;
   waiters.backoffs.sort((a, b) => a.retryAtUs - b.retryAtUs);
   const dueCount = Math.max(1, waiters.backoffs.filter((r) => r.retryAtUs <= s.nowUs).length);
-  for (const request of waiters.backoffs.splice(0, dueCount).toReversed()) {
-    s.counters.retries++;
-    emitEvent(s, 'retry', rec, rec.ts, request.id);
-    enqueueFirst(s, request);
-  }
+  requeue(s, rec, waiters.backoffs.splice(0, dueCount));
   if (waiters.backoffs.length > 0) armRetry(s, rec, waiters);
   touch(s, rec);
 }

@@ -123,6 +123,22 @@ export interface WitnessSet {
   high: number;
 }
 
+/** A member's request for the next turn on a key. `since` is the timestamp that first overtook its request. */
+export interface Claim {
+  readonly id: NodeId;
+  readonly since: Ts;
+}
+
+/** The claims on a key that a node knows of. The object is allocated only while there is one. */
+export interface Turns {
+  /** The timestamp of this node's claim. */
+  own: Ts | undefined;
+  /** The claims of other members, ordered by id. */
+  claims: readonly Claim[];
+  /** Whether the `poll` timer is armed. */
+  isPolling: boolean;
+}
+
 /** The installed view and the properties derived from it that every message handler needs. */
 export interface InstalledView {
   readonly view: View;
