@@ -18,6 +18,8 @@ const SETTLE_MS = 1500;
 export interface Server {
   /** The client port of the first process. */
   readonly port: number;
+  /** The client ports of all processes. */
+  readonly ports: readonly number[];
   readonly pids: readonly number[];
 }
 
@@ -27,8 +29,8 @@ export class Servers implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
   readonly #children: ChildProcess[] = [];
 
-  /** Starts three directly connected replicas from the sources of this checkout, with these additional flags. */
-  async hermes(flags: readonly string[] = []): Promise<Server> {
+  /** Starts three directly connected replicas from the sources of this checkout. */
+  async hermes(): Promise<Server> {
     const profile = process.env['HERMES_BENCH_PROFILE'];
     return this.#startReplicas((i, port, peerPorts) => {
       const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
@@ -37,7 +39,7 @@ export class Servers implements AsyncDisposable {
         source('../src/kv/server/main.ts'),
         ...['--id', String(i + 1), '--data', join(this.#dir, String(port))],
         ...['--listen', `${HOST}:${port}`, '--peer-listen', `${HOST}:${peerPorts[i]}`],
-        ...['--peers', peers.join(','), '--bootstrap', ...flags],
+        ...['--peers', peers.join(','), '--bootstrap'],
       ];
     });
   }
@@ -50,7 +52,7 @@ export class Servers implements AsyncDisposable {
   async redis(): Promise<Server> {
     const [port] = (await freePorts(HOST, 1)) as [number];
     const args = ['--bind', HOST, '--port', String(port), '--save', '', '--dir', this.#dir];
-    return { port, pids: [await this.#start('redis-server', args, port)] };
+    return { port, ports: [port], pids: [await this.#start('redis-server', args, port)] };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -68,7 +70,7 @@ export class Servers implements AsyncDisposable {
       ports.map((port, i) => this.#start(process.execPath, args(i, port, peerPorts), port)),
     );
     await sleep(SETTLE_MS);
-    return { port: ports[0] as number, pids };
+    return { port: ports[0] as number, ports, pids };
   }
 
   async #start(program: string, args: readonly string[], port: number): Promise<number> {

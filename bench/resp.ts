@@ -5,7 +5,7 @@
  *
  *     npm run bench:resp -- [--rounds 5] [--requests 1000000]
  *     npm run bench:resp -- --keys 5000000      memory and throughput with this many keys, relative to 100,000
- *     npm run bench:resp -- --hot-key           INCR on one key, with and without the option `batchRmws`
+ *     npm run bench:resp -- --hot-key           only INCR on one key
  *
  * Set HERMES_BENCH_PROFILE=DIR to write a CPU profile of each replica.
  */
@@ -27,6 +27,7 @@ const { values: flags } = parseArgs({
 });
 
 const KEYS = 100_000;
+const CLIENTS = 50;
 const FILL_BATCH = 500;
 
 /** One row of the results: a server and the number of keys that the requests are spread over. */
@@ -34,12 +35,31 @@ interface Contender {
   readonly name: string;
   readonly server: Server;
   readonly keys: number;
+  /** Whether the clients are divided among all replicas, instead of connecting to the first. */
+  readonly isSpread?: boolean;
 }
 
 interface Measurement {
   readonly rate: number;
   /** The CPU time per request of all the server's processes, in µs. */
   readonly cpuUs: number;
+  /** The smallest fraction of the requests that one of the replicas with clients served. */
+  readonly smallestShare: number;
+}
+
+const run = promisify(execFile);
+
+function benchmarkArgs(
+  port: number,
+  command: string,
+  clients: number,
+  requests: number,
+  keys: number,
+): string[] {
+  return [
+    ...['-h', HOST, '-p', String(port), '-t', command, '-c', String(clients), '-P', '16', '--csv'],
+    ...['-n', String(requests), '-r', String(keys)],
+  ];
 }
 
 /** Throws if the server responds with an error, as a replica does that has lost its lease. */
@@ -49,30 +69,81 @@ async function measure(
   requests: number,
 ): Promise<Measurement> {
   const before = cpuUs(server);
-  const { stdout } = await promisify(execFile)('redis-benchmark', [
-    ...['-h', HOST, '-p', String(server.port), '-t', command, '-c', '50', '-P', '16', '--csv'],
-    ...['-n', String(requests), '-r', String(keys)],
-  ]);
+  const { stdout } = await run(
+    'redis-benchmark',
+    benchmarkArgs(server.port, command, CLIENTS, requests, keys),
+  );
   const rate = Number(/^"[A-Z]+","([\d.]+)"/m.exec(stdout)?.[1]);
-  return { rate, cpuUs: (cpuUs(server) - before) / requests };
+  return { rate, cpuUs: (cpuUs(server) - before) / requests, smallestShare: 1 };
+}
+
+/**
+ * Runs one redis-benchmark per replica. The measurement ends when the first has finished, so that a replica that starved
+ * cannot catch up afterwards.
+ */
+async function measureSpread(
+  { server, keys }: Contender,
+  command: string,
+  requests: number,
+): Promise<Measurement> {
+  const { ports } = server;
+  const [before, startUs, startMs] = [
+    await Promise.all(ports.map(countCommands)),
+    cpuUs(server),
+    performance.now(),
+  ];
+  const runs = ports.map((port, i) => {
+    const clients = Math.floor((CLIENTS + i) / ports.length);
+    return run(
+      'redis-benchmark',
+      benchmarkArgs(port, command, clients, Math.ceil(requests / ports.length), keys),
+    );
+  });
+  try {
+    await Promise.race(runs);
+    const served = (await Promise.all(ports.map(countCommands))).map(
+      (n, i) => n - (before[i] as number),
+    );
+    const total = served.reduce((sum, n) => sum + n);
+    const rate = (1000 * total) / (performance.now() - startMs);
+    return {
+      rate,
+      cpuUs: (cpuUs(server) - startUs) / total,
+      smallestShare: Math.min(...served) / total,
+    };
+  } finally {
+    for (const { child } of runs) child.kill();
+    await Promise.allSettled(runs);
+  }
+}
+
+/** Returns the number of commands to which a replica has responded. */
+async function countCommands(port: number): Promise<number> {
+  await using socket = connect(port, HOST).setEncoding('latin1');
+  socket.write('INFO stats\r\n');
+  let response = '';
+  for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+    const match = /total_commands_processed:(\d+)\r/.exec((response += String(chunk)));
+    if (match !== null) return Number(match[1]);
+  }
+  throw new Error(`INFO has no command count: ${response}`);
 }
 
 /** Measures the contenders in turns, after one round that warms them up, and prints and returns the medians. */
-async function compare(
-  contenders: readonly Contender[],
-  command: string,
-  requests = Number(flags.requests),
-): Promise<Measurement[]> {
+async function compare(contenders: readonly Contender[], command: string): Promise<Measurement[]> {
+  const requests = Number(flags.requests);
   const results = contenders.map((): Measurement[] => []);
   for (let round = 0; round <= Number(flags.rounds); round++)
     for (const [i, contender] of contenders.entries())
-      results[i]?.push(await measure(contender, command, requests));
+      results[i]?.push(
+        await (contender.isSpread === true ? measureSpread : measure)(contender, command, requests),
+      );
   return results.map(([, ...rounds], i) => {
     const rate = median(rounds.map((round) => round.rate));
     const us = median(rounds.map((round) => round.cpuUs));
     const cells = [`${count(Math.round(rate))}/s`.padStart(12), `${us.toFixed(2)} µs`.padStart(10)];
     console.log(`${command.padEnd(6)}${contenders[i]?.name.padEnd(28)}${cells.join('')} of CPU`);
-    return { rate, cpuUs: us };
+    return { rate, cpuUs: us, smallestShare: median(rounds.map((round) => round.smallestShare)) };
   });
 }
 
@@ -103,16 +174,18 @@ async function fill({ port }: Server, keys: number): Promise<number> {
 }
 
 async function compareServers(servers: Servers): Promise<void> {
+  const [replicas, standalone] = [await servers.hermes(), await servers.redis()];
   const contenders = [
-    { name: 'hermes, 3 replicas', server: await servers.hermes(), keys: KEYS },
+    { name: 'hermes, 3 replicas', server: replicas, keys: KEYS },
     { name: 'ceiling, 3 replicas', server: await servers.ceiling(), keys: KEYS },
-    { name: 'redis-server', server: await servers.redis(), keys: KEYS },
+    { name: 'redis-server', server: standalone, keys: KEYS },
   ];
   for (const command of ['SET', 'GET']) {
     const [hermes, ceiling, redis] = await compare(contenders, command);
     printRatio('CPU of hermes relative to the ceiling', hermes?.cpuUs, ceiling?.cpuUs);
     printRatio('rate of hermes relative to redis-server', hermes?.rate, redis?.rate);
   }
+  await compareHotKey(replicas, standalone);
 }
 
 async function compareSizes(servers: Servers, keys: number): Promise<void> {
@@ -133,14 +206,16 @@ async function compareSizes(servers: Servers, keys: number): Promise<void> {
   }
 }
 
-async function compareBatching(servers: Servers): Promise<void> {
-  const batching = await servers.hermes(['--option', 'batchRmws=on']);
+async function compareHotKey(hermes: Server, redis: Server): Promise<void> {
   const contenders = [
-    { name: 'hermes', server: await servers.hermes(), keys: 1 },
-    { name: 'hermes, batchRmws', server: batching, keys: 1 },
+    { name: 'hermes, one key', server: hermes, keys: 1 },
+    { name: 'hermes, one key, spread', server: hermes, keys: 1, isSpread: true },
+    { name: 'redis-server, one key', server: redis, keys: 1 },
   ];
-  const [single, batched] = await compare(contenders, 'INCR', Number(flags.requests) / 50);
-  printRatio('speedup', batched?.rate, single?.rate);
+  const [single, spread, baseline] = await compare(contenders, 'INCR');
+  printRatio('rate of hermes relative to redis-server', single?.rate, baseline?.rate);
+  printRatio('the same with clients on all replicas', spread?.rate, baseline?.rate);
+  printRatio('smallest share of one replica', spread?.smallestShare, 1);
 }
 
 console.log(
@@ -148,5 +223,6 @@ console.log(
 );
 await using servers = new Servers();
 if (flags.keys !== undefined) await compareSizes(servers, Number(flags.keys));
-else if (flags['hot-key'] === true) await compareBatching(servers);
+else if (flags['hot-key'] === true)
+  await compareHotKey(await servers.hermes(), await servers.redis());
 else await compareServers(servers);
