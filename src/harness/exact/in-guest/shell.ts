@@ -10,8 +10,8 @@ import type { NodeInfo } from '../../target.ts';
 import { pause, readCommand, send } from './devices.ts';
 
 const TIMEOUT_MS = 20_000;
-/** Runs `$0`, and then saves the directory and the exported variables for the next command. */
-const SCRIPT = `. /run/shell; trap '{ export -p; echo "cd \\"$PWD\\""; } >/run/shell; printf %s "$PWD" >&3' EXIT; eval "$0"`;
+/** Runs `$1`, and then saves the directory and the exported variables for the next command. */
+const SCRIPT = `. /run/shell; trap '{ export -p; echo "cd \\"$PWD\\""; } >/run/shell; printf %s "$PWD" >&3' EXIT; eval "$1"`;
 
 export function runShell(
   directory: RunDirectory,
@@ -33,7 +33,7 @@ export function runShell(
       output: pipes,
       error,
       pid,
-    } = spawnSync('nsenter', [...inCluster, 'sh', '-c', SCRIPT, readCommand()], {
+    } = spawnSync('nsenter', [...inCluster, 'sh', '-c', SCRIPT, 'sh', readCommand()], {
       stdio: ['ignore', output, output, 'pipe'],
       timeout: TIMEOUT_MS,
       detached: true,
