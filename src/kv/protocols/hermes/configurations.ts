@@ -51,4 +51,7 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '3-r210-batchRmws', states: 118_639 },
   { name: '2-r11-turns-retry', states: 127 },
   { name: '2-w10-r11-turns-retry-x1-batchWrites', states: 16_099 },
+  { name: '2-r11-turns-retry-e1-rem1', states: 5219 },
+  { name: '2-w30-r01-turns-retry', states: 257_028 },
+  { name: '3-r110-turns-retry', states: 11_380 },
 ];
