@@ -52,7 +52,7 @@ export async function describeImage({ root, packages, files }: ImageContents): P
   ]);
   const main = join(root, 'dist/src/harness/exact/in-guest/main.js');
   return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, [
-    ...(packaged || []).filter(({ path }) => !HOST_CONFIGURATION.test(path)),
+    ...(packaged || []).filter(isPublic),
     ...[...hermes.map((name) => join(root, name)), ...files].flatMap(copyPath),
     ...programs,
     ...base,
@@ -107,6 +107,10 @@ echo "the guest's program exited with code $?"; busybox reboot -f
 
 function textEntry(path: string, text: string): TarEntry {
   return { path, content: { bytes: Buffer.from(text) }, mode: 0o755 };
+}
+
+function isPublic({ path, mode = 0o4 }: TarEntry): boolean {
+  return (mode & 0o4) !== 0 && !HOST_CONFIGURATION.test(path);
 }
 
 function isNative(path: string): boolean {

@@ -2,8 +2,8 @@
  * Collects the files of Debian packages installed on this machine for an image: the requested packages, their
  * dependencies and the essential packages.
  */
-import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { runTool } from '../../netns/tool.ts';
 import { resolveParent } from './machine-root.ts';
 import type { TarEntry } from './archive.ts';
@@ -97,6 +97,8 @@ export async function listPackageFiles(packages: readonly Package[]): Promise<re
 }
 
 function toTarEntries(path: string): TarEntry[] {
+  // An ordinary user cannot enter directories such as /etc/redis.
+  if (!existsSync(`${dirname(path)}/.`)) return [];
   const stats = lstatSync(path, { throwIfNoEntry: false });
   // Top-level symlinks such as `/lib` are added by `usrMergeLinks`.
   if (stats === undefined || (stats.isSymbolicLink() && path.indexOf('/', 1) < 0)) return [];
