@@ -92,6 +92,8 @@ async function converse(
   const input = createInterface({ input: process.stdin, output });
   // On a terminal, readline receives Ctrl-C as a key.
   input.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
+  let isOpen = true;
+  input.on('close', () => (isOpen = false));
   const lines = input[Symbol.asyncIterator]();
   const show = (frame: Frame): void => {
     if (frame.type !== 'output') return;
@@ -101,7 +103,7 @@ async function converse(
   };
   try {
     for (show(first); ;) {
-      input.prompt();
+      if (isOpen) input.prompt();
       const { done, value } = await Promise.race([lines.next(), aborted(signal)]);
       if (done || value.trim() === 'exit') return;
       await guest.send(value);
