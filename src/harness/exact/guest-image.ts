@@ -72,6 +72,8 @@ async function assemble(script: string, files: readonly TarEntry[]): Promise<Gue
     ...(await machine.withLibraries([busybox])),
     ...readModules(kernel).map((bytes, i) => ({ path: `modules/${100 + i}`, content: { bytes } })),
     textEntry('etc/hosts', '127.0.0.1 localhost guest\n'),
+    // The kernel boots even if its memory holds only part of the archive, so init looks for this last file.
+    textEntry('~complete', 'yes'),
     textEntry('init', formatInit(busybox, script)),
   ]);
   const sizes = sorted.map(({ content }) => ('size' in content ? content.size : 0));
@@ -92,6 +94,7 @@ async function assemble(script: string, files: readonly TarEntry[]): Promise<Gue
  */
 function formatInit(busybox: string, script: string): string {
   return `#!${busybox} sh
+[ -s /~complete ] || exit
 ${busybox} mkdir /busybox && ${busybox} --install -s /busybox
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/busybox HOME=/root NODE_ENV=production
 busybox mount -t proc proc /proc; busybox mount -t sysfs sys /sys; busybox mount -t devtmpfs dev /dev

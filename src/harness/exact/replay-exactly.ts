@@ -1,6 +1,6 @@
 /** Repeats an exact run, and compares everything that the guest sends with the recording. */
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
@@ -87,7 +87,9 @@ async function locateSnapshot(
     );
   const isSame = (found: typeof snapshot | undefined): boolean =>
     found?.instructions === snapshot.instructions && found.clockNs === snapshot.clockNs;
-  for (const dir of [runDir, snapshotCache()].map((parent) => join(parent, snapshotName(snapshot))))
+  // An exported run has a snapshot only once, even if its shrunk run uses the same one.
+  const places = [runDir, join(runDir, 'shrunk'), dirname(runDir), snapshotCache()];
+  for (const dir of places.map((parent) => join(parent, snapshotName(snapshot))))
     if (isSame(await readSnapshot(dir))) return dir;
   const recipe = await planSnapshot(message.plan, await options.restoreSetup());
   const fix =
