@@ -150,10 +150,7 @@ export class Guest implements AsyncDisposable {
     for (let idlePolls = 0; ; idlePolls++) {
       signal.throwIfAborted();
       const [isPaused, exit] = [this.#isPaused, this.#exit];
-      const { buffer, bytesRead } = await file.read({
-        buffer: this.#buffer,
-        position: this.#offset,
-      });
+      const { buffer, bytesRead } = await file.read(this.#buffer, { position: this.#offset });
       this.#offset += bytesRead;
       pending = Buffer.concat([pending, buffer.subarray(0, bytesRead)]);
       for (let end; (end = pending.indexOf('\n') + 1) > 0;) {

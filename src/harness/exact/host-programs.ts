@@ -25,11 +25,7 @@ const MODULES = [
   ...['nft_compat', 'iptable_filter', 'xt_statistic', 'xt_owner', 'xt_TEE'],
   ...['sch_netem', 'sch_htb', 'sch_tbf', 'sch_prio', 'cls_u32'],
 ];
-const DECOMPRESSORS: Readonly<Record<string, string>> = {
-  '.xz': 'xz',
-  '.zst': 'zstd',
-  '.gz': 'gzip',
-};
+const DECOMPRESSORS: Record<string, string> = { '.xz': 'xz', '.zst': 'zstd', '.gz': 'gzip' };
 
 const KERNEL_FIX =
   'Download one without root: apt-get download linux-image-VERSION-cloud-amd64 (apt-cache search cloud-amd64 lists the versions), unpack it with dpkg -x FILE DIR, and set HERMES_KERNEL=DIR.';
