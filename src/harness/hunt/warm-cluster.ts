@@ -13,7 +13,7 @@ import type { Plan } from '../plan/plan.ts';
 import { usedOperations } from '../plan/plan-workload.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { type FuzzResult, runName } from '../runner/fuzz-run.ts';
-import { explainStartError } from '../runner/ports-hint.ts';
+import { explainStartError } from '../runner/start-hints.ts';
 import { nodeLogs } from '../runner/run-logs.ts';
 import type { System } from '../target.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
@@ -65,8 +65,9 @@ export class WarmCluster {
       return cluster;
     } catch (error) {
       await system?.stop();
+      const explained = explainStartError(error, plan, setup.context, logDir);
       await rm(logDir, { recursive: true, force: true });
-      throw explainStartError(error, plan, setup.context);
+      throw explained;
     }
   }
 

@@ -27,7 +27,7 @@ import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './panics.ts';
 import { type LogExcerpt, readLogExcerpt } from './log-excerpt.ts';
 import { LogWatcher } from './log-times.ts';
-import { explainStartError, explainVerdict } from './ports-hint.ts';
+import { explainStartError, explainVerdict } from './start-hints.ts';
 import { findPanics, logTails, redactLogs } from './run-logs.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
@@ -144,7 +144,7 @@ export async function fuzzRun(
     await (options.shared?.release() ?? system?.stop());
     await logWatcher?.save().catch(() => {});
     await redactLogs(directory.nodes).catch(() => {});
-    throw explainStartError(error, plan, setup.context);
+    throw explainStartError(error, plan, setup.context, directory.nodes);
   }
 }
 

@@ -1,22 +1,30 @@
 /**
- * Points to `Target.ports` when the nodes of a user's target may be unable to reach each other. Without `ports`, each
- * node sees its peers at the addresses of link proxies, so a system whose nodes tell each other their addresses never
- * forms a cluster, and its own errors rarely say why.
+ * Explains why a cluster did not form. Without `Target.ports`, each node sees its peers at the addresses of link proxies,
+ * so a system whose nodes tell each other their addresses never forms a cluster, and its own errors rarely say why.
  */
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
+import { logTails } from './run-logs.ts';
 
 const HINT =
   "If the nodes cannot reach each other, add ports: ['peer'] to the target and take all addresses from node.places. The addresses in node.peers belong to proxies and differ on each node, which breaks systems whose nodes advertise or compare their addresses (docs/guides/your-system.md).";
 
-/** Adds the hint to the error of a cluster that did not become ready. Other errors are returned unchanged. */
-export function explainStartError(error: unknown, plan: Plan, context: PlanContext): unknown {
-  if (!(error instanceof UserError) || !usesProxies(plan, context)) return error;
+/** Adds the end of the node's log and the hint to the error of a cluster that did not become ready. Other errors are returned unchanged. */
+export function explainStartError(
+  error: unknown,
+  plan: Plan,
+  context: PlanContext,
+  logDir: string,
+): unknown {
+  if (!(error instanceof UserError)) return error;
   if (!/was not ready within|exited before it was ready|setup\(\)/.test(error.message))
     return error;
-  return new UserError(error.message, [error.hint, HINT].filter(Boolean).join('\n'));
+  const tail = logTails(logDir)[error.message.replace(/ was not ready within.*/, '')] ?? [];
+  const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
+  const hints = [error.hint, log, usesProxies(plan, context) && HINT];
+  return new UserError(error.message, hints.filter(Boolean).join('\n'));
 }
 
 /** Adds the hint to the verdict on a cluster that served nothing, or that did not serve even without faults. */

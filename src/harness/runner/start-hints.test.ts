@@ -1,9 +1,12 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import { explainStartError, explainVerdict } from './ports-hint.ts';
+import { explainStartError, explainVerdict } from './start-hints.ts';
 
 const PLAN = { runtime: 'process', nodes: ['n1', 'n2'], faults: [] };
 const SUBJECT = { module: { path: 'mine.ts' }, target: {} };
@@ -14,6 +17,9 @@ const NO_RESPONSE = {
   why: 'No write succeeded.',
 } as Verdict;
 
+const logs = testDirectory();
+for (const node of PLAN.nodes) writeFileSync(join(logs, `${node}.log`), `${node} is waiting\n`);
+
 test.each([
   ["a user's target without ports", {}, {}, true],
   ['a target with ports', {}, { target: { ports: [] } }, false],
@@ -23,11 +29,12 @@ test.each([
 ])('the hint for %s', (_, planChanges, subjectChanges, isGiven) => {
   const plan = { ...PLAN, ...planChanges } as unknown as Plan;
   const context = { subject: { ...SUBJECT, ...subjectChanges } } as unknown as PlanContext;
-  const { hint = '' } = explainStartError(NOT_READY, plan, context) as UserError;
-  expect([hint.startsWith('no leader'), hint.includes('node.places')]).toEqual([true, isGiven]);
+  const { hint = '' } = explainStartError(NOT_READY, plan, context, logs) as UserError;
+  expect(hint).toMatch(/^no leader\nIts log ends with:\n {2}n1 is waiting/);
+  expect(hint.includes('node.places')).toBe(isGiven);
   expect(JSON.stringify(explainVerdict(NO_RESPONSE, plan, context)).includes('node.places')).toBe(
     isGiven,
   );
   const unrelated = new UserError('port 7100 is in use.');
-  expect(explainStartError(unrelated, plan, context)).toBe(unrelated);
+  expect(explainStartError(unrelated, plan, context, logs)).toBe(unrelated);
 });
