@@ -237,6 +237,10 @@ test('the first faults use the extreme knobs, repeat crashes and follow store-wi
   const firsts = listFirstRounds(1, space)
     .map(([first]) => first)
     .filter(({ nemesis }) => nemesis?.[0] !== 'none');
+  expect(firsts.pop()).toMatchObject({
+    nemesis: ['combined', 'kill', 'power', 'disk:slow'],
+    args: ['--snapshot-count=77'],
+  });
   for (const { args } of firsts) {
     expect(args).toContain('--experimental-compaction-batch-limit=1');
     expect(args?.filter((arg) => arg.includes('snapshot'))).toEqual(['--snapshot-count=77']);

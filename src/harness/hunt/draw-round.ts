@@ -56,7 +56,10 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   return [...contended, ...listBasicRounds(random(seed), space, mode, nodes)];
 }
 
-/** Every knob has its most extreme value in these rounds, because each fault gets only one of them to reach rare code. */
+/**
+ * Every knob has its most extreme value in these rounds, because each fault gets only one of them to reach rare code. The
+ * repeated crashes also run with the default settings, because frequent snapshots replace what a recovery left unsynced.
+ */
 function listBasicRounds(
   source: Random,
   space: SearchSpace,
@@ -64,18 +67,20 @@ function listBasicRounds(
   nodes: number | undefined,
 ): Round[] {
   const knobs = Object.values(space.knobs).flatMap((values) => values.slice(0, 1));
-  const settings = applyKnobs(knobs, space.fixed);
-  const failoverS = settings.failoverS ?? space.failoverMs / 1000;
-  const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(4 * failoverS));
-  const base = withFlags(onCluster(space, { ...settings, mode: mode.name, nodes }), { timeLimitS });
+  const configure = (settings: PlanRequest): SearchSpace => {
+    const failoverS = settings.failoverS ?? space.failoverMs / 1000;
+    const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(4 * failoverS));
+    return withFlags(onCluster(space, { ...settings, mode: mode.name, nodes }), { timeLimitS });
+  };
+  const base = configure(applyKnobs(knobs, space.fixed));
+  const draw = (cluster: SearchSpace, nemesis: readonly string[]): Round[] => {
+    if (!tolerates(mode, nemesis)) return [];
+    const fixed = withFlags(cluster, { nemesis });
+    const first = withoutStoreWide(drawFirst(source.next(), source, fixed), fixed);
+    return [addWorkloads(source, first, fixed)];
+  };
   const schedules = [...BASIC_FAULTS.map((kind) => ['sweep', kind]), REPEATED_CRASHES];
-  const shared = schedules
-    .filter((nemesis) => tolerates(mode, nemesis))
-    .map((nemesis) => {
-      const fixed = withFlags(base, { nemesis });
-      const first = withoutStoreWide(drawFirst(source.next(), source, fixed), fixed);
-      return addWorkloads(source, first, fixed);
-    });
+  const shared = schedules.flatMap((nemesis) => draw(base, nemesis));
   const alone = base.workloads.flatMap((workload): Round[] => {
     const nemesisAfter = space.storeWide.find((f) => f in workload.mix);
     const nemesis = ['sweep', 'kill'];
@@ -85,7 +90,8 @@ function listBasicRounds(
     const fixed = withFlags({ ...base, workloads: [workload] }, flags);
     return [[drawFirst(source.next(), source, fixed)]];
   });
-  return [...shared, ...alone];
+  const defaults = configure(applyKnobs([], space.fixed));
+  return [...shared, ...alone, ...(knobs.length > 0 ? draw(defaults, REPEATED_CRASHES) : [])];
 }
 
 function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boolean {
@@ -96,18 +102,19 @@ function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boo
 export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
   if (space.simulated) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
-  const first = drawFirst(
-    seed,
-    source,
-    previous === undefined ? space : onCluster(space, previous),
-  );
-  return addWorkloads(source, focus(source.split('focus'), first, space), space);
+  const cluster = previous === undefined ? space : onCluster(space, previous);
+  const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);
+  return addWorkloads(source, first, space);
 }
 
-/** Half of the time, restricts combined faults to crashes, and makes faults follow the run's store-wide operation. */
+/**
+ * Half of the time, restricts combined faults to crashes, often with the default settings, and makes faults follow the
+ * run's store-wide operation.
+ */
 function focus(source: Random, request: PlanRequest, space: SearchSpace): PlanRequest {
   if (space.fixed.nemesis !== undefined || request.nemesis?.[0] === 'none' || source.chance(1, 2))
     return request;
+  const { args, options, failoverS } = space.fixed;
   const crashes =
     request.nemesis?.[0] === 'combined' && tolerates(findMode(request, space), REPEATED_CRASHES);
   return given({
@@ -117,6 +124,7 @@ function focus(source: Random, request: PlanRequest, space: SearchSpace): PlanRe
       .find((f) => space.storeWide.includes(f)),
     ...request,
     ...(crashes && { nemesis: REPEATED_CRASHES }),
+    ...(crashes && source.chance(1, 2) && { args, options, failoverS }),
   });
 }
 
@@ -160,7 +168,8 @@ function findMode({ mode }: PlanRequest, { workloads }: SearchSpace): ModeChoice
 function addWorkloads(source: Random, first: PlanRequest, space: SearchSpace): Round {
   if (mustRunAlone(first, space)) return [first];
   const { nemesis, timeLimitS = 0, adaptive } = first;
-  const shared = withFlags(onCluster(space, first), { nemesis, timeLimitS, adaptive });
+  const keys = nemesis?.[0] === 'combined' && { opsPerKey: first.opsPerKey };
+  const shared = withFlags(onCluster(space, first), { nemesis, timeLimitS, adaptive, ...keys });
   const others = orderByRarity(source.shuffle([...shared.workloads]))
     .filter(({ name }) => name !== first.workload)
     .map((workload, i): PlanRequest => {

@@ -48,6 +48,14 @@ test('every kind follows every kind on the same node, without waiting for recove
   }
 });
 
+test('most kills that start a group are followed by a power loss once the node serves again', () => {
+  const afterKill = pairs(({ afterOnNode, recoveryNs }) => afterOnNode && !recoveryNs).filter(
+    ([a]) => a.kind === 'kill' && a.recoveryNs !== undefined,
+  );
+  const late = afterKill.filter(([, b]) => b.kind === 'power' && b.waitNs! > OPTIONS.failoverNs);
+  expect(late.length / afterKill.length).toBeGreaterThan(0.6);
+});
+
 test('a new leader is faulted after its first update, and killed only if its data is durable', () => {
   const all = pairs(({ preemptsAfterNs }) => preemptsAfterNs);
   expect(new Set(all.map(([a, b]) => [a.nodes, b.nodes, b.after].join()))).toEqual(

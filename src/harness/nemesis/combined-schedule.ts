@@ -88,7 +88,10 @@ function drawSequence(draw: Draw): Fault[] {
   const faults: Fault[] = [];
   const gapNs = intervalNs ?? Math.round(failoverNs / 2);
   for (let atNs = Math.min(gapNs, durationNs / 4); ; atNs += gapNs) {
-    const group = (random.chance(1, 4) && drawElection(draw)) || drawRecovery(draw);
+    const group =
+      (random.chance(1, 4) && drawElection(draw)) ||
+      (random.chance(1, 2) && drawUnsyncedRecovery(draw)) ||
+      drawRecovery(draw);
     for (const [i, fault] of group.entries()) {
       const forNs = Math.min(fault.forNs, durationNs - atNs);
       if (forNs <= 0) return faults;
@@ -109,6 +112,21 @@ function drawRecovery(draw: Draw): Fault[] {
     if (i === 0) return fault;
     return { ...fault, waitNs: Math.round(failoverNs * random.pick(WAITS)) };
   });
+}
+
+/**
+ * Draws a kill, after which the node recovers from its page cache, and a power loss once it serves updates again. That
+ * discards whatever its recovery read but did not sync.
+ */
+function drawUnsyncedRecovery(draw: Draw): Fault[] | undefined {
+  const steps = ['kill', 'power'].map((name) => draw.choices.filter(({ kind }) => kind === name));
+  if (steps.some((choices) => choices.length === 0)) return undefined;
+  return steps.map((choices, i) => ({
+    ...drawFault({ ...draw, choices }),
+    afterOnNode: true,
+    awaitsRestart: i > 0,
+    waitNs: WAIT_FAILOVERS * draw.failoverNs,
+  }));
 }
 
 /** Draws a fault of the leader, and one of its successor as soon as an update shows that the election is over. */
