@@ -70,6 +70,13 @@ const SMOKE = 'commands/smoke.cluster.test.ts';
 /** These run each protocol mode with 10 seeds in `npm test` and with 60 to 100 otherwise. */
 const CONFORMANCE =
   'src/kv/protocols/*/{abd,craq,epaxos,gryff,hermes,paxos,raft,solo,wpaxos,zab}.test.ts';
+/** CI runs only some of the seeds or variants of these files. */
+const REDUCED = [
+  'examples/compose/compose.cluster',
+  'src/kv/protocols/epaxos/recovery',
+  'src/kv/replicated/exactly-once.cluster',
+  'src/kv/sim/{hermes,membership}',
+].map((name) => `${name}.test.ts`);
 
 /**
  * The tests in these directories share a process, which saves loading and compiling their modules for each file. A
@@ -120,11 +127,11 @@ function selectTests(
   if (missing.length > 0) throw new Error(`SLOW lists missing files: ${missing.join(', ')}`);
   const isSlow = (file: string): boolean =>
     SLOW.includes(file) || (isCluster(file) && file !== SMOKE);
-  const conformance = find(CONFORMANCE);
+  const reduced = find([CONFORMANCE, ...REDUCED]);
   const files = find(TESTS).filter((file) => {
     if (mode === 'quick') return !isSlow(file);
     if (mode === 'rest') return isSlow(file) && !isNightly(file);
-    return mode !== 'nightly' || isNightly(file) || conformance.includes(file);
+    return mode !== 'nightly' || isNightly(file) || reduced.includes(file);
   });
   const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION));
   const unit = files.filter((file) => !isCluster(file));
@@ -163,7 +170,9 @@ function isNightly(file: string): boolean {
 
 export default defineConfig(({ mode }) => {
   const { isolated, transformed, shared, cluster } = selectTests(mode);
-  if (mode === 'quick') process.env['HERMES_SEEDS'] ??= '10';
+  if (mode === 'quick' || mode === 'rest')
+    process.env['HERMES_SEEDS'] ??= mode === 'quick' ? '10' : '24';
+  else process.env['HERMES_THOROUGH'] ??= '1';
   return {
     test: {
       disableConsoleIntercept: true,

@@ -1,7 +1,7 @@
 /** Tests Kubernetes on one real cluster. `kubernetes.nightly.test.ts` has the slower scenarios. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
 import { freshName } from '../src/harness/cluster/docker/lab.case.ts';
 import { driverConforms, memberScript } from '../src/harness/cluster/driver.case.ts';
@@ -10,17 +10,10 @@ import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-
 import {
   CONTEXT,
   ETCD,
-  ETCD_OUTAGE,
   fuzz,
-  getReadiness,
-  install,
-  kubectl,
   kubernetesSkipReason,
   listOwnNamespaces,
-  signalHermes,
-  startHermes,
   startLab,
-  writeNemesis,
 } from '../src/harness/cluster/kubernetes/lab.case.ts';
 import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
 import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
@@ -40,14 +33,12 @@ describe.skipIf(problem !== undefined)(
   () => {
     beforeAll(() => startLab(dir, ['etcd']), 480_000);
 
-    // These start now, because they mostly wait, as does the conformance suite.
+    // This run starts now, because it mostly waits, as does the conformance suite.
     let faulted: ReturnType<typeof fuzz>;
-    let installed: Promise<string>;
     beforeAll(() => {
       const flags = `${ADDRESS} --nemesis partition:one,pause:one,kill:one,delete:one --seed 1`;
       faulted = fuzz(dir, flags, ETCD, { HERMES_STATE: join(dir, 'faulted') });
-      installed = install(ETCD);
-      const settled = Promise.allSettled([faulted, installed]);
+      const settled = Promise.allSettled([faulted]);
       return () => settled;
     }, 480_000);
 
@@ -86,39 +77,6 @@ describe.skipIf(problem !== undefined)(
         await killGroups();
         return kubernetesRuntime(survey, settings)[0];
       },
-    });
-
-    test('existing pods recover after kill -9, and their serializable reads are stale', async () => {
-      const namespace = await installed;
-      const existing = `${ADDRESS} --namespace ${namespace} --selector app=etcd --yes --time-limit 300`;
-      const nemesis = writeNemesis(dir, ETCD_OUTAGE);
-      const readiness = (): Promise<string> => getReadiness(namespace, 'app=etcd');
-      const env = { HERMES_STATE: join(dir, 'killed') };
-      const killAll = (): void => signalHermes(env.HERMES_STATE, 'SIGKILL');
-      onTestFinished(killAll);
-      const { child } = startHermes(
-        dir,
-        `fuzz ${existing} --rate 10 --nemesis ${nemesis}`,
-        undefined,
-        env,
-      );
-      let progress = '';
-      child.stderr.on('data', (text: string) => (progress += text));
-      await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
-      await expect.poll(readiness, POLL).toBe('false false false');
-      killAll();
-      await expect.poll(readiness, POLL).toBe('true true true');
-      await expect
-        .poll(() => kubectl(namespace, ['get', 'pod', 'hermes-gateway']), POLL)
-        .toContain('Completed');
-      const results = await fuzz(
-        dir,
-        `${existing} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --keys 2 --rate 100 --seed 2`,
-      );
-      expect(results).toMatchObject({
-        valid: false,
-        anomalies: expect.arrayContaining([expect.objectContaining({ type: 'nonlinearizable' })]),
-      });
     });
 
     test('etcd is valid under partitions, pauses, kills and deletions', async () => {

@@ -270,6 +270,39 @@ describe.skipIf(kubernetesSkipReason() !== undefined)('Kubernetes', { timeout: 6
     expect(await listPods()).not.toContain('hermes-gateway');
   });
 
+  test('existing pods recover after kill -9, and their serializable reads are stale', async () => {
+    const namespace = await install(ETCD);
+    const existing = `${ADDRESS} --namespace ${namespace} --selector app=etcd --yes --time-limit 300`;
+    const nemesis = writeNemesis(dir, ETCD_OUTAGE);
+    const readiness = (): Promise<string> => getReadiness(namespace, 'app=etcd');
+    const env = { HERMES_STATE: join(dir, 'killed') };
+    const killAll = (): void => signalHermes(env.HERMES_STATE, 'SIGKILL');
+    onTestFinished(killAll);
+    const { child } = startHermes(
+      dir,
+      `fuzz ${existing} --rate 10 --nemesis ${nemesis}`,
+      undefined,
+      env,
+    );
+    let progress = '';
+    child.stderr.on('data', (text: string) => (progress += text));
+    await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
+    await expect.poll(readiness, POLL).toBe('false false false');
+    killAll();
+    await expect.poll(readiness, POLL).toBe('true true true');
+    await expect
+      .poll(() => kubectl(namespace, ['get', 'pod', 'hermes-gateway']), POLL)
+      .toContain('Completed');
+    const results = await fuzz(
+      dir,
+      `${existing} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --keys 2 --rate 100 --seed 2`,
+    );
+    expect(results).toMatchObject({
+      valid: false,
+      anomalies: expect.arrayContaining([expect.objectContaining({ type: 'nonlinearizable' })]),
+    });
+  });
+
   test('faults expire without a heartbeat, and the namespace is reported', async () => {
     const namespace = freshName();
     const env = { HERMES_STATE: join(dir, 'stopped') };

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the README. By default one example runs for each client; `npm run soak -- --compose` runs all.
+ * Runs the commands of the README. CI runs one example, the nightly tests one for each client, and `npm run soak` all.
  * No registry is needed, because the Dockerfile is replaced by an image of the same packages from this machine.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../docs/fenced-blocks.ts';
+import { IS_THOROUGH } from '../../src/base/cases.case.ts';
 import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
 import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
 import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
@@ -21,7 +22,7 @@ const selection = process.env['HERMES_EXAMPLES'];
 const names =
   selection === 'all'
     ? readdirSync(source).filter((name) => existsSync(join(source, name, 'compose.yaml')))
-    : (selection ?? 'etcd,consul,garage,rabbitmq').split(',');
+    : (selection ?? (IS_THOROUGH ? 'etcd,consul,garage,rabbitmq' : 'etcd')).split(',');
 const problem =
   (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
 const state = usePrivateStateDirectory();
@@ -92,9 +93,7 @@ describe.skipIf(problem !== undefined).each(names)(
       },
     );
 
-    // To save time, the default run omits the unsafe command of these two examples.
-    const isShort = selection === undefined && ['garage', 'rabbitmq'].includes(name);
-    test.each(isShort ? commands.slice(0, 1) : commands)(
+    test.each(commands)(
       'the command that exits with $exit',
       { timeout: TIMEOUT_MS },
       ({ text, exit, shows }) => {

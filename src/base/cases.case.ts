@@ -5,3 +5,6 @@ export function cases(count: number): number {
 
 /** The seed of the randomized tests. It is fixed, so that a commit passes or fails repeatably; `npm run soak` varies it. */
 export const TEST_SEED = Number(process.env['HERMES_SEED'] ?? 1_000_000);
+
+/** Whether tests cover all their variants. `npm test` and CI cover only the first or a share of them. */
+export const IS_THOROUGH = process.env['HERMES_THOROUGH'] === '1';

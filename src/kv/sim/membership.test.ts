@@ -7,7 +7,7 @@
  */
 import type { MembershipTiming } from '../protocols/membership/timing.ts';
 import { describe, expect, test } from 'vitest';
-import { cases, TEST_SEED } from '../../base/cases.case.ts';
+import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { expectValidRun } from './hermes.case.ts';
@@ -66,7 +66,8 @@ describe('fixed seeds', () => {
     { nodes: 3, seeds: 260 },
     { nodes: 4, seeds: 80 },
     { nodes: 5, seeds: 140 },
-  ])('$seeds with $nodes nodes', { timeout: 180_000 }, ({ nodes, seeds }) => {
+  ])('$nodes nodes', { timeout: 180_000 }, ({ nodes, seeds: all }) => {
+    const seeds = IS_THOROUGH ? all : all / 2;
     const seen = new Coverage();
     for (let seed = 1; seed <= seeds; seed++) seen.add(runSeed(seed, { nodes: [nodes] }));
     console.log(`${nodes} nodes: ${seen.text()}`);
