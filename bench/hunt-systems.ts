@@ -157,12 +157,19 @@ for (const name of flags.only.split(',')) {
   const seconds = median(results.map((result) => secondsToFind(benchmark, result)));
   const found = seconds === 0 ? 'none known' : seconds === Infinity ? 'not found' : `${seconds} s`;
   const others = results
-    .flatMap(({ groups }) => groups)
-    .filter(
-      ({ status, signature }) =>
-        status !== 'suspect' &&
-        ![...benchmark.bugs, benchmark.others].some((bug) => bug?.test(signature)),
-    );
+    .flatMap(({ groups }) => {
+      const known = groups.filter(({ signature }) =>
+        benchmark.bugs.some((bug) => bug.test(signature)),
+      );
+      // The other workloads of a round show the same bug under their own signatures.
+      return groups.filter(
+        ({ examples }) =>
+          !examples.every(({ seed }) =>
+            known.some((bug) => bug.examples.some((each) => each.seed === seed)),
+          ),
+      );
+    })
+    .filter(({ status, signature }) => status !== 'suspect' && !benchmark.others?.test(signature));
   if (others.length > 0) process.exitCode = 1;
   rows.push(`| ${name} | ${pairs.toFixed(1)} | ${found} | ${others.length} |`);
 }

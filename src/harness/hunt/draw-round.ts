@@ -67,9 +67,11 @@ function listBasicRounds(
   nodes: number | undefined,
 ): Round[] {
   const knobs = Object.values(space.knobs).flatMap((values) => values.slice(0, 1));
+  // A user's cluster often reacts sooner than assumed, so a short plan would run out of adaptive faults.
+  const failovers = space.nodeCounts.length === 0 ? 12 : 4;
   const configure = (settings: PlanRequest): SearchSpace => {
     const failoverS = settings.failoverS ?? space.failoverMs / 1000;
-    const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(4 * failoverS));
+    const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(failovers * failoverS));
     return withFlags(onCluster(space, { ...settings, mode: mode.name, nodes }), { timeLimitS });
   };
   const base = configure(applyKnobs(knobs, space.fixed));
