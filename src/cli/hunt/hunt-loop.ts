@@ -308,11 +308,14 @@ export class HuntLoop {
   }
 }
 
-/** Returns the values of the knobs that the request has set. */
+/** Returns the values of the knobs that the request has set. A value that is part of a longer one does not count. */
 function listKnobs(request: PlanRequest, { knobs }: SearchSpace): string[] {
   const words = ` ${[...(request.args ?? []), ...(request.options ?? [])].join(' ')} `;
-  const settings = Object.values(knobs)
-    .flat()
-    .map(({ args = [], options = [] }) => [...args, ...options].join(' '));
-  return settings.filter((setting) => words.includes(` ${setting} `));
+  return Object.values(knobs).flatMap((values) =>
+    values
+      .map(({ args = [], options = [] }) => [...args, ...options].join(' '))
+      .filter((setting) => words.includes(` ${setting} `))
+      .toSorted((a, b) => b.length - a.length)
+      .slice(0, 1),
+  );
 }

@@ -7,7 +7,7 @@ import { existsSync, globSync, lstatSync, readFileSync, realpathSync, statSync }
 import { dirname, join } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { TarEntry } from '../cluster/docker/image/archive.ts';
+import { type TarEntry, withParents } from '../cluster/docker/image/archive.ts';
 import { installedPackages, listPackageFiles } from '../cluster/docker/image/installed-packages.ts';
 import * as machine from '../cluster/docker/image/machine-root.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
@@ -135,16 +135,6 @@ function copyPath(path: string): TarEntry[] {
         content: { link: realpathSync(at) },
       });
   return entries;
-}
-
-/** Adds the missing directories and sorts by path. Of two entries for one path, the later one stays. */
-function withParents(entries: readonly TarEntry[]): TarEntry[] {
-  const byPath = new Map(entries.map((entry) => [entry.path, entry]));
-  // The loop also visits the directories that it adds.
-  for (const path of byPath.keys())
-    if (path.includes('/') && !byPath.has(dirname(path)))
-      byPath.set(dirname(path), { path: dirname(path), content: { directory: true } });
-  return [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Yields the "newc" format that the kernel unpacks. Every file belongs to root and has the time 0. */

@@ -24,14 +24,17 @@ export interface TarEntry {
  * same entries always give the same bytes.
  */
 export function createArchive(entries: readonly TarEntry[]): AsyncIterable<Uint8Array> {
-  const byPath = new Map<string, TarEntry>();
-  for (const entry of entries) {
-    for (let path = dirname(entry.path); path !== '.'; path = dirname(path))
-      if (!byPath.has(path)) byPath.set(path, { path, content: { directory: true } });
-    byPath.set(entry.path, entry);
-  }
-  const sorted = [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
-  return create({}, sorted.map(toWriteEntry));
+  return create({}, withParents(entries).map(toWriteEntry));
+}
+
+/** Adds the missing directories and sorts by path. Of two entries for one path, the later one stays. */
+export function withParents(entries: readonly TarEntry[]): TarEntry[] {
+  const byPath = new Map(entries.map((entry) => [entry.path, entry]));
+  // The loop also visits the directories that it adds.
+  for (const path of byPath.keys())
+    if (path.includes('/') && !byPath.has(dirname(path)))
+      byPath.set(dirname(path), { path: dirname(path), content: { directory: true } });
+  return [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 function toWriteEntry({ path, content, mode }: TarEntry): WriteEntry {
