@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
+import { Definite } from '../src/harness/target-api.ts';
 import type { NodeInfo, Program } from '../src/harness/target.ts';
 import { loadUrlTarget } from '../src/harness/target/url-target.ts';
 import nats from './nats.ts';
+import { type Context, invoke } from './nats/operations.ts';
+import { getStreams } from './nats/streams.ts';
 
 const places = [{ name: 'n1', host: '127.0.0.1', ports: { client: 1, route: 2 } }];
 const node = { name: 'n1', dataDir: '/data', places } as unknown as NodeInfo;
@@ -31,4 +34,20 @@ test.each([
   ['tls://127.0.0.1?replicas=6', 'Invalid replicas'],
 ])('rejects %s', async (address, message) => {
   await expect(loadUrlTarget({ address })).rejects.toThrow(message);
+});
+
+test.each([
+  [10_071, true],
+  [10_164, true],
+  [10_008, false],
+])('whether error %i of a compare-and-set is definite: %s', async (code, isDefinite) => {
+  const current = { message: { seq: 1, data: btoa('1') } };
+  const rejection = { error: { description: 'rejected', err_code: code } };
+  const request = async (subject: string): Promise<object> => ({
+    json: () => (subject.startsWith('$JS.API.') ? current : rejection),
+  });
+  const context = { connection: { request }, streams: getStreams(node) } as unknown as Context;
+  const cas = invoke(context, { f: 'cas', key: 0, value: [1, 2] }, AbortSignal.timeout(1000));
+  await expect(cas).rejects.toThrow(isDefinite ? 'conflict' : 'rejected');
+  await expect(cas).rejects.toSatisfy((error) => error instanceof Definite === isDefinite);
 });

@@ -16,6 +16,8 @@ export const ERROR_CODES = {
   noMessage: 10_037,
   noStream: 10_059,
   wrongLastSequence: 10_071,
+  /** NATS 2.11 and later reject a conditional write with this code while another write to its key is in flight. */
+  concurrentWrite: 10_164,
 } as const;
 
 /** An error response of the JetStream API. */

@@ -64,7 +64,9 @@ async function compareAndSet(context: Context, op: Op): Promise<void> {
   headers.set('Nats-Expected-Last-Subject-Sequence', String(revision));
   await publish(context, context.streams.bucket, { ...op, value: next }, headers).catch(
     (error: unknown) => {
-      throw hasCode(error, 'wrongLastSequence') ? new Definite('conflict') : error;
+      // NATS's Go client reports both codes as a revision mismatch, so applications rely on both being definite.
+      const isConflict = hasCode(error, 'wrongLastSequence') || hasCode(error, 'concurrentWrite');
+      throw isConflict ? new Definite('conflict') : error;
     },
   );
 }
