@@ -50,7 +50,9 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     args: ['--target', 'nats'],
     budget: '8m',
     bugs: [/^nonlinearizable-updates: lost update$/],
-    others: /^(?:nonlinearizable-updates|monotonic-reads)$/,
+    // docs/reference/targets.md lists these defects. A log whose replicas diverge has the last five signatures at once.
+    others:
+      /^(?:nonlinearizable-updates|monotonic-reads|lost|lost-write|duplicate|inconsistent-offsets|int-poll-skip)$/,
   },
   patroni: {
     args: ['--compose', flags.patroni, '--address', 'postgres://postgres@haproxy/postgres'],

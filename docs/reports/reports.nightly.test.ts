@@ -15,16 +15,17 @@ const minio = findProgram({
   package: 'minio-server',
   folders: ['/opt/minio-server/bin'],
 });
+const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
-async function runScript(script: string, program = server): Promise<string[]> {
+async function runScript(script: string, program = server, shell = 'sh'): Promise<string[]> {
   const source = await readFile(new URL(script, import.meta.url), 'utf8'); // The user nobody cannot read the file.
   // The scripts' ports are in the ephemeral range, where a connection of another test may hold them.
   const ports = await freePorts('127.0.0.1', 3);
   const text = source.replaceAll(/\b5410([1-3])\b/g, (_, n: string) => `${ports[Number(n) - 1]}`);
   const env = { ...process.env, PATH: `${dirname(program as string)}:${process.env['PATH']}` };
   const user = process.getuid?.() === 0 ? NOBODY : {};
-  const { stdout } = await promisify(execFile)('sh', ['-c', text], { cwd: '/', env, ...user });
+  const { stdout } = await promisify(execFile)(shell, ['-c', text], { cwd: '/', env, ...user });
   return stdout.trim().split('\n').slice(1);
 }
 
@@ -57,4 +58,14 @@ test.skipIf(minio === undefined)('a versioned bucket of MinIO hides a write', as
     'unversioned: conditional PUT 200, plain PUT 200, GET returns plain',
     'versioned: conditional PUT 200, plain PUT 200, GET returns conditional',
   ]);
+});
+
+// The deposed leader may step down before it reads the write, so its rejection is optional.
+test.skipIf(nats === undefined)('a deposed NATS leader may reject a committed write', async () => {
+  const output = (await runScript('nats-rejected-write.sh', nats, 'bash')).join('\n');
+  const [control, deposed] = output.split('\ndeposed');
+  expect(control).toMatch(/^control.*\n.*"seq":[1-9].*\n {2}the value is 'after'$/);
+  expect(deposed).toMatch(
+    /^.*\n(.*wrong last sequence.*\n)?.*"seq":[1-9].*\n {2}the value is 'after'$/,
+  );
 });
