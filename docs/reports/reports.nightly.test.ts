@@ -60,12 +60,19 @@ test.skipIf(minio === undefined)('a versioned bucket of MinIO hides a write', as
   ]);
 });
 
-// The deposed leader may step down before it reads the write, so its rejection is optional.
-test.skipIf(nats === undefined)('a deposed NATS leader may reject a committed write', async () => {
-  const output = (await runScript('nats-rejected-write.sh', nats, 'bash')).join('\n');
-  const [control, deposed] = output.split('\ndeposed');
-  expect(control).toMatch(/^control.*\n.*"seq":[1-9].*\n {2}the value is 'after'$/);
-  expect(deposed).toMatch(
-    /^.*\n(.*wrong last sequence.*\n)?.*"seq":[1-9].*\n {2}the value is 'after'$/,
-  );
-});
+// The deposed leader may step down before it reads the write, so the script gets several attempts.
+test.skipIf(nats === undefined)(
+  'a deposed NATS leader rejects a committed write',
+  { timeout: 600_000 },
+  async () => {
+    let [control, deposed] = ['', ''];
+    for (let attempt = 0; attempt < 8 && !deposed.includes('wrong last sequence'); attempt++) {
+      const output = await runScript('nats-rejected-write.sh', nats, 'bash');
+      [control = '', deposed = ''] = output.join('\n').split('\ndeposed');
+      expect(control).toMatch(/^control.*\n.*"seq":[1-9].*\n {2}the value is 'after'$/);
+    }
+    expect(deposed).toMatch(
+      /^.*\n.*wrong last sequence.*\n.*"seq":[1-9].*\n {2}the value is 'after'$/,
+    );
+  },
+);
