@@ -7,7 +7,7 @@ import { existsSync, globSync, lstatSync, readFileSync, realpathSync, statSync }
 import { dirname, join } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import { type TarEntry, withParents } from '../cluster/docker/image/archive.ts';
+import { type TarEntry, withParents } from '../cluster/docker/image/tar-entry.ts';
 import { installedPackages, listPackageFiles } from '../cluster/docker/image/installed-packages.ts';
 import * as machine from '../cluster/docker/image/machine-root.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';

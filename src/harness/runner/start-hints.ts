@@ -11,7 +11,7 @@ import { logTails } from './run-logs.ts';
 const HINT =
   "If the nodes cannot reach each other, add ports: ['peer'] to the target and take all addresses from node.places. The addresses in node.peers belong to proxies and differ on each node, which breaks systems whose nodes advertise or compare their addresses (docs/guides/your-system.md).";
 
-/** Adds the end of the node's log and the hint to the error of a cluster that did not become ready. Other errors are returned unchanged. */
+/** Adds the end of the node's log and the hint to the error of a cluster that did not become ready. */
 export function explainStartError(
   error: unknown,
   plan: Plan,

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
 import { UserError } from '../../../base/user-error.ts';
 import { HOST_ENTRIES, programFiles } from '../docker/image/program-files.ts';
-import type { TarEntry } from '../docker/image/archive.ts';
+import type { TarEntry } from '../docker/image/tar-entry.ts';
 import { findNetnsBlocker, type NetnsProbe } from '../netns/probe.ts';
 import type { RemoteHost } from './remote-host.ts';
 import type { HostProbe } from './inside/look.ts';

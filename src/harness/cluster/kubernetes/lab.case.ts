@@ -12,7 +12,8 @@ import { buffer } from 'node:stream/consumers';
 import { start } from '../../../cli/start.case.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Results } from '../../runner/results.ts';
-import { createArchive, type TarEntry } from '../docker/image/archive.ts';
+import { createArchive } from '../docker/image/archive.ts';
+import type { TarEntry } from '../docker/image/tar-entry.ts';
 import {
   machineRoot,
   resolveParent,

@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createArchive, type TarEntry } from './archive.ts';
+import { createArchive } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 let directory: string;
 beforeEach(() => {

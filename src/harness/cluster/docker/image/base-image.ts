@@ -9,7 +9,7 @@ import { toEngineError } from '../engine-errors.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
-import type { TarEntry } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 /** How long to wait for a registry's first response. */
 const REGISTRY_TIMEOUT_MS = 4_000;

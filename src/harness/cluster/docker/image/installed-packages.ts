@@ -6,7 +6,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from '
 import { dirname, join } from 'node:path';
 import { runTool } from '../../netns/tool.ts';
 import { resolveParent } from './machine-root.ts';
-import type { TarEntry } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 /** A package, as dpkg describes it. */
 export interface Package {

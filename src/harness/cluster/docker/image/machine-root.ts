@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
 import { findTool, runTool } from '../../netns/tool.ts';
 import { INSIDE } from '../inside-paths.ts';
-import type { TarEntry } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 const TOOLS = ['ip', 'tc', 'ss', 'mount', 'umount', 'sync'] as const;
 const IPTABLES = ['iptables', 'iptables-save', 'iptables-restore'] as const;

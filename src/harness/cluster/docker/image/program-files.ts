@@ -9,7 +9,7 @@ import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { AGENT_PATH, AGENT_SCRIPT } from '../../kubernetes/agent-script.ts';
 import { insidePath } from '../inside-paths.ts';
-import type { TarEntry } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 /** The source root of this file: `src`, or `dist/src` in a build. */
 export const SOURCE = fileURLToPath(new URL('../../../..', import.meta.url)).replace(/\/$/, '');

@@ -27,7 +27,7 @@ import {
 import { withImageLock } from './image-lock.ts';
 import { listPackageFiles, installedPackages } from './installed-packages.ts';
 import { usrMergeLinks, skeleton, withLibraries } from './machine-root.ts';
-import type { TarEntry } from './archive.ts';
+import type { TarEntry } from './tar-entry.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 type System = Pick<Target, 'name' | 'needs'>;
