@@ -19,7 +19,7 @@ test(
   "finds the bug of a user's target, and replays it after the snapshot is gone",
   { timeout },
   async () => {
-    const fuzz = `fuzz --exact --target examples/counter/target.ts --nodes 2 --nemesis none --ops 100 --store ${dir}`;
+    const fuzz = `fuzz --exact --target examples/counter/target.ts --nodes 2 --nemesis none --keys 1 --ops 300 --rate max --store ${dir}`;
     const first = await hermes(`${fuzz} --seed 1`);
     expect(first).toMatchObject({ valid: false, exact: { verified: true } });
     expect((await hermes(`${fuzz} --seed 2`)).traceHash).not.toBe(first.traceHash);
