@@ -38,3 +38,10 @@ test.each([
   const unrelated = new UserError('port 7100 is in use.');
   expect(explainStartError(unrelated, plan, context, logs)).toBe(unrelated);
 });
+
+test('an error to which nothing is added keeps its identity', () => {
+  const error = new UserError('n1 exited before it was ready (code 1).');
+  const plan = { ...PLAN, runtime: 'compose' } as unknown as Plan;
+  const context = { subject: SUBJECT } as unknown as PlanContext;
+  expect(explainStartError(error, plan, context, logs)).toBe(error);
+});

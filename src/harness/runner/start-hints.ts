@@ -23,8 +23,9 @@ export function explainStartError(
     return error;
   const tail = logTails(logDir)[error.message.replace(/ was not ready within.*/, '')] ?? [];
   const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
-  const hints = [error.hint, log, usesProxies(plan, context) && HINT];
-  return new UserError(error.message, hints.filter(Boolean).join('\n'));
+  const additions = [log, usesProxies(plan, context) && HINT].filter(Boolean);
+  if (additions.length === 0) return error;
+  return new UserError(error.message, [error.hint, ...additions].filter(Boolean).join('\n'));
 }
 
 /** Adds the hint to the verdict on a cluster that served nothing, or that did not serve even without faults. */
