@@ -26,10 +26,11 @@ export class KeyView extends ByteView {
   /** Returns whether the key's bytes also occur at offset `at` of `other`. */
   occursAt(other: DataView, at: number): boolean {
     const { data, start, length } = this;
-    let i = 0;
-    for (; i + 4 <= length; i += 4)
-      if (data.getInt32(start + i, true) !== other.getInt32(at + i, true)) return false;
-    for (; i < length; i++) if (data.getUint8(start + i) !== other.getUint8(at + i)) return false;
+    // Keys often share a prefix, so the comparison starts at the end.
+    let i = length;
+    for (; i >= 4; i -= 4)
+      if (data.getInt32(start + i - 4, true) !== other.getInt32(at + i - 4, true)) return false;
+    while (i-- > 0) if (data.getUint8(start + i) !== other.getUint8(at + i)) return false;
     return true;
   }
 

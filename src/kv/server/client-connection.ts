@@ -1,12 +1,12 @@
 /**
  * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
  * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
- * so that a client reads its own writes as with Redis. When too many requests are in flight on the connection or the
+ * so that a client reads its own writes as with Redis. Such a request is postponed, and later ones proceed. When too many requests are in flight on the connection or the
  * node, reading stops, which applies backpressure instead of returning errors. The reply to a GET, SET or INCR is encoded
  * as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
  */
 import type { Socket } from 'node:net';
-import type { Writer } from '../../base/bytes.ts';
+import { Writer } from '../../base/bytes.ts';
 import { isSameKey } from '../../base/key-view.ts';
 import { interpret } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
@@ -24,8 +24,8 @@ import {
 } from './client-request.ts';
 import type { ClientSession } from './client-session.ts';
 import { IN_REJECTED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
-import { type ReplyListener, ReusableRequest } from './reusable-request.ts';
-import { flushBuffer, newSendBuffer } from './send-buffer.ts';
+import { MAX_HELD_BYTES, type ReplyListener, ReusableRequest } from './reusable-request.ts';
+import { Channel, newSendBuffer } from './channel.ts';
 
 /** The interface of the server that a connection uses. */
 export interface Submitter {
@@ -51,9 +51,15 @@ export interface Submitter {
 export const MAX_PIPELINE = 512;
 /** A connection stops reading requests while more than this many reply bytes are unread by the client. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
+/** A stalled connection pauses its socket only beyond this many bytes, because pausing costs system calls. */
+const MAX_UNPARSED_BYTES = 16 * 1024;
 const MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
 /** Beyond this many buffered bytes, replies are left to `flush`, which shares its limit among the connections. */
 const MAX_EARLY_BYTES = 16 * 1024;
+
+/** The maximum number of requests that wait for an earlier one on their key while later requests are submitted. */
+const MAX_POSTPONED = 8;
+const HELD_BUFFER_BYTES = 4096;
 
 /** A request with commands that have not been submitted yet. */
 interface PartiallySubmittedRequest {
@@ -64,6 +70,7 @@ interface PartiallySubmittedRequest {
 
 export class ClientConnection implements ReplyListener {
   readonly session: ClientSession;
+  readonly #channel: Channel;
   readonly #socket: Socket;
   readonly #node: Submitter;
   readonly #parser = new RequestParser();
@@ -75,6 +82,9 @@ export class ClientConnection implements ReplyListener {
   /** The socket's `writableLength`, which is cached because it is needed for every request. */
   #unsentBytes = 0;
   #submitting: PartiallySubmittedRequest | undefined;
+  readonly #postponed: (PendingRequest & ClientRequest)[] = [];
+  /** The encoded replies that wait for earlier ones. */
+  #held: Writer | undefined;
   /** The number of in-flight commands of each kind (reads, blind writes, collection edits and other updates). */
   readonly #inFlight = [0, 0, 0, 0];
   readonly #conflicts: readonly number[];
@@ -84,20 +94,15 @@ export class ClientConnection implements ReplyListener {
   #dirty = false;
   #closed = false;
 
-  constructor(socket: Socket, session: ClientSession, node: Submitter) {
-    this.#socket = socket;
+  constructor(accepted: Socket, session: ClientSession, node: Submitter) {
+    this.#channel = new Channel(accepted, (chunk) => this.#receive(chunk));
+    const socket = (this.#socket = this.#channel.socket);
     this.session = session;
     this.#node = node;
     this.#conflicts = listConflicts(node);
     session.held = () => ({
       requests: this.#parser.bufferedBytes,
       replies: this.#out.length + socket.writableLength,
-    });
-    socket.setNoDelay(true);
-    socket.on('data', (piece: Uint8Array) => {
-      session.lastActiveMs = performance.now();
-      this.#parser.push(piece);
-      this.#read();
     });
     socket.on('drain', () => {
       this.#scheduleFlush();
@@ -107,12 +112,21 @@ export class ClientConnection implements ReplyListener {
     socket.on('close', () => this.#close());
   }
 
+  #receive(chunk: Uint8Array): void {
+    this.session.lastActiveMs = performance.now();
+    this.#parser.push(chunk);
+    this.#read();
+    if (this.#waiting && this.#parser.bufferedBytes > MAX_UNPARSED_BYTES) this.#socket.pause();
+  }
+
   /** Resumes reading after a stall. */
   resume(): void {
-    if (!this.#waiting || this.#closed) return;
+    if (this.#closed) return;
+    this.#submitPostponed();
+    if (!this.#waiting) return;
     this.#waiting = false;
-    this.#socket.resume();
     this.#read();
+    if (!this.#waiting) this.#socket.resume();
   }
 
   /**
@@ -123,9 +137,9 @@ export class ClientConnection implements ReplyListener {
     this.#dirty = false;
     if (this.#closed) return 0;
     this.#writeReady(maxBytes);
+    if (this.#first === undefined) this.#held?.reset();
     const bytesWritten = this.#out.length;
-    if (bytesWritten > 0)
-      this.#out = flushBuffer(this.#socket, this.#out, MAX_RETAINED_BUFFER_BYTES);
+    if (bytesWritten > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
     this.#unsentBytes = this.#socket.writableLength;
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
@@ -224,7 +238,6 @@ export class ClientConnection implements ReplyListener {
    */
   #stall(byOrder = false): void {
     this.#waiting = true;
-    this.#socket.pause();
     if (!byOrder && !this.#isFull()) this.#node.stalled(this);
   }
 
@@ -261,7 +274,20 @@ export class ClientConnection implements ReplyListener {
   #enqueue(single: PendingRequest & ClientRequest): void {
     this.#push(single);
     if (this.#canSubmit(single, single)) this.#submit(single, single);
+    else if (this.#postponed.length < MAX_POSTPONED) this.#postponed.push(single);
     else this.#submitting = { pending: single, requests: single.requests, next: 0 };
+  }
+
+  #submitPostponed(): void {
+    const postponed = this.#postponed;
+    for (let i = 0; i < postponed.length; i++) {
+      const single = postponed[i]!;
+      if (!this.#node.hasCapacity()) return this.#node.stalled(this);
+      if (!this.#canSubmit(single, single)) continue;
+      postponed.copyWithin(i, i + 1).pop();
+      i--;
+      this.#submit(single, single);
+    }
   }
 
   /** Submits the next command of a request. Returns false if it must wait for an earlier one. */
@@ -281,6 +307,9 @@ export class ClientConnection implements ReplyListener {
 
   /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
   #canSubmit({ command }: ClientRequest, pending: PendingRequest): boolean {
+    const postponed = this.#postponed;
+    for (let i = 0; i < postponed.length && postponed[i] !== pending; i++)
+      if (isSameKey(postponed[i]!.command.key, command.key)) return false;
     const conflicts = this.#conflicts[pending.order] as number;
     if ((this.#classesInFlight() & conflicts) === 0) return true;
     for (let earlier = this.#first; earlier !== undefined; earlier = earlier.next) {
@@ -331,11 +360,18 @@ export class ClientConnection implements ReplyListener {
     return out;
   }
 
+  heldReplies(): Writer {
+    // A full buffer is replaced, because requests may still refer to it.
+    if (this.#held === undefined || this.#held.length > HELD_BUFFER_BYTES - 2 * MAX_HELD_BYTES)
+      this.#held = new Writer(HELD_BUFFER_BYTES);
+    return this.#held;
+  }
+
   /** Handles a completed command, which may unblock the commands that wait for it. */
   decided(pending: PendingRequest): void {
     this.#inFlight[pending.order] = (this.#inFlight[pending.order] as number) - 1;
     this.#completePart(pending);
-    if (this.#waiting && !this.#closed) this.#node.stalled(this);
+    if ((this.#waiting || this.#postponed.length > 0) && !this.#closed) this.#node.stalled(this);
   }
 
   /**

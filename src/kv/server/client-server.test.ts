@@ -175,6 +175,16 @@ test.each([
   },
 );
 
+test('a request that waits for an earlier one on its key does not delay those on other keys', async () => {
+  const lab = createHarness();
+  const socket = await lab.open();
+  const commands = ['SET a 1', 'GET a', 'GET b', 'SET a 2', 'SET c 1', 'GET a'];
+  const all = replies(socket, commands.length);
+  socket.write(Buffer.concat(commands.map((command) => encodeRequest(command.split(' ')))));
+  expect(text((await all)[2])).toBe('of b');
+  expect(lab.batches).toEqual([3, 1, 1, 1]);
+});
+
 test.each([
   [false, [1, 1, 1, 1, 1, 1]],
   [true, [3, 2, 1]],

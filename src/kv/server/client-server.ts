@@ -130,11 +130,13 @@ export class ClientServer implements Submitter {
       this.#dirty = [...dirtyConnections.slice(flushedCount), ...this.#dirty];
       this.#options.wake();
     }
-    this.#resumeStalled();
+    this.resumeStalled();
     return bytesWritten;
   }
 
-  #resumeStalled(): void {
+  /** Lets the connections submit the requests that waited for capacity or for earlier requests. */
+  resumeStalled(): void {
+    if (this.#stalled.size === 0) return;
     for (const connection of this.#stalled) {
       if (!this.hasCapacity()) return;
       this.#stalled.delete(connection);
@@ -183,7 +185,9 @@ export class ClientServer implements Submitter {
     this.#options.wake();
   }
 
-  #server(server: Server = createServer((socket) => this.#accept(socket))): Server {
+  #server(
+    server: Server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket)),
+  ): Server {
     server.maxConnections = MAX_CONNECTIONS;
     this.#servers.push(server);
     return server;

@@ -32,6 +32,8 @@ export class HostEffects implements Effects<unknown, unknown> {
   trace: ReplicaTrace | undefined;
   /** The local time of the current step. */
   nowUs = 0;
+  /** Whether the state machine may skip events other than those that are always logged. */
+  quiet = false;
   readonly #options: HostEffectsOptions;
   readonly #log: Log;
   readonly #codec: MachineCodec;
@@ -45,9 +47,10 @@ export class HostEffects implements Effects<unknown, unknown> {
     this.#links = options.links;
   }
 
-  /** Whether the state machine may skip events other than those that are always logged. */
-  get quiet(): boolean {
-    return this.#log.verbosity === 0 && this.trace === undefined;
+  /** Prepares for steps at this local time. */
+  begin(nowUs: number): void {
+    this.nowUs = nowUs;
+    this.quiet = this.#log.verbosity === 0 && this.trace === undefined;
   }
 
   send(to: NodeId, message: unknown, position?: number): void {

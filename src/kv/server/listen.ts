@@ -57,7 +57,9 @@ export async function listenOnSocket(server: Server, path: string): Promise<void
 /** A unix socket that is bound before the replica can serve. Connections wait until `serve` is called. */
 export class EarlyListener {
   readonly #waiting: Socket[] = [];
-  readonly #server = createServer((socket) => this.#waiting.push(socket.on('error', () => {})));
+  readonly #server = createServer({ pauseOnConnect: true }, (socket) =>
+    this.#waiting.push(socket.on('error', () => {})),
+  );
 
   static async open(path: string): Promise<EarlyListener> {
     const listener = new EarlyListener();

@@ -5,6 +5,9 @@
  * the check phase, the state machine receives the remaining inputs and then the due timers, and its effects are flushed:
  * one write per peer and client, and one group commit for the disk. After a process pause, everything that waited in
  * the sockets is therefore read before any timer fires.
+ *
+ * Borrowed messages that may validate a key are applied at once, and inputs that make reads wait are applied last, so that
+ * reads find a hot key valid in between. Any order is correct, because the inputs are concurrent.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { NodeRef } from '../../base/operation.ts';
@@ -36,6 +39,8 @@ export interface MachineLoopOptions {
   readonly clock: Clock;
   readonly effects: HostEffects;
   readonly opTimeoutMs: number;
+  /** Enqueues the requests that waited for the responses so far, so that they join the same batch. */
+  readonly resume: () => void;
   /** Writes what the effects of a batch have buffered. */
   readonly flush: () => void;
 }
@@ -55,10 +60,14 @@ export class MachineLoop {
    */
   #cachedUs: number | undefined;
   #inputs: QueuedInput[] = [];
-  /** The empty list that replaces `#inputs` while those are applied. */
+  #lateInputs: QueuedInput[] = [];
+  /** The empty list that replaces either list while its inputs are applied. */
   #spareInputs: QueuedInput[] = [];
   /** One input for each position in a group, if the protocol accepts borrowed messages. */
   readonly #reusableInputs: readonly ReusableInput[];
+  #reusedCount = 0;
+  /** The last chunk after whose arrival the clock has been read. */
+  #chunk: object | undefined;
   #batchScheduled = false;
   /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
   #isStepping = false;
@@ -79,7 +88,7 @@ export class MachineLoop {
   boot(incarnation: number, stored: readonly Uint8Array[], records: readonly unknown[]): void {
     const { config, clock, effects } = this.#options;
     const former = this.state;
-    effects.nowUs = clock.nowUs();
+    effects.begin(clock.nowUs());
     this.#incarnation = incarnation;
     this.phase = 'running';
     this.#beginTrace({ records: stored, reborn: former !== undefined });
@@ -101,21 +110,45 @@ export class MachineLoop {
     this.#effects.trace?.machine.end(this.state);
   }
 
-  /** Returns an input that may be overwritten and then enqueued next, or undefined if none is available. */
+  /** Returns an input that may be overwritten and then delivered, or undefined if none is available. */
   reusableInput(): ReusableInput | undefined {
-    return this.#reusableInputs[this.#inputs.length];
+    return this.#reusableInputs[this.#reusedCount];
+  }
+
+  /** Applies the input that `reusableInput` returned, unless it must wait. `chunk` is the buffer in which it arrived. */
+  deliver(input: ReusableInput, chunk: object): void {
+    if (this.phase !== 'running' || this.#protocol.inPlace!.blocksReads(input)) {
+      this.#reusedCount++;
+      return this.enqueue(input);
+    }
+    if (chunk !== this.#chunk) {
+      this.#chunk = chunk;
+      this.#readClock();
+      this.wake();
+    }
+    this.#apply(input, this.#effects.nowUs);
+  }
+
+  /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
+  #readClock(): number {
+    this.#effects.begin(this.#cachedUs ?? this.#options.clock.nowUs());
+    return this.#effects.nowUs;
   }
 
   enqueue(input: QueuedInput): void {
-    this.#inputs.push(input);
+    const isLate = this.#protocol.inPlace?.blocksReads(input) === true;
+    const length = (isLate ? this.#lateInputs : this.#inputs).push(input);
     if (!this.#batchScheduled) this.wake();
-    if (this.#inputs.length >= GROUP_SIZE && !this.#isStepping && this.phase === 'running')
-      this.#applyInputs();
+    if (this.#isStepping) return;
+    if (this.#lateInputs.length >= GROUP_SIZE) this.#applyAll();
+    else if (length >= GROUP_SIZE) this.#applyEarly();
   }
 
   /** Discards the queued inputs that were meant for the previous incarnation, which are all but those of clients. */
   dropStaleInputs(): void {
-    this.#inputs = this.#inputs.filter(({ kind }) => kind === 'request' || kind === 'gone');
+    const isClients = ({ kind }: QueuedInput): boolean => kind === 'request' || kind === 'gone';
+    this.#inputs = this.#inputs.filter(isClients);
+    this.#lateInputs = this.#lateInputs.filter(isClients);
   }
 
   /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */
@@ -139,18 +172,34 @@ export class MachineLoop {
   }
 
   #processBatch(): void {
-    this.#batchScheduled = false;
     if (this.phase === 'stopped') return;
-    if (this.phase === 'running') this.#applyInputs();
+    this.#applyEarly();
+    this.#options.resume();
+    this.#applyAll();
     if (this.phase === 'running') this.#fireTimers();
+    this.#batchScheduled = false;
+    if (this.phase === 'running' && this.#inputs.length + this.#lateInputs.length > 0) this.wake();
     this.#options.flush();
   }
 
-  /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
-  #applyInputs(): void {
+  #applyEarly(): void {
+    if (this.phase !== 'running' || this.#inputs.length === 0) return;
     const inputs = this.#inputs;
     this.#inputs = this.#spareInputs;
-    const nowUs = (this.#effects.nowUs = this.#cachedUs ?? this.#options.clock.nowUs());
+    this.#applyInputs(inputs);
+  }
+
+  #applyAll(): void {
+    this.#applyEarly();
+    if (this.phase !== 'running') return;
+    const inputs = this.#lateInputs;
+    this.#lateInputs = this.#spareInputs;
+    this.#applyInputs(inputs);
+    this.#reusedCount = 0;
+  }
+
+  #applyInputs(inputs: QueuedInput[]): void {
+    const nowUs = this.#readClock();
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
     if (inputs.length > 1) this.#protocol.inPlace?.prefetch(this.state, inputs);
     for (let i = 0; i < inputs.length && this.phase === 'running'; i++) {

@@ -63,7 +63,7 @@ async function serve(
   stdinEnd: Promise<void> | undefined,
 ): Promise<ReplicaExit> {
   const { id, dataDir } = options;
-  if (options.protocol.inPlace !== undefined) avoidFullCollections();
+  if (options.protocol.inPlace !== undefined) tuneForBorrowedInputs();
   const log = openLog(nodeName(id), options.verbosity);
   const stopRequested = Promise.race([
     waitForSignal('SIGTERM'),
@@ -115,9 +115,11 @@ async function serve(
 /**
  * Lets the heap grow to four times its live size, the largest factor that V8 chooses by itself. For a process that hardly
  * allocates, V8 sets a limit so close to the live size that receive buffers cause a full collection every second or two.
+ * Doubling the inlining limit saves an eighth of each step, whereas higher limits make recompilation too slow.
  */
-function avoidFullCollections(): void {
+function tuneForBorrowedInputs(): void {
   setFlagsFromString('--heap-growing-percent=300');
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=2000');
 }
 
 function waitForSignal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {

@@ -27,7 +27,8 @@ import {
   readPing,
   type Side,
 } from '../../harness/wire/link-control.ts';
-import { flushBuffer } from './send-buffer.ts';
+import { Channel } from './channel.ts';
+import type { HostPort } from './listen.ts';
 
 /** The cluster name and secret that both ends must share, and the identity of this end. */
 export interface LinkIdentity {
@@ -65,6 +66,7 @@ const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
 
 export class PeerConnection {
   readonly side: Side;
+  readonly #channel: Channel;
   readonly #socket: Socket;
   readonly #identity: LinkIdentity;
   readonly #events: ConnectionEvents;
@@ -80,8 +82,14 @@ export class PeerConnection {
   /** The round-trip time of the last PING, in µs. */
   roundTripUs: number | undefined;
 
-  constructor(socket: Socket, side: Side, identity: LinkIdentity, events: ConnectionEvents) {
-    this.#socket = socket;
+  constructor(
+    source: Socket | HostPort,
+    side: Side,
+    identity: LinkIdentity,
+    events: ConnectionEvents,
+  ) {
+    this.#channel = new Channel(source, (chunk) => this.#data(chunk));
+    const socket = (this.#socket = this.#channel.socket);
     this.side = side;
     this.#identity = identity;
     this.#events = events;
@@ -95,8 +103,6 @@ export class PeerConnection {
       if (kind >= PROTOCOL_KIND && this.#state === 'up') this.#onMessage(kind, bytes, start, end);
       else this.#frame(kind, bytes, start, end);
     }, HANDSHAKE_BYTES);
-    socket.setNoDelay(true);
-    socket.on('data', (piece) => this.#data(piece));
     socket.on('error', () => this.close());
     socket.on('close', () => this.close());
     if (side === 'dialler')
@@ -127,7 +133,7 @@ export class PeerConnection {
 
   /** Sends the contents of `w`, and returns an empty buffer for the next frames. */
   flush(w: Writer): Writer {
-    return flushBuffer(this.#socket, w, MAX_RETAINED_BUFFER_BYTES);
+    return this.#channel.flush(w, MAX_RETAINED_BUFFER_BYTES);
   }
 
   ping(): void {

@@ -8,7 +8,7 @@
  * A node that joins a running cluster has the highest id and therefore dials all others. They accept any node that
  * knows the secret, even if its id was not configured.
  */
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
@@ -23,7 +23,7 @@ import {
   PeerConnection,
   type Rejection,
 } from './peer-connection.ts';
-import { newSendBuffer } from './send-buffer.ts';
+import { newSendBuffer } from './channel.ts';
 
 /** The link timeouts in ms, before scaling. */
 export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 2000 } as const;
@@ -132,7 +132,7 @@ export class PeerLinks {
   /** Starts listening and dialling. Throws a `UserError` if the port is in use. */
   async open(): Promise<void> {
     if (this.#options.listen !== undefined) {
-      const server = createServer((socket) => this.#accept(socket));
+      const server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket));
       await listenOn(server, this.#options.listen, 'replicas');
       this.#server = server;
     }
@@ -264,12 +264,12 @@ export class PeerLinks {
    * out.
    */
   #handshake(
-    socket: Socket,
+    source: Socket | HostPort,
     side: Side,
     attempts: Set<PeerConnection>,
     hello: ConnectionEvents['hello'],
   ): void {
-    const connection = new PeerConnection(socket, side, this.#identity, {
+    const connection = new PeerConnection(source, side, this.#identity, {
       hello,
       up: (current) => {
         clearTimeout(expiry);
@@ -321,8 +321,7 @@ export class PeerLinks {
       LINK_TIMING.redialMs * this.#options.timeScale * (0.75 + Math.random() / 2);
     link.redial = setTimeout(() => this.#dial(link), redialDelayMs);
     if (link.claimed !== undefined) return;
-    const socket = connect({ ...address, noDelay: true });
-    this.#handshake(socket, 'dialler', link.attempts, (current, from) =>
+    this.#handshake(address, 'dialler', link.attempts, (current, from) =>
       this.#checkOutbound(link, current, from),
     );
   }

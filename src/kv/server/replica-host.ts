@@ -93,6 +93,7 @@ export class ReplicaHost implements Replica {
       clock: this.#clock,
       effects: this.#effects,
       opTimeoutMs: options.opTimeoutMs,
+      resume: () => this.#clients.resumeStalled(),
       flush: () => this.#flush(),
     });
   }
@@ -276,8 +277,10 @@ export class ReplicaHost implements Replica {
         from: nodeName(from.id),
         message: this.#protocol.show(message),
       });
-    if (isBorrowed) reusable.from = from;
-    this.#loop.enqueue(isBorrowed ? reusable : { kind: 'message', from, message });
+    if (isBorrowed) {
+      reusable.from = from;
+      this.#loop.deliver(reusable, bytes);
+    } else this.#loop.enqueue({ kind: 'message', from, message });
     return true;
   }
 

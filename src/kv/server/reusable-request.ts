@@ -3,7 +3,7 @@
  * and the reply is normally written to the connection's buffer as soon as the state machine responds.
  */
 import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
-import { Writer } from '../../base/bytes.ts';
+import type { Writer } from '../../base/bytes.ts';
 import type { Result } from '../../base/operation.ts';
 import { Pool } from '../../base/pool.ts';
 import { mayBeCollection } from '../codec/value-kind.ts';
@@ -20,8 +20,8 @@ import {
   type PendingRequest,
 } from './client-request.ts';
 
-/** A longer value is copied if its reply has to wait, so that idle requests do not hold large buffers. */
-const MAX_HELD_BYTES = 256;
+/** A longer value is copied instead of encoded if its reply has to wait. */
+export const MAX_HELD_BYTES = 256;
 
 const RESULT_WRITERS = { get: asString, set: asDone, add: asInteger } as const;
 
@@ -31,6 +31,8 @@ export interface ReplyListener extends CompletionListener {
    * returns undefined and has no effect.
    */
   replyNow(request: PendingRequest): Writer | undefined;
+  /** Returns the buffer to which a reply must be appended if it waits for earlier ones. */
+  heldReplies(): Writer;
 }
 
 const requests = new Pool((slot) => new ReusableRequest(slot));
@@ -45,9 +47,8 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
   next: PendingRequest | undefined = undefined;
   #listener: ReplyListener | undefined = undefined;
   #version: RespVersion = 2;
-  /** A reply that waits for earlier ones is either a result or already encoded. */
+  /** A reply that waits for earlier ones is either a result, or already encoded and viewed in place of the key. */
   #result: Result | undefined = undefined;
-  #held: Writer | undefined = undefined;
 
   constructor(slot: number) {
     super();
@@ -106,15 +107,16 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
     }
     if (value !== null && value.length > MAX_HELD_BYTES)
       return this.take({ type: 'value', value: retainBytes(value) });
-    this.#held ??= new Writer(64);
-    this.#held.reset();
-    this.#writeValue(this.#held, value);
+    const held = listener.heldReplies();
+    const start = held.length;
+    this.#writeValue(held, value);
+    this.moveTo(held.dataView, start, held.length - start);
     listener.decided(this);
   }
 
   write(w: Writer): void {
     const result = this.#result;
-    if (result === undefined) w.copy(this.#held!.dataView, 0, this.#held!.length);
+    if (result === undefined) w.copy(this.data, this.start, this.length);
     else RESULT_WRITERS[this.f](w, result, this.#version);
     // The host fails all requests when an incarnation ends, including those that are still queued for the next one.
     if (result?.type === 'error') this.abandon();

@@ -25,6 +25,7 @@ export const RANDOMIZED_OPTIONS = [
   'batchRmws',
   'batchWrites',
   'turns',
+  'x5',
 ] as const;
 
 /** Checks a history with both the production checkers and the test's reference search, which must agree. */

@@ -18,7 +18,15 @@ import {
 import type { ScenarioLimits } from './scenario.case.ts';
 import type { World } from './world.ts';
 
-const COUNTED = ['replays', 'doomed', 'helps', 'retransmissions', 'coalesced', 'aborted'] as const;
+const COUNTED = [
+  'replays',
+  'doomed',
+  'helps',
+  'retransmissions',
+  'coalesced',
+  'aborted',
+  'supersededReads',
+] as const;
 
 /** Counts the situations that the runs covered, to show that passing them is meaningful. */
 class Coverage {

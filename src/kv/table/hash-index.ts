@@ -1,12 +1,13 @@
 /**
  * Maps hashes to row numbers by linear probing. The index is split into shards that grow independently, so that growing
- * it never pauses a replica for longer than it takes to rehash one 256th of the keys.
+ * it never pauses a replica for longer than it takes to rehash one 32nd of the keys. More shards would not stay in
+ * the processor's cache.
  */
 import type { KeyView } from '../../base/key-view.ts';
 
 export const NO_ROW = -1;
 
-const SHARD_BITS = 8;
+const SHARD_BITS = 5;
 const INITIAL_SLOTS = 4;
 const MAX_LOAD = 0.75;
 /** A slot is a hash and its row number plus one, or two zeros. All empty shards share this one, which is never written. */

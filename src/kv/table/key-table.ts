@@ -250,9 +250,11 @@ export class KeyTable implements RowMatcher {
     const inlineBytes = at - start;
     const oldLength = view.getInt32(at + VALUE_LENGTH, true);
     if (oldLength > inlineBytes) this.#release(view.getInt32(start, true), oldLength);
-    view.setInt32(at + VALUE_LENGTH, value === null ? ABSENT : value.length, true);
+    // V8 does not inline a `DataView` method whose arguments branch.
+    const length = value === null ? ABSENT : value.length;
+    view.setInt32(at + VALUE_LENGTH, length, true);
     if (value === null) return;
-    if (value.length <= inlineBytes) write(bytes, view, start, value);
+    if (length <= inlineBytes) write(bytes, view, start, value);
     else view.setInt32(start, this.#store(value), true);
   }
 

@@ -141,12 +141,9 @@ export function decodeInPlace(
 function readUint(data: DataView, at: number, end: number): number {
   if (at >= end) return -1;
   const first = data.getUint8(at);
-  return first < 0x80 ? (first << 3) | 1 : readLongUint(data, at, end);
-}
-
-function readLongUint(data: DataView, at: number, end: number): number {
-  let value = 0;
-  for (let i = 0; i < 4 && at + i < end; i++) {
+  if (first < 0x80) return (first << 3) | 1;
+  let value = first & 0x7f;
+  for (let i = 1; i < 4 && at + i < end; i++) {
     const byte = data.getUint8(at + i);
     value |= (byte & 0x7f) << (7 * i);
     if (byte < 0x80) return (value << 3) | (i + 1);

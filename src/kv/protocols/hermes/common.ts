@@ -18,6 +18,7 @@ const IN_PLACE: NonNullable<Protocol['inPlace']> = {
   createMessage: () => new ReusableMessage(),
   decode: decodeInPlace,
   encode: encodeKeyMessage,
+  blocksReads,
   prefetch,
 };
 
@@ -36,21 +37,26 @@ export const COMMON = {
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 
-/** Prefetches the rows that the inputs will read. The key of an ACK or a VAL is normally in use already. */
+function blocksReads(input: Input<{ readonly kind: string }, unknown, CommandLike>): boolean {
+  if (input.kind === 'request') return input.command.f !== 'get';
+  // A disconnection must not overtake its request.
+  if (input.kind !== 'message') return input.kind === 'gone';
+  return input.message instanceof ReusableMessage && input.message.kind === 'INV';
+}
+
+/** Prefetches the rows that the inputs will read. */
 function prefetch(
   { core }: CoreHolder,
   inputs: readonly Input<{ readonly kind: string }, unknown, CommandLike>[],
 ): void {
   const { keys } = core;
-  let inUseCount = 0;
   for (let i = 0; i < inputs.length; i++) {
     const input = inputs[i]!;
     if (input.kind === 'request') keys.expect(input.command.key);
-    else if (input.kind !== 'message' || !(input.message instanceof ReusableMessage)) continue;
-    else if (input.message.kind === 'INV') keys.expect(input.message.key);
-    else inUseCount++;
+    else if (input.kind === 'message' && input.message instanceof ReusableMessage)
+      keys.expect(input.message.key);
   }
-  keys.prefetch(inUseCount);
+  keys.prefetch();
 }
 
 /** Returns a node's state for a key, for the divergence check and for display. */

@@ -54,4 +54,10 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '2-r11-turns-retry-e1-rem1', states: 5219 },
   { name: '2-w30-r01-turns-retry', states: 257_028 },
   { name: '3-r110-turns-retry', states: 11_380 },
+  { name: '2-w21-x1-x5', states: 5455 },
+  { name: '2-w11-r11-x1-x3-x5', states: 43_970 },
+  { name: '2-w21-rem1-x1-x5', states: 59_939 },
+  { name: '2-w11-rst1-x1-x5', states: 14_560 },
+  { name: '3-w110-x1-x5', states: 71_386 },
+  { name: '3-w010-r101-x1-x5', states: 662_520 },
 ];

@@ -19,6 +19,7 @@ import {
   setValue,
   touch,
 } from './state.ts';
+import { retainVersion, serveSupersededReads } from './superseded-reads.ts';
 import { type MutableTs, type Ts, ZERO, copyTs, virtualId } from './timestamp.ts';
 import { onClaim, releaseClaim } from './turns.ts';
 import { listClients, setClients } from './update-clients.ts';
@@ -70,6 +71,7 @@ function issue(
     client.attempts++;
   }
   if (s.out.quiet !== true) emitIssue(s, rec, pending, copyTs(ts), retainBytes(value));
+  retainVersion(s, rec);
   rec.ts = ts;
   setValue(s, rec, value);
   broadcastUpdate(s, installed, rec, pending);
@@ -117,7 +119,8 @@ const NEXT_TS: MutableTs = copyTs(ZERO);
 function nextTs(s: Core, installed: InstalledView, base: Ts, step: number): Ts {
   const k = s.options.o2 && s.random !== undefined ? s.random.below(s.options.virtualIds) : 0;
   NEXT_TS.v = base.v + step;
-  NEXT_TS.c = virtualId(s.self.id, k);
+  // Without the conversion, V8 would box this field in every timestamp.
+  NEXT_TS.c = virtualId(s.self.id, k) | 0;
   NEXT_TS.g = s.bugs['no-generation'] ? 1 : installed.gen;
   return NEXT_TS;
 }
@@ -252,8 +255,11 @@ function complete(s: Core, installed: InstalledView, rec: KeyRecord, pending: Pe
     emitEvent(s, 'acknowledged', rec, pending.ts);
   if (!current) {
     setState(s, rec, rec.state, undefined);
-    // O1: the key already has a higher timestamp, so the VAL can be omitted.
-    if (!s.options.o1 && !pending.sup) sendVal(s, installed, rec, pending.ts);
+    // O1: the key already has a higher timestamp, so only the waiting reads of X5 need the VAL.
+    if (!pending.sup && (!s.options.o1 || s.options.x5)) {
+      sendVal(s, installed, rec, pending.ts);
+      serveSupersededReads(s, rec, pending.ts);
+    }
     if (s.bugs['validate-current']) validate(s, installed, rec);
   } else if (pending.sup) {
     // some member never held this timestamp, so it must not be read or used as a base version.

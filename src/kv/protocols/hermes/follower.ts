@@ -18,6 +18,7 @@ import {
   touch,
   getWaiters,
 } from './state.ts';
+import { retainVersion, serveSupersededReads } from './superseded-reads.ts';
 import { claimIfOvertaken } from './turns.ts';
 import { listClients } from './update-clients.ts';
 
@@ -50,6 +51,7 @@ function adopt(
 ): void {
   const superseded = rec.pend;
   s.counters.adopted++;
+  retainVersion(s, rec);
   rec.ts = m.ts;
   setValue(s, rec, m.value);
   rec.rmw = m.rmw;
@@ -60,7 +62,9 @@ function adopt(
   if (s.out.quiet !== true) emitEvent(s, 'adopt', rec, m.ts, undefined, retainMessage(m));
   if (rec.waiting !== undefined) claimIfOvertaken(s, rec);
   acknowledge(s, installed, from, m, rec, false);
-  restartReplayTimer(s, rec);
+  // A key needs no settling if nothing waits for it and a full member is driving its update.
+  const isAwaited = rec.waiting !== undefined || rec.turns !== undefined || rec.replayArmed;
+  if (isAwaited || installed.isFull[from.id] !== true) restartReplayTimer(s, rec);
 }
 
 /**
@@ -186,6 +190,7 @@ export function onVal(s: Core, m: Val, rec: KeyRecord): void {
     if (rec.state !== 'V') markValid(s, rec, pending);
     return;
   }
+  serveSupersededReads(s, rec, m.ts);
   // A VAL for the pending local write completes it, because under rule X3 a Valid peer responds with VAL, not ACK.
   const isLocal = pending?.kind === 'write' && s.compare(m.ts, pending.ts) === 0;
   if (!isLocal || s.bugs['val-own-ignored']) return;

@@ -10,6 +10,19 @@ import { type Ts, copyTs } from './timestamp.ts';
 const NOT_LOADED = -1;
 const NO_WRITER: NodeRef = { id: 0, inc: 0 };
 
+class ReplayTimer implements TimerOwner {
+  timer: number | undefined = undefined;
+  readonly #rec: KeyRecord;
+
+  constructor(rec: KeyRecord) {
+    this.#rec = rec;
+  }
+
+  get timerId(): TimerId {
+    return `replay ${this.#rec.key}`;
+  }
+}
+
 export class KeyRecord implements TimerOwner, Ts {
   row = NO_ROW;
   /** The record is its own timestamp, because a separate object would cost a cache miss in every step. Use `ts`. */
@@ -38,6 +51,7 @@ export class KeyRecord implements TimerOwner, Ts {
   /** The host's handle of the retransmission timer. */
   timer: number | undefined = undefined;
   readonly #table: KeyTable;
+  #replayTimer: TimerOwner | undefined = undefined;
   #key: Key | undefined = undefined;
   #value: Bytes | null | undefined = undefined;
 
@@ -61,6 +75,10 @@ export class KeyRecord implements TimerOwner, Ts {
 
   get timerId(): TimerId {
     return `retransmit ${this.key}`;
+  }
+
+  get replayTimer(): TimerOwner {
+    return (this.#replayTimer ??= new ReplayTimer(this));
   }
 
   /** The key's timestamp. The returned object changes with the record, so it must be copied with `copyTs` to be kept. */

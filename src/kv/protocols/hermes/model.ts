@@ -19,6 +19,7 @@ type State = ReplicaState<undefined>;
 const BASIC_OPTIONS = {
   x1: false,
   x3: false,
+  x5: false,
   retry: false,
   batchRmws: false,
   batchWrites: false,
@@ -83,6 +84,8 @@ function isObsolete(m: HermesMessage, { core }: State): boolean {
   const keyRecord = core.keys.get(m.key);
   if (keyRecord === undefined || m.epoch !== core.installed?.view.epoch) return false;
   if (keyRecord.pend !== undefined && compareTs(m.ts, keyRecord.pend.ts) === 0) return false;
+  const isRetained = keyRecord.waiting?.superseded.some(({ ts }) => compareTs(ts, m.ts) === 0);
+  if (m.kind === 'VAL' && isRetained === true) return false;
   const order = compareTs(m.ts, keyRecord.ts);
   return order < 0 || (order === 0 && keyRecord.state === 'V');
 }

@@ -1,4 +1,4 @@
-/** The options of Hermes: the paper's optimisations (o1 to o3), our extensions (x1 to x4) and limits. */
+/** The options of Hermes: the paper's optimisations (o1 to o3), our extensions (x1 to x5) and limits. */
 import type { Config } from '../machine.ts';
 
 export const HERMES_OPTIONS = {
@@ -12,6 +12,11 @@ export const HERMES_OPTIONS = {
     about: 'a Valid node responds to an INV for its current timestamp with VAL',
   },
   x4: { default: true, about: 'retransmit INVs only to members that have not acknowledged' },
+  x5: {
+    default: true,
+    sinceRevision: 3,
+    about: 'a waiting read may return a superseded version once it is validated; overrides o1',
+  },
   coalesce: {
     default: true,
     about: 'coalesce adjacent queued writes into one update',

@@ -50,11 +50,14 @@ function queueLength(waiting: KeyWaiters): number {
   return waiting.reads.length + waiting.updates.length + waiting.backoffs.length;
 }
 
-/** Removes and returns all queued reads. */
-export function takeReads(s: Core, waiting: KeyWaiters): Request[] {
-  const reads = waiting.reads.splice(0);
-  s.queued -= reads.length;
-  return reads;
+/** Removes and returns `count` queued reads from index `start`, and drops the versions that only they could return. */
+export function takeReads(s: Core, waiting: KeyWaiters, start: number, count: number): Request[] {
+  const { reads, superseded } = waiting;
+  for (const version of superseded)
+    version.readCount -= Math.max(0, Math.min(count, version.readCount - start));
+  while (superseded[0]?.readCount === 0) superseded.shift();
+  s.queued -= count;
+  return reads.splice(start, count);
 }
 
 /** Removes the first queued updates, each of which is one request or a group of coalesced writes. */
@@ -75,10 +78,8 @@ export function withdraw(s: Core, request: Request): void {
   const waiters = request.rec.waiting;
   if (waiters === undefined) return;
   if (remove(waiters.backoffs, request)) return;
-  if (remove(waiters.reads, request)) {
-    s.queued--;
-    return;
-  }
+  if (request.command.f === 'get')
+    return void takeReads(s, waiters, waiters.reads.indexOf(request), 1);
   const index = waiters.updates.findIndex((group) => group.includes(request));
   const group = waiters.updates[index];
   if (group === undefined) return;

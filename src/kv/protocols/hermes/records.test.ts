@@ -25,7 +25,7 @@ test('records keep their contents, and only those in use or with a huge timestam
       const key = `k${source.below(keyCount)}`;
       const form = source.pick([key, toView(key)]);
       records.expect(form);
-      records.prefetch(source.below(4));
+      records.prefetch();
       const found = records[source.pick(['peek', 'borrow', 'get', 'getInUse'] as const)](form);
       if (describeRecord(found) !== expected.get(key)) expect.fail(`seed ${seed}, step ${step}`);
       const rec = records.get(form) ?? records.add(form, 'V', SELF);

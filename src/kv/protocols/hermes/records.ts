@@ -22,6 +22,7 @@ const COORDINATOR = 4;
 const GENERATION = 8;
 const WRITER = 12;
 const FIELD_BYTES = 16;
+const PREFETCHED_ROWS = 32;
 const MAX_FIELD = 0x7fff_ffff;
 
 export class KeyRecords {
@@ -70,6 +71,7 @@ export class KeyRecords {
    * the successor of the last such record usually matches, which saves hashing the key and searching the table.
    */
   getInUse(key: KeyLike): KeyRecord | undefined {
+    if (this.#expectedSlot % PREFETCHED_ROWS === 0) this.#prefetchInUse();
     const expected = this.#loaded.find(this.#expectedSlot);
     const rec = expected?.hasKey(key) === true ? expected : this.get(key);
     if (rec !== undefined) this.#expectedSlot = rec.slot + 1;
@@ -81,12 +83,7 @@ export class KeyRecords {
     if (typeof key !== 'string') this.#table.expect(key);
   }
 
-  /** Loads the rows of the expected keys, and those that the next `inUseCount` calls of `getInUse` are likely to read. */
-  prefetch(inUseCount: number): void {
-    for (let i = 0; i < inUseCount; i++) {
-      const rec = this.#loaded.find(this.#expectedSlot + i);
-      if (rec !== undefined) this.#table.expectRow(rec.row);
-    }
+  prefetch(): void {
     this.#table.prefetch();
   }
 
@@ -125,9 +122,9 @@ export class KeyRecords {
     return this.#loaded.lent();
   }
 
-  /** Notes that a change may have made the record idle. */
-  mayBeIdle(rec: KeyRecord): void {
-    if (isIdle(rec)) this.#candidates.push(rec);
+  /** Notes that a change may have made the record idle, and returns whether it has. */
+  mayBeIdle(rec: KeyRecord): boolean {
+    return isIdle(rec) && this.#candidates.push(rec) > 0;
   }
 
   /** Unloads the records that have become idle. It must be the last action of a step. */
@@ -138,6 +135,13 @@ export class KeyRecords {
       if (this.#loaded.find(rec.slot) === rec && isIdle(rec) && fitsInRow(rec.ts))
         this.#unload(rec);
     }
+  }
+
+  /** Loads the rows that the next calls of `getInUse` are likely to read. */
+  #prefetchInUse(): void {
+    for (let i = 0; i < PREFETCHED_ROWS; i++)
+      this.#table.expectRow(this.#loaded.find(this.#expectedSlot + i)?.row ?? NO_ROW);
+    this.#table.prefetch();
   }
 
   #findCached(key: KeyLike): KeyRecord | undefined {
@@ -181,12 +185,13 @@ export class KeyRecords {
 
   #unload(rec: KeyRecord): void {
     const { row, ts } = rec;
+    const writer = 2 * this.#writerIndex(rec.lastWriter) + (rec.rmw ? 1 : 0);
     const fields = this.#table.fields(row);
     const at = this.#table.offset(row);
     fields.setInt32(at + VERSION, ts.v, true);
     fields.setInt32(at + COORDINATOR, ts.c, true);
     fields.setInt32(at + GENERATION, ts.g, true);
-    fields.setInt32(at + WRITER, 2 * this.#writerIndex(rec.lastWriter) + (rec.rmw ? 1 : 0), true);
+    fields.setInt32(at + WRITER, writer, true);
     if (this.#latest.size > 0) this.#latest.set(rec.key, rec.copyIdle());
     rec.moveTo(NO_ROW, '');
     this.#loaded.release(rec);

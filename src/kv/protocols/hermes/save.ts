@@ -32,6 +32,7 @@ import {
   type KeyRecord,
   type PendingUpdate,
   type Request,
+  type SupersededVersion,
   type WitnessSet,
   type Transfer,
   type Turns,
@@ -56,7 +57,7 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, pendingRequests, (_, request) =>
     REQUEST.write(w, { ...request, command: retainCommand(request.command) }),
   );
-  // Traces contain saved states, so the fields of batches and turns are saved only if their options are on.
+  // Traces contain saved states, so the fields of newer options are saved only if those are on.
   if (s.options.batchRmws)
     for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
   const indexes = new Map(pendingRequests.map((request, i) => [request, i]));
@@ -146,6 +147,8 @@ const PENDING_UPDATE = struct<Omit<PendingUpdate, 'firstClient'> & { value: Byte
 
 const WITNESS_SET = struct<WitnessSet>({ ts: TS, low: INT32, high: INT32 });
 
+const SUPERSEDED_VERSION = struct<SupersededVersion>({ ts: TS, value: VALUE, readCount: UINT });
+
 const TURNS = struct<Turns>({
   own: { write: (w, ts) => writeMaybe(w, ts, TS.write), read: (r) => readMaybe(r, TS.read) },
   claims: list(struct<Claim>({ id: UINT, since: TS })),
@@ -165,7 +168,7 @@ function writeKey(
   w: Writer,
   rec: KeyRecord,
   indexes: RequestIndexes,
-  { batchRmws, turns }: HermesOptions,
+  options: HermesOptions,
 ): void {
   w.key(rec.key);
   KEY.write(w, rec);
@@ -173,9 +176,9 @@ function writeKey(
     PENDING_UPDATE.write(w, { ...pend, value: pend.value === undefined ? rec.value : pend.value });
     writeRequests(w, listClients(pend), indexes);
   });
-  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes, batchRmws));
+  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes, options));
   writeMaybe(w, rec.tally, WITNESS_SET.write);
-  if (turns) writeMaybe(w, rec.turns, TURNS.write);
+  if (options.turns) writeMaybe(w, rec.turns, TURNS.write);
 }
 
 function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
@@ -189,7 +192,7 @@ function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
   }));
   if (pendingUpdate !== undefined) setClients(pendingUpdate, readRequests(r, requests));
   setState(s, keyRecord, state, pendingUpdate);
-  keyRecord.waiting = readMaybe(r, () => readWaiting(r, requests, s.options.batchRmws));
+  keyRecord.waiting = readMaybe(r, () => readWaiting(r, requests, s.options));
   keyRecord.tally = readMaybe(r, WITNESS_SET.read);
   if (s.options.turns) keyRecord.turns = readMaybe(r, TURNS.read);
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
@@ -199,9 +202,10 @@ function writeWaiting(
   w: Writer,
   waiting: KeyWaiters,
   indexes: RequestIndexes,
-  batchRmws: boolean,
+  { batchRmws, x5 }: HermesOptions,
 ): void {
   writeRequests(w, waiting.reads, indexes);
+  if (x5) writeList(w, waiting.superseded, SUPERSEDED_VERSION.write);
   writeList(w, waiting.updates, (_, group) => writeRequests(w, group, indexes));
   writeRequests(w, waiting.backoffs, indexes);
   writeMaybe(w, waiting.doomed, (_, doomed) => {
@@ -211,9 +215,14 @@ function writeWaiting(
   });
 }
 
-function readWaiting(r: Reader, requests: readonly Request[], batchRmws: boolean): KeyWaiters {
+function readWaiting(
+  r: Reader,
+  requests: readonly Request[],
+  { batchRmws, x5 }: HermesOptions,
+): KeyWaiters {
   return {
     reads: readRequests(r, requests),
+    superseded: x5 ? readList(r, SUPERSEDED_VERSION.read) : [],
     updates: readList(r, () => readRequests(r, requests)),
     backoffs: readRequests(r, requests),
     doomed: readMaybe(r, () => ({

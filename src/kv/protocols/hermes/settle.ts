@@ -6,6 +6,7 @@ import type { Key } from '../../../base/operation.ts';
 import { admit } from './admission.ts';
 import { canBatch, issueBatch } from './batch.ts';
 import { EXPIRED } from '../in-view.ts';
+import { cancelOwnedTimer, setOwnedTimer } from '../machine.ts';
 import { failure } from '../results.ts';
 import { respond, respondToRead, emitEvent, unavailableError } from './responses.ts';
 import { replay } from './coordinator.ts';
@@ -26,7 +27,6 @@ import {
   type Request,
   type KeyWaiters,
   isOperational,
-  replayTimer,
   touch,
 } from './state.ts';
 import { mustWaitForTurn, updateTurns } from './turns.ts';
@@ -65,7 +65,7 @@ function serveReads(s: Core, rec: KeyRecord, waiting: KeyWaiters): void {
   if (waiting.doomed !== undefined) resolveDoomed(s, rec, waiting, waiting.doomed);
   if (waiting.reads.length === 0) return;
   const isServing = isOperational(s);
-  for (const read of takeReads(s, waiting)) {
+  for (const read of takeReads(s, waiting, 0, waiting.reads.length)) {
     if (isServing) {
       s.open.complete(read);
       respondToRead(s, rec, read.id);
@@ -175,8 +175,8 @@ function updateReplayTimer(s: Core, installed: InstalledView, rec: KeyRecord): v
   const shouldArm = needsReplay && hasWaiters(s, rec);
   if (shouldArm === rec.replayArmed) return;
   rec.replayArmed = shouldArm;
-  if (shouldArm) s.out.setTimer(replayTimer(rec), replayUs(s, installed));
-  else s.out.cancelTimer(replayTimer(rec));
+  if (shouldArm) setOwnedTimer(s.out, rec.replayTimer, replayUs(s, installed));
+  else cancelOwnedTimer(s.out, rec.replayTimer);
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Bytes, Key, NodeId, NodeRef, Result } from '../../../base/operatio
 import type { TransferProgress } from '../state-transfer.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { DataPath } from '../in-view.ts';
-import type { Config, Effects } from '../machine.ts';
+import { type Config, type Effects, cancelOwnedTimer } from '../machine.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
 import type { Listing } from '../listing.ts';
@@ -103,9 +103,18 @@ export interface Doomed {
   readonly requests: Request[];
 }
 
+/** A version that was replaced while the first `readCount` of the waiting reads were already waiting (R-2.9). */
+export interface SupersededVersion {
+  readonly ts: Ts;
+  readonly value: Bytes | null;
+  readCount: number;
+}
+
 /** The requests that are waiting for a key. The object is allocated only while at least one request waits. */
 export interface KeyWaiters {
   readonly reads: Request[];
+  /** The versions that the reads may return, oldest first. */
+  readonly superseded: SupersededVersion[];
   /** The queued updates in order. Coalesced writes share one entry. */
   readonly updates: Request[][];
   /** The read-modify-writes that are backing off between attempts. */
@@ -209,6 +218,7 @@ export interface Core extends DataPath {
 
 export const COUNTERS = [
   'reads',
+  'supersededReads',
   'writes',
   'rmws',
   'coalesced',
@@ -291,25 +301,20 @@ function newRecord(s: Core, key: KeyLike): KeyRecord {
 
 /** Returns the queues of a key, allocating them on first use. */
 export function getWaiters(rec: KeyRecord): KeyWaiters {
-  rec.waiting ??= { reads: [], updates: [], backoffs: [], doomed: undefined };
+  rec.waiting ??= { reads: [], superseded: [], updates: [], backoffs: [], doomed: undefined };
   return rec.waiting;
-}
-
-/** Returns the name of the timer that triggers a replay of the key. */
-export function replayTimer(rec: KeyRecord): string {
-  return `replay ${rec.key}`;
 }
 
 /** Restarts the key's replay timeout, because an INV has shown that another node is still driving the update. */
 export function restartReplayTimer(s: Core, rec: KeyRecord): void {
-  if (rec.replayArmed) s.out.cancelTimer(replayTimer(rec));
+  if (rec.replayArmed) cancelOwnedTimer(s.out, rec.replayTimer);
   rec.replayArmed = false;
   touch(s, rec);
 }
 
-/** Marks a key as changed, so that its waiting requests are re-examined at the end of the step. */
+/** Marks a key as changed, so that its waiting requests are re-examined at the end of the step, unless it is idle. */
 export function touch(s: Core, rec: KeyRecord): void {
-  if (rec.touched) return;
+  if (rec.touched || s.keys.mayBeIdle(rec)) return;
   rec.touched = true;
   s.unsettled.push(rec);
 }

@@ -17,12 +17,15 @@ import {
   type Turns,
   touch,
 } from './state.ts';
+import { MAX_SUPERSEDED_VERSIONS } from './superseded-reads.ts';
 import { type Ts, compareTs, copyTs, ownerOf } from './timestamp.ts';
 
 /** Returns the next request that needs the key to be Valid: a read-modify-write that is first in line, or else a read. */
-function findBlockedRequest({ waiting }: KeyRecord): Request | undefined {
+function findBlockedRequest(s: Core, { waiting }: KeyRecord): Request | undefined {
   const first = waiting?.doomed?.requests[0] ?? waiting?.updates[0]?.[0];
-  return first === undefined || first.command.f === 'set' ? waiting?.reads[0] : first;
+  if (first !== undefined && first.command.f !== 'set') return first;
+  const needsTurn = !s.options.x5 || waiting?.superseded.length === MAX_SUPERSEDED_VERSIONS;
+  return needsTurn ? waiting?.reads[0] : undefined;
 }
 
 function getTurns(rec: KeyRecord): Turns {
@@ -31,7 +34,7 @@ function getTurns(rec: KeyRecord): Turns {
 
 /** R-9.1: claims the key if the update that this node has just adopted overtakes a waiting request. */
 export function claimIfOvertaken(s: Core, rec: KeyRecord): void {
-  const blocked = s.options.turns ? findBlockedRequest(rec) : undefined;
+  const blocked = s.options.turns ? findBlockedRequest(s, rec) : undefined;
   if (blocked === undefined) return;
   emitEvent(s, 'overtake', rec, rec.ts, blocked.id);
   getTurns(rec).own ??= copyTs(rec.ts);
@@ -76,7 +79,7 @@ export function releaseClaim(s: Core, rec: KeyRecord): void {
 
 /** Releases a claim that no request needs any longer, and keeps the poll timer armed while other nodes have claims. */
 export function updateTurns(s: Core, rec: KeyRecord, turns: Turns): void {
-  if (rec.pend?.kind !== 'rmw' && findBlockedRequest(rec) === undefined) releaseClaim(s, rec);
+  if (rec.pend?.kind !== 'rmw' && findBlockedRequest(s, rec) === undefined) releaseClaim(s, rec);
   const shouldPoll = turns.claims.length > 0;
   if (shouldPoll && !turns.isPolling) s.out.setTimer(`poll ${rec.key}`, s.config.timing.replayUs);
   if (!shouldPoll && turns.isPolling) s.out.cancelTimer(`poll ${rec.key}`);

@@ -1,0 +1,40 @@
+/**
+ * Option X5 (R-2.9): a waiting read returns the first version that is validated among those that its node has held since
+ * the read arrived, even if that version has been superseded. Every update that completed before the read arrived has at
+ * most that timestamp, and every member has held it, so the read is linearized directly after its update.
+ */
+import { emitEvent, reply } from './responses.ts';
+import { takeReads } from './queue.ts';
+import { type Core, type KeyRecord, isOperational, touch } from './state.ts';
+import { type Ts, copyTs } from './timestamp.ts';
+
+/** A version may never be validated, so a read that this many updates have overtaken claims the key (R-9.1). */
+export const MAX_SUPERSEDED_VERSIONS = 8;
+
+/** Keeps the key's version for the reads that are waiting. It must be called before the version is replaced. */
+export function retainVersion(s: Core, rec: KeyRecord): void {
+  const { waiting } = rec;
+  if (waiting === undefined || waiting.reads.length === 0 || !s.options.x5) return;
+  if (waiting.superseded.length < MAX_SUPERSEDED_VERSIONS)
+    waiting.superseded.push({
+      ts: copyTs(rec.ts),
+      value: rec.value,
+      readCount: waiting.reads.length,
+    });
+}
+
+/** Serves the reads for which the validated timestamp `ts` was retained. */
+export function serveSupersededReads(s: Core, rec: KeyRecord, ts: Ts): void {
+  const { waiting } = rec;
+  if (waiting === undefined || !isOperational(s)) return;
+  const version = waiting.superseded.find((retained) => s.compare(retained.ts, ts) === 0);
+  if (version === undefined) return;
+  const result = { type: 'value', value: version.value } as const;
+  s.counters.supersededReads += version.readCount;
+  for (const read of takeReads(s, waiting, 0, version.readCount)) {
+    emitEvent(s, 'read-superseded', rec, ts, read.id);
+    s.open.complete(read);
+    reply(s, read.id, result);
+  }
+  touch(s, rec);
+}
