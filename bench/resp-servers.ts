@@ -1,7 +1,8 @@
 /** Starts and measures the servers that `resp.ts` compares. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,14 +30,14 @@ export class Servers implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
   readonly #children: ChildProcess[] = [];
 
-  /** Starts three directly connected replicas from the sources of this checkout. */
+  /** Starts three directly connected replicas from the build, which is what users run. */
   async hermes(): Promise<Server> {
     const profile = process.env['HERMES_BENCH_PROFILE'];
     return this.#startReplicas((i, port, peerPorts) => {
       const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
       return [
         ...(profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile]),
-        source('../src/kv/server/main.ts'),
+        source('../dist/src/kv/server/main.js'),
         ...['--id', String(i + 1), '--data', join(this.#dir, String(port))],
         ...['--listen', `${HOST}:${port}`, '--peer-listen', `${HOST}:${peerPorts[i]}`],
         ...['--peers', peers.join(','), '--bootstrap'],
@@ -45,7 +46,12 @@ export class Servers implements AsyncDisposable {
   }
 
   ceiling(): Promise<Server> {
-    const program = source('replica-ceiling.ts');
+    // Loading TypeScript would slow down typed arrays in the ceiling, but not in the build.
+    const program = join(this.#dir, 'ceiling.mjs');
+    writeFileSync(
+      program,
+      stripTypeScriptTypes(readFileSync(source('replica-ceiling.ts'), 'utf8')),
+    );
     return this.#startReplicas((i, port, peers) => [program, `${i}`, `${port}`, peers.join(',')]);
   }
 
