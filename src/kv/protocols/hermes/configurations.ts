@@ -60,4 +60,5 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '2-w11-rst1-x1-x5', states: 14_560 },
   { name: '3-w110-x1-x5', states: 71_386 },
   { name: '3-w010-r101-x1-x5', states: 662_520 },
+  { name: '3-w110-rem1-x1-x5', states: 2_311_150 },
 ];
