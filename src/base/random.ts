@@ -85,13 +85,10 @@ class Sfc32 implements Random {
   }
 
   below(bound: number): number {
-    if (bound === 0x1_0000_0000) return this.next();
-    // The unsigned operands let V8 divide integers, which is several times faster.
-    const divisor = bound >>> 0;
-    const limit = 0x1_0000_0000 - ((-divisor >>> 0) % divisor);
+    const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     let x = this.next();
     while (x >= limit) x = this.next();
-    return (x >>> 0) % divisor;
+    return x % bound;
   }
 
   between(low: number, high: number): number {

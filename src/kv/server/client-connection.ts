@@ -1,9 +1,10 @@
 /**
  * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
  * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
- * so that a client reads its own writes as with Redis. Such a request is postponed, and later ones proceed. When too many requests are in flight on the connection or the
- * node, reading stops, which applies backpressure instead of returning errors. The reply to a GET, SET or INCR is encoded
- * as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
+ * so that a client reads its own writes as with Redis. Such a request is postponed, and later ones proceed. When too
+ * many requests are in flight on the connection or the node, reading stops, which applies backpressure instead of
+ * returning errors. The reply to a GET, SET or INCR is encoded as soon as its turn has come. `flush` encodes the others
+ * and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
@@ -56,7 +57,6 @@ const MAX_UNPARSED_BYTES = 16 * 1024;
 const MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
 /** Beyond this many buffered bytes, replies are left to `flush`, which shares its limit among the connections. */
 const MAX_EARLY_BYTES = 16 * 1024;
-
 /** The maximum number of requests that wait for an earlier one on their key while later requests are submitted. */
 const MAX_POSTPONED = 8;
 const HELD_BUFFER_BYTES = 4096;
@@ -284,8 +284,7 @@ export class ClientConnection implements ReplyListener {
       const single = postponed[i]!;
       if (!this.#node.hasCapacity()) return this.#node.stalled(this);
       if (!this.#canSubmit(single, single)) continue;
-      postponed.copyWithin(i, i + 1).pop();
-      i--;
+      postponed.splice(i--, 1);
       this.#submit(single, single);
     }
   }

@@ -60,6 +60,7 @@ export class MachineLoop {
    */
   #cachedUs: number | undefined;
   #inputs: QueuedInput[] = [];
+  /** The inputs that may make reads wait. */
   #lateInputs: QueuedInput[] = [];
   /** The empty list that replaces either list while its inputs are applied. */
   #spareInputs: QueuedInput[] = [];
@@ -146,9 +147,9 @@ export class MachineLoop {
 
   /** Discards the queued inputs that were meant for the previous incarnation, which are all but those of clients. */
   dropStaleInputs(): void {
-    const isClients = ({ kind }: QueuedInput): boolean => kind === 'request' || kind === 'gone';
-    this.#inputs = this.#inputs.filter(isClients);
-    this.#lateInputs = this.#lateInputs.filter(isClients);
+    const isFromClient = ({ kind }: QueuedInput): boolean => kind === 'request' || kind === 'gone';
+    this.#inputs = this.#inputs.filter(isFromClient);
+    this.#lateInputs = this.#lateInputs.filter(isFromClient);
   }
 
   /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */

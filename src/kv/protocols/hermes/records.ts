@@ -124,7 +124,9 @@ export class KeyRecords {
 
   /** Notes that a change may have made the record idle, and returns whether it has. */
   mayBeIdle(rec: KeyRecord): boolean {
-    return isIdle(rec) && this.#candidates.push(rec) > 0;
+    if (!isIdle(rec)) return false;
+    this.#candidates.push(rec);
+    return true;
   }
 
   /** Unloads the records that have become idle. It must be the last action of a step. */
