@@ -118,9 +118,10 @@ export class MachineLoop {
 
   /** Applies the input that `reusableInput` returned, unless it must wait. `chunk` is the buffer in which it arrived. */
   deliver(input: ReusableInput, chunk: object): void {
-    if (this.phase !== 'running' || this.#protocol.inPlace!.blocksReads(input)) {
+    const isLate = this.#protocol.inPlace!.blocksReads(input);
+    if (isLate || this.phase !== 'running') {
       this.#reusedCount++;
-      return this.enqueue(input);
+      return this.#push(input, isLate);
     }
     if (chunk !== this.#chunk) {
       this.#chunk = chunk;
@@ -137,7 +138,10 @@ export class MachineLoop {
   }
 
   enqueue(input: QueuedInput): void {
-    const isLate = this.#protocol.inPlace?.blocksReads(input) === true;
+    this.#push(input, this.#protocol.inPlace?.blocksReads(input) === true);
+  }
+
+  #push(input: QueuedInput, isLate: boolean): void {
     const length = (isLate ? this.#lateInputs : this.#inputs).push(input);
     if (!this.#batchScheduled) this.wake();
     if (this.#isStepping) return;

@@ -225,7 +225,7 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
   complete: onComplete,
   read: onRead,
-  'read-superseded': onSupersededRead,
+  'read-superseded': onRead,
   abort(g, _node, event) {
     const update = findUpdate(g, event);
     if (update !== undefined) markFailed(g, event.key as Key, update);
@@ -355,29 +355,27 @@ function onRead(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const update = findUpdate(g, event);
   if (update === undefined) return;
   const originalUpdate = key.updates.get(update.of) ?? update;
-  if (originalUpdate.raised && compareTs(key.floor, originalUpdate.ts) >= 0)
+  if (event.type === 'read-superseded') checkSupersededRead(g, node, event, update);
+  else if (originalUpdate.raised && compareTs(key.floor, originalUpdate.ts) >= 0)
     recordViolation(g, 'I10', `${event.key}: ${update.of} was read again after a later update`);
-  markRead(g, event.key as Key, key, update);
-}
-
-/** A later update may have been observed while the read was waiting, but not before it was invoked (R-2.9). */
-function onSupersededRead(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
-  const key = getGhostKey(g, event);
-  const update = findUpdate(g, event);
-  if (update === undefined) return;
-  const before = g.ops.get(`${node}:${event.op}`)?.before ?? ZERO;
-  if (!isClean(g, key, update))
-    recordViolation(g, 'I13', `${event.key} ${event.ts} was read, but a member never held it`);
-  if (compareTs(before, update.ts) > 0)
-    recordViolation(g, 'I10', `${event.key}: ${event.ts} was read after ${formatTs(before)}`);
-  markRead(g, event.key as Key, key, update);
-}
-
-function markRead(g: HermesGhost, name: Key, key: GhostKey, update: GhostUpdate): void {
   const isNew = !tookEffect(update);
   update.read = true;
   markEffective(key, update);
-  if (isNew) checkBetween(g, name, key, update);
+  if (isNew) checkBetween(g, event.key as Key, key, update);
+}
+
+/** A later update may have been observed while the read was waiting, but not before it was invoked (R-2.9). */
+function checkSupersededRead(
+  g: HermesGhost,
+  node: NodeId,
+  event: ProtocolEvent,
+  update: GhostUpdate,
+): void {
+  const before = g.ops.get(`${node}:${event.op}`)?.before ?? ZERO;
+  if (!isClean(g, getGhostKey(g, event), update))
+    recordViolation(g, 'I13', `${event.key} ${event.ts} was read, but a member never held it`);
+  if (compareTs(before, update.ts) > 0)
+    recordViolation(g, 'I10', `${event.key}: ${event.ts} was read after ${formatTs(before)}`);
 }
 
 /** Reports whether the update is known to have taken effect. */

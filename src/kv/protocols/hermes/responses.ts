@@ -63,10 +63,11 @@ export function respondToRead(s: Core, rec: KeyRecord, id: number): void {
   s.out.replyBorrowed(id, rec.borrowValue());
 }
 
-/** Records that a request read the current value, which applies to reads and to updates that wrote nothing. */
-export function emitRead(s: Core, rec: KeyRecord, id: number): void {
+/** Records that a request read the current or a superseded version, which also applies to updates that wrote nothing. */
+export function emitRead(s: Core, rec: KeyRecord, id: number, supersededTs?: Ts): void {
   if (s.out.quiet === true) return;
-  emitEvent(s, 'read', rec, rec.ts, id, { leaseLeftUs: s.leaseUntilUs - s.nowUs });
+  const type = supersededTs === undefined ? 'read' : 'read-superseded';
+  emitEvent(s, type, rec, supersededTs ?? rec.ts, id, { leaseLeftUs: s.leaseUntilUs - s.nowUs });
 }
 
 /** The outcome of a request, as recorded for the invariant checks. */

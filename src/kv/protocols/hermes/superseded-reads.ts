@@ -3,7 +3,7 @@
  * the read arrived, even if that version has been superseded. Every update that completed before the read arrived has at
  * most that timestamp, and every member has held it, so the read is linearized directly after its update.
  */
-import { emitEvent, reply } from './responses.ts';
+import { emitRead, respond } from './responses.ts';
 import { takeReads } from './queue.ts';
 import { type Core, type KeyRecord, isOperational, touch } from './state.ts';
 import { type Ts, copyTs } from './timestamp.ts';
@@ -32,9 +32,8 @@ export function serveSupersededReads(s: Core, rec: KeyRecord, ts: Ts): void {
   const result = { type: 'value', value: version.value } as const;
   s.counters.supersededReads += version.readCount;
   for (const read of takeReads(s, waiting, 0, version.readCount)) {
-    emitEvent(s, 'read-superseded', rec, ts, read.id);
-    s.open.complete(read);
-    reply(s, read.id, result);
+    emitRead(s, rec, read.id, ts);
+    respond(s, read, result);
   }
   touch(s, rec);
 }
