@@ -8,10 +8,12 @@ export class KeyView extends ByteView {
   /** The key's hash, which a table caches here together with its own identity. */
   declare hash: number;
   declare hashedBy: object | undefined;
+  /** The key's position among those that a table last prefetched. */
+  declare expectedAt: number;
 
   constructor(data?: DataView, start?: number, length?: number) {
     super(data, start, length);
-    this.hash = 0;
+    this.hash = this.expectedAt = 0;
     this.hashedBy = undefined;
   }
 

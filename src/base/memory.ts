@@ -52,14 +52,14 @@ export function copyRange(
   start: number,
   length: number,
 ): void {
-  if (length < 4) {
+  if (length < 8) {
     for (let i = 0; i < length; i++) target.setUint8(at + i, source.getUint8(start + i));
   } else if (length <= 2 * SHORT_BYTES) {
-    const last = length - 4;
-    for (let i = 0; i < last; i += 4)
-      target.setInt32(at + i, source.getInt32(start + i, true), true);
+    const last = length - 8;
+    for (let i = 0; i < last; i += 8)
+      target.setBigInt64(at + i, source.getBigInt64(start + i, true), true);
     // The last word may overlap the previous one, which saves a loop over the remaining bytes.
-    target.setInt32(at + last, source.getInt32(start + last, true), true);
+    target.setBigInt64(at + last, source.getBigInt64(start + last, true), true);
   } else toBytes(target, at, length).set(toBytes(source, start, length));
 }
 

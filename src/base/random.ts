@@ -85,8 +85,10 @@ class Sfc32 implements Random {
   }
 
   below(bound: number): number {
-    const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     let x = this.next();
+    // This common case avoids floating-point remainders, which are several times slower.
+    if (bound === bound >>> 0 && x < 0x1_0000_0000 - bound) return x % (bound >>> 0);
+    const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     while (x >= limit) x = this.next();
     return x % bound;
   }

@@ -3,7 +3,7 @@
  * payload. Kinds below 16 are link control (`link-control.ts`), and the rest carry one protocol message each. Frames
  * have no sequence number or MAC, because those would mask the faults that the link proxy injects.
  */
-import { readU32, type Writer, writeU32 } from '../../base/bytes.ts';
+import { readU32, type Writer } from '../../base/bytes.ts';
 import { concatBytes } from '../../base/memory.ts';
 
 export const PROTOCOL_KIND = 16;
@@ -53,12 +53,16 @@ export function beginFrame(w: Writer): number {
 
 /** Completes the frame at `start` by filling in its length and kind. */
 export function endFrame(w: Writer, start: number, kind: number): void {
-  writeU32(w.buffer, start, w.length - start - 4);
-  w.buffer[start + 4] = kind;
+  const { dataView } = w;
+  dataView.setUint32(start, w.length - start - 4, true);
+  dataView.setUint8(start + 4, kind);
 }
 
 /** Called for each frame. The payload is `bytes[start … end)`, within a pushed chunk or a copy of several. */
 export type OnFrame = (kind: number, bytes: Uint8Array, start: number, end: number) => void;
+
+/** Consumes any number of complete frames from offset `at`, and returns the offset after them. */
+export type OnFrames = (bytes: Uint8Array, at: number) => number;
 
 /**
  * Splits a byte stream into frames. An incomplete frame is buffered until the rest arrives, and its pieces are
@@ -67,6 +71,8 @@ export type OnFrame = (kind: number, bytes: Uint8Array, start: number, end: numb
 export class FrameReader {
   readonly #onFrame: OnFrame;
   #maxBytes: number;
+  /** If it is set, it is offered the frames first, which saves it several calls for each. */
+  onFrames: OnFrames | undefined = undefined;
   #pieces: Uint8Array[] = [];
   #buffered = 0;
   #needed = HEADER_BYTES;
@@ -103,7 +109,7 @@ export class FrameReader {
   #cut(bytes: Uint8Array): boolean {
     let at = 0;
     this.#needed = HEADER_BYTES;
-    while (bytes.length - at >= HEADER_BYTES) {
+    while (bytes.length - (at = this.onFrames?.(bytes, at) ?? at) >= HEADER_BYTES) {
       const length = frameBytes(bytes, at, this.#maxBytes);
       if (length === undefined) return false;
       if (bytes.length - at < length) {

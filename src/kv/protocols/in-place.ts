@@ -16,10 +16,10 @@ export interface InPlaceInputs<S, M> {
    * other. The frame is then passed to the protocol's ordinary codec.
    */
   decode(message: M, kind: number, data: DataView, start: number, end: number): boolean;
+  /** Returns whether a decoded message may make reads wait. The server applies it after the inputs that arrive with it. */
+  blocksReads(message: M): boolean;
   /** Encodes a message that was passed to `Effects.sendBorrowed`, and returns the frame kind. */
   encode(message: M, w: Writer): number;
-  /** Returns whether the input may make reads wait. The server applies such inputs after those that arrive with them. */
-  blocksReads(input: Input<M, unknown, CommandLike>): boolean;
   /** Announces the next inputs, so that the rows of their keys can be loaded together. */
   prefetch(s: S, inputs: readonly Input<M, unknown, CommandLike>[]): void;
 }

@@ -161,7 +161,7 @@ function combineInvariants<R extends { readonly membership: unknown }, G>(
 /** Sets the time and the effects sink for the current step. The data path and the membership service share the sink. */
 function enter(core: DataPath, nowUs: number, out: Effects<never, never>): void {
   core.nowUs = nowUs;
-  core.out = out;
+  if (core.out !== out) core.out = out;
 }
 
 /** Creates the callbacks through which the data path notifies the membership service within the same step. */

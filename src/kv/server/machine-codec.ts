@@ -1,6 +1,5 @@
 /** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
 import { Reader, Writer } from '../../base/bytes.ts';
-import { toDataView } from '../../base/memory.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 
@@ -8,9 +7,6 @@ export class MachineCodec {
   readonly #protocol: Protocol;
   readonly #frame = new Writer(64 * 1024);
   readonly #record = new Writer(1024);
-  /** The last buffer that held a message, in both forms. */
-  #bytes: Uint8Array = new Uint8Array();
-  #data = toDataView(this.#bytes);
   /** The most recently encoded message, so that a broadcast is encoded only once. */
   #lastMessage: unknown;
 
@@ -37,15 +33,6 @@ export class MachineCodec {
   /** Decodes a message. Returns undefined if it is invalid. */
   message(kind: number, bytes: Uint8Array, start: number, end: number): unknown {
     return this.#protocol.messages.decode(kind, new Reader(bytes, start, end));
-  }
-
-  /** Decodes a frame into a reusable message that then refers to `bytes`. Returns false if `message` must decode it. */
-  messageInto(into: unknown, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
-    if (bytes !== this.#bytes) {
-      this.#bytes = bytes;
-      this.#data = toDataView(bytes);
-    }
-    return this.#protocol.inPlace?.decode(into, kind, this.#data, start, end) === true;
   }
 
   /** Returns the bytes of a record. They are valid until the next call. */

@@ -10,7 +10,9 @@
  * reads find a hot key valid in between. Any order is correct, because the inputs are concurrent.
  */
 import type { Clock } from '../../base/clock.ts';
+import { toDataView } from '../../base/memory.ts';
 import type { NodeRef } from '../../base/operation.ts';
+import { HEADER_BYTES } from '../../harness/wire/frames.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import type { Config, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
@@ -49,6 +51,8 @@ export class MachineLoop {
   state: unknown;
   /** Inputs are applied only while the phase is `running`, and batches are flushed until it is `stopped`. */
   phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
+  /** The number of frames that `receive` has consumed. */
+  borrowedFrames = 0;
   readonly #options: MachineLoopOptions;
   readonly #protocol: Protocol;
   readonly #effects: HostEffects;
@@ -67,8 +71,6 @@ export class MachineLoop {
   /** One input for each position in a group, if the protocol accepts borrowed messages. */
   readonly #reusableInputs: readonly ReusableInput[];
   #reusedCount = 0;
-  /** The last chunk after whose arrival the clock has been read. */
-  #chunk: object | undefined;
   #batchScheduled = false;
   /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
   #isStepping = false;
@@ -111,24 +113,29 @@ export class MachineLoop {
     this.#effects.trace?.machine.end(this.state);
   }
 
-  /** Returns an input that may be overwritten and then delivered, or undefined if none is available. */
-  reusableInput(): ReusableInput | undefined {
-    return this.#reusableInputs[this.#reusedCount];
-  }
-
-  /** Applies the input that `reusableInput` returned, unless it must wait. `chunk` is the buffer in which it arrived. */
-  deliver(input: ReusableInput, chunk: object): void {
-    const isLate = this.#protocol.inPlace!.blocksReads(input);
-    if (isLate || this.phase !== 'running') {
-      this.#reusedCount++;
-      return this.#push(input, isLate);
+  /** Applies or enqueues the frames from offset `start` that can be decoded in place, and returns the offset after them. */
+  receive(from: NodeRef, bytes: Uint8Array, start: number): number {
+    const inPlace = this.#protocol.inPlace!;
+    const size = bytes.length;
+    const data = toDataView(bytes);
+    this.#readClock();
+    this.wake();
+    let at = start;
+    while (at + HEADER_BYTES <= size && this.phase === 'running') {
+      const end = at + 4 + data.getUint32(at, true);
+      const input = this.#reusableInputs[this.#reusedCount];
+      if (end > size || input === undefined) break;
+      if (!inPlace.decode(input.message, data.getUint8(at + 4), data, at + HEADER_BYTES, end))
+        break;
+      at = end;
+      this.borrowedFrames++;
+      if (input.from !== from) input.from = from;
+      if (inPlace.blocksReads(input.message)) {
+        this.#reusedCount++;
+        this.#push(input, true);
+      } else this.#apply(input, this.#effects.nowUs);
     }
-    if (chunk !== this.#chunk) {
-      this.#chunk = chunk;
-      this.#readClock();
-      this.wake();
-    }
-    this.#apply(input, this.#effects.nowUs);
+    return at;
   }
 
   /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
@@ -138,7 +145,9 @@ export class MachineLoop {
   }
 
   enqueue(input: QueuedInput): void {
-    this.#push(input, this.#protocol.inPlace?.blocksReads(input) === true);
+    // A disconnection must not overtake its request.
+    const isLate = input.kind === 'request' ? input.command.f !== 'get' : input.kind === 'gone';
+    this.#push(input, isLate && this.#protocol.inPlace !== undefined);
   }
 
   #push(input: QueuedInput, isLate: boolean): void {

@@ -46,6 +46,8 @@ export interface ConnectionEvents {
   up(connection: PeerConnection): void;
   /** Delivers a protocol message. Returns false if it cannot be decoded. */
   frame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean;
+  /** Is offered the frames before `frame`, and returns the offset after those that it has consumed. */
+  readonly frames?: ((from: NodeRef, bytes: Uint8Array, at: number) => number) | undefined;
   /** Called exactly once when the connection closes. `fault` is set if the peer violated the protocol. */
   closed(connection: PeerConnection, fault: string | undefined): void;
 }
@@ -199,6 +201,8 @@ export class PeerConnection {
       return this.#fail(describeMismatch(this.#localHello, hello));
     this.#state = 'up';
     this.#reader.limit(MAX_FRAME_BYTES);
+    const { frames } = this.#events;
+    this.#reader.onFrames = frames && ((bytes, at) => frames(hello.from, bytes, at));
     this.#events.up(this);
   }
 

@@ -41,14 +41,9 @@ export interface PeerLinksOptions {
   readonly peers: ReadonlyMap<NodeId, HostPort>;
   readonly timeScale: number;
   readonly log: Log;
-  /** Delivers a protocol message. Returns false if it cannot be decoded. */
-  readonly onFrame: (
-    from: NodeRef,
-    kind: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ) => boolean;
+  readonly onFrame: ConnectionEvents['frame'];
+  /** The frames that it consumes are not counted in `framesReceived`. */
+  readonly onFrames?: ConnectionEvents['frames'];
 }
 
 interface Link {
@@ -282,6 +277,7 @@ export class PeerLinks {
         );
       },
       frame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
+      frames: this.#options.onFrames,
       closed: (current, fault) => {
         clearTimeout(expiry);
         attempts.delete(current);

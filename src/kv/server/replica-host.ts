@@ -68,6 +68,9 @@ export class ReplicaHost implements Replica {
       timeScale: options.timeScale,
       log,
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
+      onFrames:
+        protocol.inPlace &&
+        ((from, bytes, at) => (log.verbosity === 2 ? at : this.#loop.receive(from, bytes, at))),
     });
     this.#clients = new ClientServer({
       onRequest: (request) => this.#loop.enqueue(request),
@@ -160,6 +163,7 @@ export class ReplicaHost implements Replica {
       counters: {
         ...machine.counters,
         ...this.#links.counters,
+        framesReceived: this.#links.counters.framesReceived + this.#loop.borrowedFrames,
         ...this.#clients.counters,
         syncs: this.#storage.syncs,
       },
@@ -267,20 +271,14 @@ export class ReplicaHost implements Replica {
   }
 
   #onFrame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
-    const reusable = this.#loop.reusableInput();
-    const isBorrowed =
-      reusable !== undefined && this.#codec.messageInto(reusable.message, kind, bytes, start, end);
-    const message = isBorrowed ? reusable.message : this.#codec.message(kind, bytes, start, end);
+    const message = this.#codec.message(kind, bytes, start, end);
     if (message === undefined) return false;
     if (this.#log.verbosity === 2)
       this.#log.trace('receive', {
         from: nodeName(from.id),
         message: this.#protocol.show(message),
       });
-    if (isBorrowed) {
-      reusable.from = from;
-      this.#loop.deliver(reusable, bytes);
-    } else this.#loop.enqueue({ kind: 'message', from, message });
+    this.#loop.enqueue({ kind: 'message', from, message });
     return true;
   }
 

@@ -51,9 +51,8 @@ interface Page {
 
 const COMPARED_KEY = new KeyView();
 const SCRATCH = new DataView(new ArrayBuffer(64));
-/** The hashes of the keys that are about to be prefetched, and the rows that are. */
-const EXPECTED_HASHES = new Int32Array(256);
-const EXPECTED_ROWS = new Int32Array(256);
+/** The hashes of the keys that are about to be prefetched, which `prefetch` replaces by their likely rows. */
+const EXPECTED = new Int32Array(128);
 
 let secret: readonly [number, number] = [0, 0];
 
@@ -76,7 +75,6 @@ export class KeyTable implements RowMatcher {
   readonly #borrowedKey = new KeyView();
   readonly #borrowedValue = new ByteView();
   #expectedKeys = 0;
-  #expectedRows = 0;
   #rowCount = 0;
   #size = 0;
   #freeRow = NO_ROW;
@@ -97,17 +95,18 @@ export class KeyTable implements RowMatcher {
   /** Returns the row of a key, or `NO_ROW`. */
   find(key: KeyLike): number {
     const view = toView(key);
+    // The guess may be left over from another key or table.
+    const guess = EXPECTED[view.expectedAt] as number;
+    if (view.hashedBy === this && guess >= 0 && guess < this.#rowCount && this.hasKey(guess, view))
+      return guess;
     return this.#index.find(this.hash(view), view, this);
   }
 
   /** Announces a lookup to the next call of `prefetch`. */
   expect(key: KeyView): void {
-    if (this.#expectedKeys < EXPECTED_HASHES.length)
-      EXPECTED_HASHES[this.#expectedKeys++] = this.hash(key);
-  }
-
-  expectRow(row: number): void {
-    if (this.#expectedRows < EXPECTED_ROWS.length) EXPECTED_ROWS[this.#expectedRows++] = row;
+    if (this.#expectedKeys === EXPECTED.length) return;
+    key.expectedAt = this.#expectedKeys++;
+    EXPECTED[key.expectedAt] = this.hash(key);
   }
 
   /**
@@ -115,19 +114,15 @@ export class KeyTable implements RowMatcher {
    * in turn, whereas the loads of each loop here are independent, so the processor overlaps them.
    */
   prefetch(): void {
-    this.#index.guessRows(EXPECTED_HASHES, this.#expectedKeys);
-    this.#loadRows(EXPECTED_HASHES, this.#expectedKeys);
-    this.#loadRows(EXPECTED_ROWS, this.#expectedRows);
-    this.#expectedKeys = this.#expectedRows = 0;
-  }
-
-  /** The loop calls no function, because the misses overlap only while its body is short. */
-  #loadRows(rows: Int32Array, count: number): void {
+    const count = this.#expectedKeys;
+    this.#expectedKeys = 0;
+    this.#index.guessRows(EXPECTED, count);
     const pages = this.#pages;
     const rowBytes = this.#rowBytes;
     let sum = 0;
+    // The loop calls no function, because the misses overlap only while its body is short.
     for (let i = 0; i < count; i++) {
-      const row = rows[i] as number;
+      const row = EXPECTED[i] as number;
       if (row < 0) continue;
       const { bytes } = pages[row >>> PAGE_BITS] as Page;
       const start = (row & ((1 << PAGE_BITS) - 1)) * rowBytes;

@@ -18,7 +18,7 @@ const IN_PLACE: NonNullable<Protocol['inPlace']> = {
   createMessage: () => new ReusableMessage(),
   decode: decodeInPlace,
   encode: encodeKeyMessage,
-  blocksReads,
+  blocksReads: ({ kind }: ReusableMessage) => kind === 'INV',
   prefetch,
 };
 
@@ -36,13 +36,6 @@ export const COMMON = {
   inPlace: IN_PLACE,
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
-
-function blocksReads(input: Input<{ readonly kind: string }, unknown, CommandLike>): boolean {
-  if (input.kind === 'request') return input.command.f !== 'get';
-  // A disconnection must not overtake its request.
-  if (input.kind !== 'message') return input.kind === 'gone';
-  return input.message instanceof ReusableMessage && input.message.kind === 'INV';
-}
 
 /** Prefetches the rows that the inputs will read. */
 function prefetch(

@@ -41,16 +41,17 @@ export class KeyRecord implements TimerOwner, Ts {
    * be re-examined.
    */
   touched = false;
-  /** Whether the update at `ts` is a read-modify-write. */
+  /** Whether the update at `ts` is a read-modify-write. It changes only in a step that sets `ts`. */
   rmw = false;
-  /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
-  lastWriter = NO_WRITER;
+  /** Whether the row holds the current `ts`, `rmw` and `lastWriter`. */
+  isStored = false;
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
   turns: Turns | undefined = undefined;
   /** The host's handle of the retransmission timer. */
   timer: number | undefined = undefined;
   readonly #table: KeyTable;
+  #lastWriter = NO_WRITER;
   #replayTimer: TimerOwner | undefined = undefined;
   #key: Key | undefined = undefined;
   #value: Bytes | null | undefined = undefined;
@@ -67,10 +68,6 @@ export class KeyRecord implements TimerOwner, Ts {
   /** Returns the key without copying it. A view is valid only until the next call on any record. */
   borrowKey(): KeyLike {
     return this.#key ?? this.#table.borrowKey(this.row);
-  }
-
-  hasKey(key: KeyLike): boolean {
-    return typeof key === 'string' ? key === this.key : this.#table.hasKey(this.row, key);
   }
 
   get timerId(): TimerId {
@@ -91,6 +88,17 @@ export class KeyRecord implements TimerOwner, Ts {
     this.v = v;
     this.c = c;
     this.g = g;
+    this.isStored = false;
+  }
+
+  /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
+  get lastWriter(): NodeRef {
+    return this.#lastWriter;
+  }
+
+  set lastWriter(writer: NodeRef) {
+    this.#lastWriter = writer;
+    this.isStored = false;
   }
 
   get hasValue(): boolean {

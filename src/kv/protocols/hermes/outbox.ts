@@ -29,7 +29,13 @@ export function buildInv(
   rmw: boolean,
   re: boolean,
 ): Outgoing {
-  const m = build(s, installed, 'INV', rec.borrowKey(), update === undefined ? rec.ts : update.ts);
+  const m = build(
+    s,
+    installed,
+    'INV',
+    s.keys.borrowKey(rec),
+    update === undefined ? rec.ts : update.ts,
+  );
   m.rmw = rmw;
   m.value = update?.value === undefined ? rec.borrowValue() : update.value;
   m.re = re;
@@ -50,7 +56,7 @@ export function buildAck(
 }
 
 export function buildVal(s: Core, installed: InstalledView, rec: KeyRecord, ts: Ts): Outgoing {
-  return build(s, installed, 'VAL', rec.borrowKey(), ts);
+  return build(s, installed, 'VAL', s.keys.borrowKey(rec), ts);
 }
 
 function build(

@@ -5,34 +5,36 @@
  *
  * An unloaded record is reused for another key, so only a step or a pending request may keep one.
  */
-import type { KeyLike } from '../../../base/key-view.ts';
+import { isSameKey, type KeyLike } from '../../../base/key-view.ts';
 import type { Key, NodeRef } from '../../../base/operation.ts';
 import { Pool } from '../../../base/pool.ts';
 import { KeyTable, MAX_CACHED_KEYS, NO_ROW } from '../../table/key-table.ts';
 import { KeyRecord } from './key-record.ts';
+import { LoadedKeys } from './loaded-keys.ts';
 import type { KeyState } from './state.ts';
-import { type Ts, ZERO } from './timestamp.ts';
+import { ZERO } from './timestamp.ts';
 
 /**
- * The offsets of a row's fields. `WRITER` is twice the index of the last writer, plus the RMW flag. While the key is
- * loaded, it is instead the bitwise complement of the record's slot, and the other fields are stale.
+ * The offsets of a row's fields. `ORIGIN` holds the coordinator's virtual id, the index of the last writer and the RMW flag.
+ * `SLOT` is the record into which the key was last loaded, which may hold another key by now.
  */
 const VERSION = 0;
-const COORDINATOR = 4;
-const GENERATION = 8;
-const WRITER = 12;
+const GENERATION = 4;
+const ORIGIN = 8;
+const SLOT = 12;
 const FIELD_BYTES = 16;
-const PREFETCHED_ROWS = 32;
 const MAX_FIELD = 0x7fff_ffff;
+const MAX_HALF_FIELD = 0x7fff;
 
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
   #loaded = this.#newPool();
+  #loadedKeys = new LoadedKeys();
   /** The record that `borrow` returns for every idle key. */
   #borrowed: KeyRecord | undefined;
   #expectedSlot = 0;
-  /** The records that were loaded or may have become idle since the end of the last step. */
-  #candidates: KeyRecord[] = [];
+  /** The slots of the records that were loaded or may have become idle since the end of the last step. */
+  #candidates: number[] = [];
   /** The incarnations that rows name as their last writer. */
   #writers: NodeRef[] = [];
   /** The record or a copy of each key, as long as the table is small and keys are loaded by their strings. */
@@ -71,11 +73,16 @@ export class KeyRecords {
    * the successor of the last such record usually matches, which saves hashing the key and searching the table.
    */
   getInUse(key: KeyLike): KeyRecord | undefined {
-    if (this.#expectedSlot % PREFETCHED_ROWS === 0) this.#prefetchInUse();
     const expected = this.#loaded.find(this.#expectedSlot);
-    const rec = expected?.hasKey(key) === true ? expected : this.get(key);
+    const rec =
+      expected !== undefined && isSameKey(key, this.borrowKey(expected)) ? expected : this.get(key);
     if (rec !== undefined) this.#expectedSlot = rec.slot + 1;
     return rec;
+  }
+
+  /** Returns the key of a loaded record without copying it. A view is valid only until the next call. */
+  borrowKey(rec: KeyRecord): KeyLike {
+    return this.#loadedKeys.borrowKey(rec.slot) ?? rec.borrowKey();
   }
 
   /** Announces a lookup to the next call of `prefetch`. */
@@ -101,6 +108,7 @@ export class KeyRecords {
   clear(): void {
     this.#table = new KeyTable(FIELD_BYTES);
     this.#loaded = this.#newPool();
+    this.#loadedKeys = new LoadedKeys();
     this.#borrowed = undefined;
     this.#candidates = [];
     this.#writers = [];
@@ -125,25 +133,22 @@ export class KeyRecords {
   /** Notes that a change may have made the record idle, and returns whether it has. */
   mayBeIdle(rec: KeyRecord): boolean {
     if (!isIdle(rec)) return false;
-    this.#candidates.push(rec);
+    this.#candidates.push(rec.slot);
     return true;
   }
 
-  /** Unloads the records that have become idle. It must be the last action of a step. */
+  /**
+   * Unloads the records that have become idle. It must be the last action of a step. A record that stays loaded is stored
+   * too, because its row is in the processor's cache now, but will not be when the ACKs or the VAL arrive.
+   */
   storeIdle(): void {
     const candidates = this.#candidates;
     while (candidates.length > 0) {
-      const rec = candidates.pop() as KeyRecord;
-      if (this.#loaded.find(rec.slot) === rec && isIdle(rec) && fitsInRow(rec.ts))
-        this.#unload(rec);
+      const rec = this.#loaded.find(candidates.pop() as number);
+      if (rec === undefined) continue;
+      if (!rec.isStored) this.#store(rec);
+      if (rec.isStored && isIdle(rec)) this.#unload(rec);
     }
-  }
-
-  /** Loads the rows that the next calls of `getInUse` are likely to read. */
-  #prefetchInUse(): void {
-    for (let i = 0; i < PREFETCHED_ROWS; i++)
-      this.#table.expectRow(this.#loaded.find(this.#expectedSlot + i)?.row ?? NO_ROW);
-    this.#table.prefetch();
   }
 
   #findCached(key: KeyLike): KeyRecord | undefined {
@@ -155,8 +160,8 @@ export class KeyRecords {
   }
 
   #findLoaded(row: number): KeyRecord | undefined {
-    const writer = this.#table.int(row, WRITER);
-    return writer < 0 ? this.#loaded.find(~writer) : undefined;
+    const slot = this.#table.int(row, SLOT);
+    return this.#loadedKeys.rows[slot] === row ? this.#loaded.find(slot) : undefined;
   }
 
   #newPool(): Pool<KeyRecord> {
@@ -167,35 +172,45 @@ export class KeyRecords {
   #read(row: number, key: KeyLike, rec: KeyRecord): KeyRecord {
     const fields = this.#table.fields(row);
     const at = this.#table.offset(row);
-    const writer = fields.getInt32(at + WRITER, true);
+    const origin = fields.getInt32(at + ORIGIN, true);
     rec.v = fields.getInt32(at + VERSION, true);
-    rec.c = fields.getInt32(at + COORDINATOR, true);
+    rec.c = origin >> 16;
     rec.g = fields.getInt32(at + GENERATION, true);
-    rec.rmw = (writer & 1) === 1;
-    rec.lastWriter = this.#writers[writer >> 1] as NodeRef;
+    rec.rmw = (origin & 1) === 1;
+    rec.lastWriter = this.#writers[(origin >> 1) & MAX_HALF_FIELD] as NodeRef;
+    rec.isStored = true;
     rec.moveTo(row, key);
     return rec;
   }
 
   #load(rec: KeyRecord, key: KeyLike): KeyRecord {
-    this.#table.setInt(rec.row, WRITER, ~rec.slot);
-    this.#candidates.push(rec);
+    const { row, slot } = rec;
+    const fields = this.#table.fields(row);
+    fields.setInt32(this.#table.offset(row) + SLOT, slot, true);
+    this.#candidates.push(slot);
+    this.#loadedKeys.set(slot, row, key);
     if (typeof key === 'string' && this.size <= MAX_CACHED_KEYS) this.#latest.set(key, rec);
     else if (this.#latest.size > 0) this.#latest.clear();
     return rec;
   }
 
-  #unload(rec: KeyRecord): void {
-    const { row, ts } = rec;
-    const writer = 2 * this.#writerIndex(rec.lastWriter) + (rec.rmw ? 1 : 0);
+  /** A key whose numbers are too large, as after a billion writes, stays loaded. That spares all other rows wider fields. */
+  #store(rec: KeyRecord): void {
+    const { row, v, c, g } = rec;
+    const writer = this.#writerIndex(rec.lastWriter);
+    if (v > MAX_FIELD || g > MAX_FIELD || c > MAX_HALF_FIELD || writer > MAX_HALF_FIELD) return;
+    const origin = (c << 16) | (writer << 1) | (rec.rmw ? 1 : 0);
     const fields = this.#table.fields(row);
     const at = this.#table.offset(row);
-    fields.setInt32(at + VERSION, ts.v, true);
-    fields.setInt32(at + COORDINATOR, ts.c, true);
-    fields.setInt32(at + GENERATION, ts.g, true);
-    fields.setInt32(at + WRITER, writer, true);
+    fields.setInt32(at + VERSION, v, true);
+    fields.setInt32(at + GENERATION, g, true);
+    fields.setInt32(at + ORIGIN, origin, true);
+    rec.isStored = true;
+  }
+
+  #unload(rec: KeyRecord): void {
     if (this.#latest.size > 0) this.#latest.set(rec.key, rec.copyIdle());
-    rec.moveTo(NO_ROW, '');
+    this.#loadedKeys.rows[rec.slot] = rec.row = NO_ROW;
     this.#loaded.release(rec);
   }
 
@@ -224,9 +239,4 @@ function isIdle(rec: KeyRecord): boolean {
     !rec.touched &&
     !rec.replayArmed
   );
-}
-
-/** A key that has been written a billion times stays loaded, which spares all other rows a wider field. */
-function fitsInRow({ v, c, g }: Ts): boolean {
-  return v <= MAX_FIELD && c <= MAX_FIELD && g <= MAX_FIELD;
 }
