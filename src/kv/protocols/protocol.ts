@@ -123,6 +123,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
    * are retried. The server then submits a connection's pipelined read-modify-writes without waiting.
    */
   ordersUpdates?(config: Config): boolean;
+  /** Whether the server writes the replies to a deep pipeline together. That helps Hermes, but slows down ZAB and CRAQ. */
+  readonly delaysResponses?: boolean;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */

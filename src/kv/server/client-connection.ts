@@ -22,20 +22,19 @@ import {
   listConflicts,
   SingleCommandRequest,
   type PendingRequest,
+  type Pipelining,
 } from './client-request.ts';
 import type { ClientSession } from './client-session.ts';
 import { IN_REJECTED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
 import { MAX_HELD_BYTES, type ReplyListener, ReusableRequest } from './reusable-request.ts';
+import { ResponseDelay } from './response-delay.ts';
 import { Channel, newSendBuffer } from './channel.ts';
 
 /** The interface of the server that a connection uses. */
 export interface Submitter {
+  readonly pipelining: Pipelining;
   /** Reports whether the server can accept another command. */
   hasCapacity(): boolean;
-  /** Whether the state machine may reorder concurrent blind writes of one key. */
-  readonly reordersWrites?: boolean;
-  /** Whether the state machine applies a read-modify-write after the earlier updates of its key. */
-  readonly ordersUpdates?: boolean;
   /** Assigns an id to a request and submits it. */
   submit(request: ClientRequest): void;
   /** Abandons a request whose client has disconnected. */
@@ -79,6 +78,8 @@ export class ClientConnection implements ReplyListener {
   #first: PendingRequest | undefined;
   #last: PendingRequest | undefined;
   #pipelined = 0;
+  #encoded = 0;
+  readonly #delay: ResponseDelay | undefined;
   /** The socket's `writableLength`, which is cached because it is needed for every request. */
   #unsentBytes = 0;
   #submitting: PartiallySubmittedRequest | undefined;
@@ -99,7 +100,9 @@ export class ClientConnection implements ReplyListener {
     const socket = (this.#socket = this.#channel.socket);
     this.session = session;
     this.#node = node;
-    this.#conflicts = listConflicts(node);
+    this.#conflicts = listConflicts(node.pipelining);
+    if (node.pipelining.delaysResponses === true)
+      this.#delay = new ResponseDelay(() => this.#scheduleFlush());
     session.held = () => ({
       requests: this.#parser.bufferedBytes,
       replies: this.#out.length + socket.writableLength,
@@ -138,7 +141,7 @@ export class ClientConnection implements ReplyListener {
     if (this.#closed) return 0;
     this.#writeReady(maxBytes);
     if (this.#first === undefined) this.#held?.reset();
-    const bytesWritten = this.#out.length;
+    const bytesWritten = this.#mayWrite() ? this.#out.length : 0;
     if (bytesWritten > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
     this.#unsentBytes = this.#socket.writableLength;
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
@@ -146,6 +149,14 @@ export class ClientConnection implements ReplyListener {
     // If the socket's send buffer is full, no flush is scheduled until its `drain` event.
     if (this.#isReady() && !this.#isBackedUp()) this.#scheduleFlush();
     return bytesWritten;
+  }
+
+  /** A delay is pointless if the connection has stopped reading, or if the write is large anyway. */
+  #mayWrite(): boolean {
+    const { length } = this.#out;
+    if (length === 0 || this.#delay === undefined) return true;
+    const isUrgent = this.#waiting || length >= MAX_EARLY_BYTES;
+    return this.#delay.mayWrite(this.#encoded, isUrgent ? 0 : this.#encoded + this.#pipelined);
   }
 
   /** Encodes completed replies in request order. */
@@ -167,6 +178,7 @@ export class ClientConnection implements ReplyListener {
     this.#first = first.next;
     if (first.next === undefined) this.#last = undefined;
     this.#pipelined--;
+    this.#encoded++;
     return first;
   }
 

@@ -28,15 +28,19 @@ export interface ClientRequest {
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
 
+/** The properties of a `Protocol` that determine how pipelined requests are handled. */
+export interface Pipelining {
+  readonly reordersWrites?: boolean;
+  readonly ordersUpdates?: boolean;
+  readonly delaysResponses?: boolean;
+}
+
 /**
  * Returns, for each class, a bitmask of the earlier classes that it must wait for. Reads may be reordered freely, the host
  * preserves the order of edits, and the protocol declares the orders that it preserves. Any other combination must wait,
  * because a read could overtake a write, or a write could overtake a read-modify-write.
  */
-export function listConflicts(protocol: {
-  readonly reordersWrites?: boolean;
-  readonly ordersUpdates?: boolean;
-}): number[] {
+export function listConflicts(protocol: Pipelining): number[] {
   const allBut = (...classes: OrderingClass[]): number =>
     classes.reduce<number>((mask, order) => mask & ~(1 << order), (1 << ORDER.host) - 1);
   return [

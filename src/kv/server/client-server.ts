@@ -8,7 +8,7 @@ import type { Result } from '../../base/operation.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
-import type { ClientRequest } from './client-request.ts';
+import type { ClientRequest, Pipelining } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
 import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
 import { InFlightRequests } from './in-flight-requests.ts';
@@ -26,7 +26,7 @@ const MAX_CONNECTIONS = 10_000;
 export const MAX_FLUSH_BYTES = 1024 * 1024;
 const MIN_SHARE_BYTES = 16 * 1024;
 
-export interface ClientServerOptions {
+export interface ClientServerOptions extends Pipelining {
   /** Submits a request to the state machine. Its result is returned through `reply`. */
   readonly onRequest: (request: ClientRequest) => void;
   /** Reports that the client of this request has disconnected. */
@@ -34,16 +34,11 @@ export interface ClientServerOptions {
   readonly handleHostCommand: HostCommandHandler;
   /** Schedules another iteration of the host's loop, because there are replies to flush or connections to resume. */
   readonly wake: () => void;
-  /** Whether the state machine may reorder concurrent blind writes of one key. */
-  readonly reordersWrites?: boolean;
-  /** Whether the state machine applies a read-modify-write after the earlier updates of its key. */
-  readonly ordersUpdates?: boolean;
 }
 
 export class ClientServer implements Submitter {
   readonly handleHostCommand: HostCommandHandler;
-  readonly reordersWrites: boolean;
-  readonly ordersUpdates: boolean;
+  readonly pipelining: Pipelining;
   readonly #options: ClientServerOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
@@ -57,8 +52,7 @@ export class ClientServer implements Submitter {
   constructor(options: ClientServerOptions) {
     this.#options = options;
     this.handleHostCommand = options.handleHostCommand;
-    this.reordersWrites = options.reordersWrites ?? false;
-    this.ordersUpdates = options.ordersUpdates ?? false;
+    this.pipelining = options;
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */

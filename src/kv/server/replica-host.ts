@@ -79,6 +79,7 @@ export class ReplicaHost implements Replica {
       wake: () => this.#loop.wake(),
       reordersWrites: protocol.reordersWrites === true,
       ordersUpdates: protocol.ordersUpdates?.(config) === true,
+      delaysResponses: protocol.delaysResponses === true,
     });
     this.#effects = new HostEffects({
       protocol,

@@ -31,6 +31,7 @@ export const COMMON = {
   converges: true,
   hasLeader: true,
   ordersUpdates: (config: Config) => resolveOptions(config).turns,
+  delaysResponses: true,
   annotate: annotateEvent,
   explainViolation,
   inPlace: IN_PLACE,
