@@ -1,7 +1,7 @@
-/** The commands whose key and value are still in a receive buffer. See `protocols/in-place.ts`. */
-import { type ByteView, retainBytes } from '../../base/byte-view.ts';
+/** The commands and results whose bytes are still in a receive buffer or a table. See `protocols/in-place.ts`. */
+import { type BytesLike, type ByteView, retainBytes } from '../../base/byte-view.ts';
 import type { KeyView } from '../../base/key-view.ts';
-import type { Command } from '../../base/operation.ts';
+import type { Command, Result } from '../../base/operation.ts';
 
 type BorrowedCommand =
   | { readonly f: 'get'; readonly key: KeyView }
@@ -18,4 +18,13 @@ export function retainCommand(command: CommandLike): Command {
   return command.f === 'set'
     ? { f: 'set', key, value: retainBytes(command.value) }
     : { f: 'get', key };
+}
+
+/** The value of a read, or a number that stands for an `integer` result. */
+export type BorrowedResult = BytesLike | null | number;
+
+export function retainResult(result: BorrowedResult): Result {
+  return typeof result === 'number'
+    ? { type: 'integer', value: BigInt(result) }
+    : { type: 'value', value: retainBytes(result) };
 }

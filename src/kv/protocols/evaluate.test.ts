@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Bytes } from '../../base/operation.ts';
 import { packEdit } from '../resp/collections/edits.ts';
 import { type Evaluation, Evaluator, type UpdateCommand, evaluate } from './evaluate.ts';
+import { expandResult } from './results.ts';
 
 const LIMIT = 12;
 const b = (text: string) => Buffer.from(text, 'latin1');
@@ -145,7 +146,14 @@ test('string commands neither modify nor create a collection', () => {
 });
 
 test('an Evaluator gives the same results and value as evaluating each update separately', () => {
-  const delta = fc.constantFrom(1n, -7n, 2n ** 62n, -(2n ** 63n));
+  const delta = fc.constantFrom(
+    1n,
+    -7n,
+    2n ** 53n - 2n,
+    -(2n ** 53n) - 1n,
+    2n ** 62n,
+    -(2n ** 63n),
+  );
   const value = fc.constantFrom('1', 'x').map(b);
   const update = fc.oneof(
     { weight: 4, arbitrary: delta.map((by): UpdateCommand => ({ f: 'add', key: 'k', delta: by })) },
@@ -160,7 +168,7 @@ test('an Evaluator gives the same results and value as evaluating each update se
       for (const command of updates) {
         const { next, result }: Evaluation = evaluate(command, current, LIMIT);
         if (next !== undefined) current = next;
-        expect(evaluator.apply(command)).toEqual(result);
+        expect(expandResult(evaluator.apply(command))).toEqual(result);
         expect(text(evaluator.value)).toBe(text(current));
       }
     }),

@@ -8,7 +8,7 @@ import { concatBytes, sameBytes } from '../../base/memory.ts';
 import type { Bytes, Command, Result } from '../../base/operation.ts';
 import { isCollection, RESERVED_PREFIX_MESSAGE, WRONG_TYPE_MESSAGE } from '../codec/value-kind.ts';
 import { applyEdits } from '../resp/collections/edits.ts';
-import { DONE, failure } from './results.ts';
+import { type CompactResult, DONE, failure } from './results.ts';
 
 /** The commands that may write. All of them except `set` depend on the current value. */
 export type UpdateCommand = Exclude<Command, { f: 'get' }>;
@@ -72,7 +72,7 @@ export class Evaluator {
   hasWritten = false;
   #value: Bytes | null;
   /** The sum that replaces `#value` during a run of additions, which saves formatting and parsing it for each. */
-  #sum: bigint | undefined = undefined;
+  #sum: number | undefined = undefined;
   readonly #maxBytes: number;
 
   constructor(value: Bytes | null, maxBytes: number) {
@@ -89,18 +89,23 @@ export class Evaluator {
     return this.#value?.length ?? 0;
   }
 
-  apply(command: UpdateCommand): Result {
+  apply(command: UpdateCommand): CompactResult {
     if (command.f === 'add' && this.#sum !== undefined) {
-      const sum = this.#sum + command.delta;
-      if (BigInt.asIntN(64, sum) === sum) return { type: 'integer', value: (this.#sum = sum) };
+      const sum = toSafeInteger(this.#sum + (toSafeInteger(command.delta) ?? Infinity));
+      if (sum !== undefined) return (this.#sum = sum);
     }
     const { next, result } = evaluate(command, this.value, this.#maxBytes);
     if (next === undefined) return result;
     this.hasWritten = true;
     this.#value = next;
-    this.#sum = command.f === 'add' && result.type === 'integer' ? result.value : undefined;
+    this.#sum =
+      command.f === 'add' && result.type === 'integer' ? toSafeInteger(result.value) : undefined;
     return result;
   }
+}
+
+function toSafeInteger(x: number | bigint): number | undefined {
+  return Number.isSafeInteger(Number(x)) ? Number(x) : undefined;
 }
 
 function add(value: Bytes | null, delta: bigint): Evaluation {

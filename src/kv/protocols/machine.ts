@@ -5,8 +5,8 @@
  * generator in its state, and effects are calls on a sink. The same code therefore runs in the simulator, in the
  * explorer and on real sockets.
  */
-import type { BytesLike } from '../../base/byte-view.ts';
 import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
+import type { BorrowedResult } from '../codec/borrowed-command.ts';
 import type { MachineStatus } from './status.ts';
 
 /** The name of a timer, unique within one state machine. Setting an armed timer restarts it. */
@@ -100,7 +100,7 @@ export interface Effects<M, R> {
    * reuses it after the call. A host that stores its effects omits these methods, and receives copies instead.
    */
   sendBorrowed?(to: readonly NodeId[], message: M): void;
-  replyBorrowed?(id: number, value: BytesLike | null): void;
+  replyBorrowed?(id: number, value: BorrowedResult): void;
   /**
    * Appends a record to the log and returns its one-based position. It is written in the background, and the `durable`
    * input reports when it is on disk. The next incarnation receives the records in order.

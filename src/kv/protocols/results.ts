@@ -1,5 +1,6 @@
 /** Results that all protocols share. */
 import type { ErrorCode, Result } from '../../base/operation.ts';
+import { retainResult } from '../codec/borrowed-command.ts';
 
 /** The result of a blind write or a membership command. */
 export const DONE: Result = { type: 'done' };
@@ -10,4 +11,11 @@ export const DONE: Result = { type: 'done' };
  */
 export function failure(code: ErrorCode, message: string): Result {
   return { type: 'error', code, message };
+}
+
+/** A result, or a number that stands for an `integer` result and need not be allocated. */
+export type CompactResult = Result | number;
+
+export function expandResult(result: CompactResult): Result {
+  return typeof result === 'number' ? retainResult(result) : result;
 }

@@ -2,10 +2,9 @@
  * The requests of a connection between parsing and replying. A single-command request is one object throughout: it is
  * the state machine's input, receives the result and holds the reply's position in the pipeline.
  */
-import type { BytesLike } from '../../base/byte-view.ts';
 import type { Writer } from '../../base/bytes.ts';
 import type { Command, Result } from '../../base/operation.ts';
-import type { CommandLike } from '../codec/borrowed-command.ts';
+import type { BorrowedResult, CommandLike } from '../codec/borrowed-command.ts';
 import type { WriteResult, WriteResults } from '../resp/resp-results.ts';
 import { writeReply } from '../resp/resp-write.ts';
 import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
@@ -20,8 +19,8 @@ export interface ClientRequest {
   deadlineUs: number;
   /** Receives the result. It is called exactly once. */
   take(result: Result): void;
-  /** Receives the borrowed value of a read, in place of a call to `take`. */
-  takeValue?(value: BytesLike | null): void;
+  /** Receives a borrowed result, in place of a call to `take`. */
+  takeValue?(value: BorrowedResult): void;
 }
 
 /** The classes of commands, which determine whether two may be in flight together on one key. */

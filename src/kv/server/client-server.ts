@@ -3,8 +3,8 @@
  * and stops reading while too many commands are in flight.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { type BytesLike, retainBytes } from '../../base/byte-view.ts';
 import type { Result } from '../../base/operation.ts';
+import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
@@ -90,12 +90,12 @@ export class ClientServer implements Submitter {
     request.take(result);
   }
 
-  /** Like `reply`, for a read whose value is borrowed. */
-  replyValue(id: number, value: BytesLike | null): void {
+  /** Like `reply`, for a borrowed result. */
+  replyValue(id: number, value: BorrowedResult): void {
     const request = this.#inFlight.take(id);
     if (request === undefined) return;
     this.counters.commandsAnswered++;
-    if (request.takeValue === undefined) request.take({ type: 'value', value: retainBytes(value) });
+    if (request.takeValue === undefined) request.take(retainResult(value));
     else request.takeValue(value);
   }
 

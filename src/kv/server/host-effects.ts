@@ -1,8 +1,8 @@
 /** Performs the effects that a state machine requests: it sends messages and responses, appends records and sets timers. */
-import { type BytesLike, retainBytes } from '../../base/byte-view.ts';
 import { copyBytes, toDataView } from '../../base/memory.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, Result } from '../../base/operation.ts';
+import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
 import type { Effects, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { DeferredEffects } from './deferred-effects.ts';
@@ -20,7 +20,7 @@ export interface HostEffectsOptions {
   readonly links: PeerLinks;
   /** Delivers the result of a request or an admin command. */
   readonly onReply: (id: number, result: Result) => void;
-  readonly onValue: (id: number, value: BytesLike | null) => void;
+  readonly onValue: (id: number, value: BorrowedResult) => void;
   readonly onReborn: () => void;
 }
 
@@ -73,8 +73,8 @@ export class HostEffects implements Effects<unknown, unknown> {
       this.#log.trace('send', { to: nodeName(to), message: this.#options.protocol.show(message) });
   }
 
-  replyBorrowed(id: number, value: BytesLike | null): void {
-    this.trace?.machine.reply(id, { type: 'value', value: retainBytes(value) }, 0);
+  replyBorrowed(id: number, value: BorrowedResult): void {
+    this.trace?.machine.reply(id, retainResult(value), 0);
     this.#options.onValue(id, value);
   }
 

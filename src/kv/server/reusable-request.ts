@@ -2,10 +2,11 @@
  * A GET, a SET or an INCR from the fast path of the parser. One object is both the request and its command, and is reused,
  * and the reply is normally written to the connection's buffer as soon as the state machine responds.
  */
-import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
+import { ByteView } from '../../base/byte-view.ts';
 import type { Writer } from '../../base/bytes.ts';
 import type { Result } from '../../base/operation.ts';
 import { Pool } from '../../base/pool.ts';
+import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
 import { mayBeCollection } from '../codec/value-kind.ts';
 import { ReusableCommand } from '../resp/resp-fast-path.ts';
 import { asDone, asInteger, asString } from '../resp/resp-results.ts';
@@ -85,28 +86,26 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
 
   take(result: Result): void {
     const listener = this.#listener as ReplyListener;
-    const isSuccess = result.type === 'integer' || (result.type === 'done' && this.f === 'set');
-    const out = isSuccess ? listener.replyNow(this) : undefined;
+    const out = result.type === 'done' && this.f === 'set' ? listener.replyNow(this) : undefined;
     if (out === undefined) {
       this.#result = result;
       return listener.decided(this);
     }
-    if (result.type === 'integer') writeInteger(out, result.value);
-    else writeOk(out);
+    writeOk(out);
     this.release();
   }
 
-  takeValue(value: BytesLike | null): void {
-    if (value !== null && (!(value instanceof ByteView) || mayBeCollection(value)))
-      return this.take({ type: 'value', value: retainBytes(value) });
+  takeValue(value: BorrowedResult): void {
+    if (value instanceof ByteView ? mayBeCollection(value) : value instanceof Uint8Array)
+      return this.take(retainResult(value));
     const listener = this.#listener as ReplyListener;
     const out = listener.replyNow(this);
     if (out !== undefined) {
       this.#writeValue(out, value);
       return this.release();
     }
-    if (value !== null && value.length > MAX_HELD_BYTES)
-      return this.take({ type: 'value', value: retainBytes(value) });
+    if (value instanceof ByteView && value.length > MAX_HELD_BYTES)
+      return this.take(retainResult(value));
     const held = listener.heldReplies();
     const start = held.length;
     this.#writeValue(held, value);
@@ -123,8 +122,9 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
     else this.release();
   }
 
-  #writeValue(w: Writer, value: ByteView | null): void {
+  #writeValue(w: Writer, value: BorrowedResult): void {
     if (value === null) writeNull(w, this.#version);
+    else if (typeof value === 'number') writeInteger(w, value);
     else writeBulk(w, value);
   }
 }

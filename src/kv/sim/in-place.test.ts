@@ -4,12 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { retainBytes } from '../../base/byte-view.ts';
 import { Reader, Writer } from '../../base/bytes.ts';
 import { cases } from '../../base/cases.case.ts';
 import { latin1Bytes } from '../../base/encodings.ts';
 import type { Command } from '../../base/operation.ts';
 import { encodeRequest } from '../../harness/wire/resp.ts';
+import { retainResult } from '../codec/borrowed-command.ts';
 import type { Effects, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { FastPathReader, ReusableCommand } from '../resp/resp-fast-path.ts';
@@ -68,7 +68,7 @@ function lendingStep(): Step {
       cancelTimer: out.cancelTimer.bind(out),
       event: out.event.bind(out),
       reply,
-      replyBorrowed: (id, value) => reply(id, { type: 'value', value: retainBytes(value) }, 0),
+      replyBorrowed: (id, value) => reply(id, retainResult(value), 0),
       sendBorrowed(to, borrowed) {
         const w = new Writer();
         const copy: unknown = messages.decode(messages.encode(borrowed, w), new Reader(w.view()));

@@ -27,6 +27,10 @@ export class BlockHeap {
     return this.#pages.reduce((sum, { length }) => sum + length, 0);
   }
 
+  get isEmpty(): boolean {
+    return this.#pages.length === 0;
+  }
+
   /** Returns the address of a block of at least `length` bytes, as a signed 32-bit integer. */
   allocate(length: number): number {
     const size = blockSize(length);

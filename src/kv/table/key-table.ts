@@ -129,7 +129,17 @@ export class KeyTable implements RowMatcher {
       // Rows are not aligned, so a row may span two cache lines.
       sum ^= (bytes[start] as number) ^ (bytes[start + rowBytes - 1] as number);
     }
-    keepLoads(sum);
+    keepLoads(this.#blocks.isEmpty ? sum : sum ^ this.#loadBlocks(count));
+  }
+
+  #loadBlocks(count: number): number {
+    let sum = 0;
+    for (let i = 0; i < count; i++) {
+      const row = EXPECTED[i] as number;
+      const value = row < 0 ? null : this.borrowValue(row);
+      if (value instanceof ByteView && value.length > 0) sum ^= value.data.getUint8(value.start);
+    }
+    return sum;
   }
 
   /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */
@@ -244,10 +254,14 @@ export class KeyTable implements RowMatcher {
     const start = valueOffset(view, at);
     const inlineBytes = at - start;
     const oldLength = view.getInt32(at + VALUE_LENGTH, true);
-    if (oldLength > inlineBytes) this.#release(view.getInt32(start, true), oldLength);
     // V8 does not inline a `DataView` method whose arguments branch.
     const length = value === null ? ABSENT : value.length;
     view.setInt32(at + VALUE_LENGTH, length, true);
+    if (oldLength > inlineBytes) {
+      const reference = view.getInt32(start, true);
+      if (length === oldLength && length <= MAX_BLOCK_BYTES) return this.#fill(reference, value!);
+      this.#release(reference, oldLength);
+    }
     if (value === null) return;
     if (length <= inlineBytes) write(bytes, view, start, value);
     else view.setInt32(start, this.#store(value), true);
@@ -316,8 +330,12 @@ export class KeyTable implements RowMatcher {
   #store(bytes: BytesLike): number {
     if (bytes.length > MAX_BLOCK_BYTES) return this.#large.add(retainBytes(bytes));
     const address = this.#blocks.allocate(bytes.length);
-    write(this.#blocks.page(address), this.#blocks.view(address), blockOffset(address), bytes);
+    this.#fill(address, bytes);
     return address;
+  }
+
+  #fill(address: number, bytes: BytesLike): void {
+    write(this.#blocks.page(address), this.#blocks.view(address), blockOffset(address), bytes);
   }
 
   #load(reference: number, length: number): Bytes {

@@ -5,7 +5,7 @@
 import { type BytesLike, retainBytes } from '../../../base/byte-view.ts';
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { cancelOwnedTimer, setOwnedTimer } from '../machine.ts';
-import { DONE } from '../results.ts';
+import { DONE, expandResult } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
 import { type Ack, type KeyMessage, retainMessage } from './messages.ts';
 import { broadcast, buildInv, buildVal } from './outbox.ts';
@@ -86,7 +86,7 @@ function emitIssue(
 ): void {
   // A command that has failed within a batch is not part of the update.
   const ops = listClients(pending)
-    .filter(({ result }) => result?.type !== 'mismatch' && result?.type !== 'error')
+    .filter(({ result = DONE }) => !['mismatch', 'error'].includes(expandResult(result).type))
     .map((client) => client.id);
   emitEvent(s, 'issue', rec, ts, ops[0], {
     base: copyTs(rec.ts),

@@ -36,6 +36,8 @@ export class KeyRecord implements TimerOwner, Ts {
   /** The object of an earlier write, which the next write reuses. */
   spareWrite: PendingUpdate | undefined = undefined;
   waiting: KeyWaiters | undefined = undefined;
+  /** The empty queues of earlier requests, which the next waiting request reuses. */
+  spareWaiters: KeyWaiters | undefined = undefined;
   /**
    * Whether the key changed in the current step and is already listed in `unsettled`, so that its waiting requests will
    * be re-examined.

@@ -74,6 +74,7 @@ function allocate(slot: number): Request {
     attempts: 0,
     retryAtUs: 0,
     result: undefined,
+    entry: undefined,
     nextClient: undefined,
     previous: undefined,
     next: undefined,

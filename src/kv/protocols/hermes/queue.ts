@@ -23,9 +23,15 @@ export function enqueue(s: Core, request: Request): boolean {
   }
   s.queued++;
   if (f === 'get') waiters.reads.push(request);
-  else waiters.updates.push([request]);
+  else waiters.updates.push(f === 'set' ? [request] : toEntry(request));
   if (f === 'set') moveWriteFirst(s, request.rec);
   return true;
+}
+
+/** No request joins the queue entry of a read-modify-write, so that entry can be reused along with the request. */
+function toEntry(request: Request): Request[] {
+  (request.entry ??= [request])[0] = request;
+  return request.entry;
 }
 
 /**
@@ -50,14 +56,16 @@ function queueLength(waiting: KeyWaiters): number {
   return waiting.reads.length + waiting.updates.length + waiting.backoffs.length;
 }
 
-/** Removes and returns `count` queued reads from index `start`, and drops the versions that only they could return. */
-export function takeReads(s: Core, waiting: KeyWaiters, start: number, count: number): Request[] {
+/** Removes `count` queued reads from index `start`, and drops the versions that only they could return. */
+export function dropReads(s: Core, waiting: KeyWaiters, start: number, count: number): void {
   const { reads, superseded } = waiting;
   for (const version of superseded)
     version.readCount -= Math.max(0, Math.min(count, version.readCount - start));
   while (superseded[0]?.readCount === 0) superseded.shift();
   s.queued -= count;
-  return reads.splice(start, count);
+  // `splice` would allocate its result, and free the storage that the key's next reads use.
+  for (let i = start + count; i < reads.length; i++) reads[i - count] = reads[i] as Request;
+  for (let i = 0; i < count; i++) reads.pop();
 }
 
 /** Removes the first queued updates, each of which is one request or a group of coalesced writes. */
@@ -78,8 +86,7 @@ export function withdraw(s: Core, request: Request): void {
   const waiters = request.rec.waiting;
   if (waiters === undefined) return;
   if (remove(waiters.backoffs, request)) return;
-  if (request.command.f === 'get')
-    return void takeReads(s, waiters, waiters.reads.indexOf(request), 1);
+  if (request.command.f === 'get') return dropReads(s, waiters, waiters.reads.indexOf(request), 1);
   const index = waiters.updates.findIndex((group) => group.includes(request));
   const group = waiters.updates[index];
   if (group === undefined) return;
@@ -107,6 +114,7 @@ export function hasWaiters(s: Core, rec: KeyRecord): boolean {
 /** Frees the key's queues if they are empty. */
 export function dropIfEmpty(rec: KeyRecord): void {
   const waiters = rec.waiting;
-  if (waiters !== undefined && queueLength(waiters) === 0 && waiters.doomed === undefined)
-    rec.waiting = undefined;
+  if (waiters === undefined || queueLength(waiters) > 0 || waiters.doomed !== undefined) return;
+  rec.spareWaiters = waiters;
+  rec.waiting = undefined;
 }

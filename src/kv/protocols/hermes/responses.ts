@@ -3,7 +3,7 @@ import { DEFINITE } from '../../../base/outcomes.ts';
 import type { Result } from '../../../base/operation.ts';
 import { unavailableErrorFor } from '../in-view.ts';
 import type { ProtocolEvent } from '../machine.ts';
-import { DONE } from '../results.ts';
+import { type CompactResult, DONE, expandResult } from '../results.ts';
 import { type Core, type KeyRecord, type Request, stateName } from './state.ts';
 import { type Ts, formatTs } from './timestamp.ts';
 
@@ -31,10 +31,13 @@ export function emitEvent(
 type MutableEvent = { -readonly [K in keyof ProtocolEvent]: ProtocolEvent[K] };
 
 /** Responds to a request unless it has already completed. */
-export function respond(s: Core, request: Request, result: Result): void {
+export function respond(s: Core, request: Request, result: CompactResult): void {
   if (request.phase === 'done') return;
   s.open.complete(request);
-  reply(s, request.id, result);
+  if (typeof result !== 'number' || s.out.replyBorrowed === undefined)
+    return reply(s, request.id, expandResult(result));
+  emitReply(s, request.id, DONE);
+  s.out.replyBorrowed(request.id, result);
 }
 
 /**

@@ -21,6 +21,7 @@ import {
 import { retainCommand } from '../../codec/borrowed-command.ts';
 import type { Config } from '../machine.ts';
 import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
+import { expandResult } from '../results.ts';
 import { REF, VIEW } from '../view-codec.ts';
 import { TS } from './codec.ts';
 import { newCore } from './core.ts';
@@ -59,7 +60,8 @@ export function saveCore(s: Core, w: Writer): void {
   );
   // Traces contain saved states, so the fields of newer options are saved only if those are on.
   if (s.options.batchRmws)
-    for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
+    for (const { result } of pendingRequests)
+      writeMaybe(w, result, (_, compact) => RESULT.write(w, expandResult(compact)));
   const indexes = new Map(pendingRequests.map((request, i) => [request, i]));
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
     writeKey(w, s.keys.peek(key) as KeyRecord, indexes, s.options),

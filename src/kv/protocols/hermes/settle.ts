@@ -12,11 +12,11 @@ import { respond, respondToRead, emitEvent, unavailableError } from './responses
 import { replay } from './coordinator.ts';
 import {
   dropIfEmpty,
+  dropReads,
   enqueueFirst,
   hasWaiters,
   moveWriteFirst,
   remove,
-  takeReads,
   takeUpdates,
 } from './queue.ts';
 import {
@@ -65,12 +65,13 @@ function serveReads(s: Core, rec: KeyRecord, waiting: KeyWaiters): void {
   if (waiting.doomed !== undefined) resolveDoomed(s, rec, waiting, waiting.doomed);
   if (waiting.reads.length === 0) return;
   const isServing = isOperational(s);
-  for (const read of takeReads(s, waiting, 0, waiting.reads.length)) {
+  for (const read of waiting.reads) {
     if (isServing) {
       s.open.complete(read);
       respondToRead(s, rec, read.id);
     } else respond(s, read, unavailableError(s));
   }
+  dropReads(s, waiting, 0, waiting.reads.length);
 }
 
 /** Issues a key's queued updates in order, until one of them has to wait for acknowledgements. */

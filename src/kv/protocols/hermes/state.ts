@@ -12,6 +12,7 @@ import type { TransferProgress } from '../state-transfer.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { DataPath } from '../in-view.ts';
 import { type Config, type Effects, cancelOwnedTimer } from '../machine.ts';
+import type { CompactResult } from '../results.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
 import type { Listing } from '../listing.ts';
@@ -54,7 +55,9 @@ export interface Request {
   /** The local time at which an aborted read-modify-write is retried, in µs. */
   retryAtUs: number;
   /** The request's own result while it is issued as part of a batch. */
-  result: Result | undefined;
+  result: CompactResult | undefined;
+  /** The queue entry that holds only this request. */
+  entry: Request[] | undefined;
   /** The next client of the same pending update. */
   nextClient: Request | undefined;
   /** The neighbours in the list of pending requests. */
@@ -110,7 +113,7 @@ export interface SupersededVersion {
   readCount: number;
 }
 
-/** The requests that are waiting for a key. The object is allocated only while at least one request waits. */
+/** The requests that are waiting for a key. A key has this object only while at least one request waits. */
 export interface KeyWaiters {
   readonly reads: Request[];
   /** The versions that the reads may return, oldest first. */
@@ -301,6 +304,7 @@ function newRecord(s: Core, key: KeyLike): KeyRecord {
 
 /** Returns the queues of a key, allocating them on first use. */
 export function getWaiters(rec: KeyRecord): KeyWaiters {
+  rec.waiting ??= rec.spareWaiters;
   rec.waiting ??= { reads: [], superseded: [], updates: [], backoffs: [], doomed: undefined };
   return rec.waiting;
 }

@@ -4,8 +4,8 @@
  * most that timestamp, and every member has held it, so the read is linearized directly after its update.
  */
 import { emitRead, respond } from './responses.ts';
-import { takeReads } from './queue.ts';
-import { type Core, type KeyRecord, isOperational, touch } from './state.ts';
+import { dropReads } from './queue.ts';
+import { type Core, type KeyRecord, type Request, isOperational, touch } from './state.ts';
 import { type Ts, copyTs } from './timestamp.ts';
 
 /** A version may never be validated, so a read that this many updates have overtaken claims the key. */
@@ -31,9 +31,11 @@ export function serveSupersededReads(s: Core, rec: KeyRecord, ts: Ts): void {
   if (version === undefined) return;
   const result = { type: 'value', value: version.value } as const;
   s.counters.supersededReads += version.readCount;
-  for (const read of takeReads(s, waiting, 0, version.readCount)) {
+  for (let i = 0; i < version.readCount; i++) {
+    const read = waiting.reads[i] as Request;
     emitRead(s, rec, read.id, ts);
     respond(s, read, result);
   }
+  dropReads(s, waiting, 0, version.readCount);
   touch(s, rec);
 }
