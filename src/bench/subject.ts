@@ -37,7 +37,7 @@ export interface ClusterSettings {
   readonly regions?: Regions | undefined;
 }
 
-const WARM_UP_MS = 1_500;
+const WARM_UP_MS = 4_000;
 
 /** Resolves a name such as `hermes` or `zab:local`. Throws a `UserError` for an unknown protocol or mode. */
 export function resolveProtocolMode(name: string): { protocol: Protocol; mode: Mode } {
