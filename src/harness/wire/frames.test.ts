@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Writer } from '../../base/bytes.ts';
+import { readU32, Writer } from '../../base/bytes.ts';
 import {
   beginFrame,
   endFrame,
@@ -50,6 +50,27 @@ describe('a frame stream', () => {
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
         const chunks = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
         expect(read(chunks)).toEqual({ sound: true, frames: shown(list) });
+      }),
+    );
+  });
+
+  test('is shared with a consumer of runs, in order', () => {
+    fc.assert(
+      fc.property(frames, fc.nat(200), (list, cut) => {
+        const got: Frame[] = [];
+        const record = (kind: number, bytes: Uint8Array, start: number, end: number): void =>
+          void got.push({ kind, payload: Buffer.from(bytes.subarray(start, end)).toString('hex') });
+        const reader = new FrameReader(record);
+        reader.onFrames = (bytes, at) => {
+          const end = at + 4 + readU32(bytes, at);
+          const kind = bytes[at + 4] ?? 1;
+          if (kind % 2 === 1 || end > bytes.length) return at;
+          record(kind, bytes, at + 5, end);
+          return end;
+        };
+        const bytes = write(list);
+        expect(reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut))).toBe(true);
+        expect(got).toEqual(shown(list));
       }),
     );
   });

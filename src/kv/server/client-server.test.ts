@@ -1,16 +1,15 @@
 import { latin1Text } from '../../base/encodings.ts';
 import { connect, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Command } from '../../base/operation.ts';
 import { encodeRequest, ReplyParser, type Reply } from '../../harness/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
-import { ClientServer, type ClientServerOptions, MAX_FLUSH_BYTES } from './client-server.ts';
+import type { Pipelining } from './client-request.ts';
+import { ClientServer, MAX_FLUSH_BYTES } from './client-server.ts';
 
 const VALUE_BYTES = 200_000;
 
-type Ordering = Pick<ClientServerOptions, 'reordersWrites' | 'ordersUpdates'>;
-
-/** A client server with a stub state machine that completes every GET immediately and runs in turns like a replica. */
+/** A client server with a stub state machine that completes every request immediately, except on the key `stuck`. It runs in turns like a replica. */
 class Harness {
   readonly server: ClientServer;
   readonly turns: number[] = [];
@@ -20,7 +19,7 @@ class Harness {
   readonly #value = Buffer.alloc(VALUE_BYTES, 'v');
   #waiting = false;
 
-  constructor(ordering: Ordering) {
+  constructor(ordering: Pipelining) {
     const requests: [number, Command][] = [];
     const turn = (): void => {
       this.#waiting = false;
@@ -46,6 +45,7 @@ class Harness {
   }
 
   #respond(id: number, command: Command): void {
+    if (command.key === 'stuck') return;
     const value = command.key === 'big' ? this.#value : Buffer.from(`of ${command.key}`);
     this.server.reply(id, { type: 'value', value } as never);
   }
@@ -69,7 +69,7 @@ afterEach(async () => {
   for (const lab of harnesses.splice(0)) await lab.close();
 });
 
-function createHarness(ordering: Ordering = {}): Harness {
+function createHarness(ordering: Pipelining = {}): Harness {
   const lab = new Harness(ordering);
   harnesses.push(lab);
   return lab;
@@ -200,3 +200,31 @@ test.each([
     expect(lab.batches).toEqual(batches);
   },
 );
+
+test.each([
+  [false, 3],
+  [true, 1],
+])(
+  'if delaysResponses is %s, the replies of three turns take %i writes',
+  async (delaysResponses, writes) => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const lab = createHarness({ delaysResponses });
+    const socket = await lab.open();
+    const all = replies(socket, 9);
+    const conflicting = [gets('a'), encodeRequest(['SET', 'a', '1']), gets('a')];
+    socket.write(Buffer.concat([gets('b', 'c', 'd', 'e', 'f', 'g'), ...conflicting]));
+    await all;
+    expect(lab.turns.filter((bytes) => bytes > 0)).toHaveLength(writes);
+  },
+);
+
+test('delayed replies are written although a later request never completes', async () => {
+  const lab = createHarness({ delaysResponses: true });
+  const socket = await lab.open();
+  const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+  const earlier = replies(socket, keys.length);
+  socket.write(gets(...keys, 'stuck'));
+  expect((await earlier).map(text)).toEqual(keys.map((key) => `of ${key}`));
+  expect(lab.turns[0]).toBe(0);
+});

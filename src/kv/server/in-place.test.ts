@@ -27,6 +27,13 @@ class Pipeline {
     this.replies += '+OK\r\n';
   }
 
+  incr(key: string): void {
+    const value = String(Number(this.#values.get(key) ?? 0) + 1);
+    this.requests.push(encodeRequest(['INCR', key]));
+    this.#values.set(key, value);
+    this.replies += `:${value}\r\n`;
+  }
+
   get(key: string): void {
     const value = this.#values.get(key);
     this.requests.push(encodeRequest(['GET', key]));
@@ -102,21 +109,30 @@ interface Sample {
   readonly size: number;
 }
 
-test('three replicas allocate no object per GET, SET or message', async () => {
-  const pipeline = new Pipeline();
-  const KEYS = 400;
-  const addRequests = (): void => {
-    for (let i = 0; i < KEYS; i++) pipeline.get(`key ${i}`);
-    for (let i = 0; i < KEYS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
-  };
-  // The first rounds fill the pools.
-  for (let round = 0; round < 10; round++) {
-    addRequests();
-    await pipeline.run(0);
-  }
-  addRequests();
-  const counts = await countAllocations(() => pipeline.run(0));
+const REQUESTS = 400;
+
+/** Expects that the last round allocates no object per request. The earlier rounds fill the pools. */
+async function expectNoAllocations(prepare: () => () => Promise<void>): Promise<void> {
+  for (let round = 0; round < 10; round++) await prepare()();
+  const counts = await countAllocations(prepare());
   // Each read from a socket and each batch allocates a few objects.
   expect(counts.size).toBeGreaterThan(0);
-  expect([...counts].filter(([, count]) => count >= KEYS / 2)).toEqual([]);
+  expect([...counts].filter(([, count]) => count >= REQUESTS / 2)).toEqual([]);
+}
+
+test('three replicas allocate no object per GET, SET or message', async () => {
+  const pipeline = new Pipeline();
+  await expectNoAllocations(() => {
+    for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
+    for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
+    return () => pipeline.run(0);
+  });
+});
+
+test('three replicas allocate no object per INCR of a hot key', async () => {
+  const pipeline = new Pipeline();
+  await expectNoAllocations(() => {
+    for (let i = 0; i < REQUESTS; i++) pipeline.incr('counter');
+    return () => pipeline.run(0);
+  });
 });

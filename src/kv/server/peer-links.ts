@@ -276,7 +276,10 @@ export class PeerLinks {
           current,
         );
       },
-      frame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
+      frame: (from, kind, bytes, start, end) => {
+        this.counters.framesReceived++;
+        return this.#options.onFrame(from, kind, bytes, start, end);
+      },
       frames: this.#options.onFrames,
       closed: (current, fault) => {
         clearTimeout(expiry);
@@ -372,10 +375,5 @@ export class PeerLinks {
     const redialMs = LINK_TIMING.redialMs * this.#options.timeScale;
     if (performance.now() - link.upMs > redialMs) this.#dial(link);
     else if (!this.#closed) link.redial = setTimeout(() => this.#dial(link), redialMs);
-  }
-
-  #onFrame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
-    this.counters.framesReceived++;
-    return this.#options.onFrame(from, kind, bytes, start, end);
   }
 }

@@ -110,7 +110,7 @@ export class KeyTable implements RowMatcher {
   }
 
   /**
-   * Brings the rows of the expected keys into the processor's cache. A lookup in a large table waits for two cache misses
+   * Brings the rows and values of the expected keys into the processor's cache. A lookup waits for up to three cache misses
    * in turn, whereas the loads of each loop here are independent, so the processor overlaps them.
    */
   prefetch(): void {
@@ -129,17 +129,12 @@ export class KeyTable implements RowMatcher {
       // Rows are not aligned, so a row may span two cache lines.
       sum ^= (bytes[start] as number) ^ (bytes[start + rowBytes - 1] as number);
     }
-    keepLoads(this.#blocks.isEmpty ? sum : sum ^ this.#loadBlocks(count));
-  }
-
-  #loadBlocks(count: number): number {
-    let sum = 0;
-    for (let i = 0; i < count; i++) {
+    for (let i = 0; i < count && !this.#blocks.isEmpty; i++) {
       const row = EXPECTED[i] as number;
       const value = row < 0 ? null : this.borrowValue(row);
       if (value instanceof ByteView && value.length > 0) sum ^= value.data.getUint8(value.start);
     }
-    return sum;
+    keepLoads(sum);
   }
 
   /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */

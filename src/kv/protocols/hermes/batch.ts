@@ -39,7 +39,10 @@ export function issueBatch(
   const clients: Request[] = [];
   let count = 0;
   for (let bytes = 0; bytes < MAX_BATCH_BYTES && mayJoin(s, updates[count], isBlind); count++) {
-    for (const request of updates[count] as Request[]) {
+    const entry = updates[count] as Request[];
+    // Until this code is optimized, `for … of` would allocate an iterator for each entry.
+    for (let i = 0; i < entry.length; i++) {
+      const request = entry[i] as Request;
       request.result = evaluator.apply(toUpdate(request.command));
       clients.push(request);
     }
@@ -64,6 +67,6 @@ function toUpdate(command: CommandLike): UpdateCommand {
 /** A write never joins a batch that can abort. An overdue request ends the batch, so that it expires without being issued. */
 function mayJoin(s: Core, entry: readonly Request[] | undefined, isBlind: boolean): boolean {
   if (entry === undefined || (isWrite(entry) && !isBlind)) return false;
-  for (const request of entry) if (request.deadlineUs <= s.nowUs) return false;
+  for (let i = 0; i < entry.length; i++) if (entry[i]!.deadlineUs <= s.nowUs) return false;
   return true;
 }

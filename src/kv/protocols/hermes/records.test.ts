@@ -22,15 +22,18 @@ test('records keep their contents, and only those in use or with a huge timestam
     const inUse = new Set<string>();
     const keyCount = source.pick([2, 30, 300]);
     for (let step = 1; step <= 1000; step++) {
-      const key = `k${source.below(keyCount)}`;
+      const index = source.below(keyCount);
+      const key = `k${index}`.padEnd([0, 39, 40][index % 3]!, '.');
       const form = source.pick([key, toView(key)]);
       records.expect(form);
       records.prefetch();
       const found = records[source.pick(['peek', 'borrow', 'get', 'getInUse'] as const)](form);
       if (describeRecord(found) !== expected.get(key)) expect.fail(`seed ${seed}, step ${step}`);
       const rec = records.get(form) ?? records.add(form, 'V', SELF);
+      expect(String(records.borrowKey(rec))).toBe(key);
       if (source.chance(1, 2)) {
-        rec.ts = { v: source.chance(1, 20) ? 2 ** 31 + step : step, c: source.below(1280), g: 3 };
+        const c = source.pick([2 ** 15 - 1, 2 ** 15, ...Array(20).fill(source.below(1280))]);
+        rec.ts = { v: source.chance(1, 20) ? 2 ** 31 + step : step, c, g: 3 };
         rec.rmw = source.chance(1, 2);
         rec.value = source.chance(1, 5) ? null : new Uint8Array(source.pick([0, 3, 60])).fill(step);
       }
@@ -38,7 +41,7 @@ test('records keep their contents, and only those in use or with a huge timestam
         rec.lastWriter = { id: source.below(3), inc: 2 ** 40 + source.below(3) };
       rec.state = source.pick(['V', 'V', 'I']);
       expected.set(key, describeRecord(rec));
-      if (rec.state === 'V' && rec.ts.v < 2 ** 31) inUse.delete(key);
+      if (rec.state === 'V' && rec.ts.v < 2 ** 31 && rec.ts.c < 2 ** 15) inUse.delete(key);
       else inUse.add(key);
       records.mayBeIdle(rec);
       records.storeIdle();

@@ -210,7 +210,8 @@ export class KeyRecords {
 
   #unload(rec: KeyRecord): void {
     if (this.#latest.size > 0) this.#latest.set(rec.key, rec.copyIdle());
-    this.#loadedKeys.rows[rec.slot] = rec.row = NO_ROW;
+    this.#loadedKeys.rows[rec.slot] = NO_ROW;
+    rec.moveTo(NO_ROW, '');
     this.#loaded.release(rec);
   }
 

@@ -1,6 +1,7 @@
 /** Adapts the Hermes data path to the generic replica. */
 import type { DataPathDefinition, Replica } from '../replica.ts';
 import { onRequest } from './admission.ts';
+import { hermesCodec } from './codec.ts';
 import { emitEvent } from './responses.ts';
 import { newCore, onMessage, onTimer } from './core.ts';
 import { onGone } from './deadlines.ts';
@@ -20,7 +21,8 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
     if (core.out.quiet !== true) core.out.event({ type: 'boot', detail: core.self });
     if (former !== undefined && core.bugs['keep-entries']) inheritKeys(former, core);
   },
-  handles: isDataPathMessage,
+  handles: (message): message is HermesMessage =>
+    message instanceof ReusableMessage || hermesCodec.kinds.includes(message.kind),
   request: onRequest,
   message: onMessage,
   timer: onTimer,
@@ -56,25 +58,5 @@ function inheritKeys(former: Core, core: Core): void {
     setValue(core, keyRecord, value);
     Object.assign(keyRecord, { ts, rmw, lastWriter });
     emitEvent(core, 'adopt', keyRecord);
-  }
-}
-
-/**
- * Returns whether a message belongs to the data path. It runs for every message, so it uses a switch, which is faster
- * than a set lookup.
- */
-function isDataPathMessage(message: { readonly kind: string }): message is HermesMessage {
-  if (message instanceof ReusableMessage) return true;
-  switch (message.kind as HermesMessage['kind']) {
-    case 'INV':
-    case 'ACK':
-    case 'VAL':
-    case 'RELEASE':
-    case 'POLL':
-    case 'CHUNK_REQ':
-    case 'CHUNK':
-      return true;
-    default:
-      return false;
   }
 }

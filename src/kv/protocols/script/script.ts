@@ -178,24 +178,3 @@ export class Script {
       this.#world.deliver(keep ? flight : this.#world.take(flight));
   }
 }
-
-/** Runs a script file and returns it with regenerated transcripts. */
-export function transcribe(protocol: Protocol, text: string, reload = false): string {
-  const script = new Script(protocol, reload);
-  const blocks = text.trimEnd().split(/\n{2,}/);
-  const transcribedBlocks = blocks.map((block) => {
-    const [commands = ''] = block.split(/^----$/m);
-    const lines = commands.trimEnd().split('\n');
-    const commandLines = lines.filter((line) => line.trim() !== '' && !line.startsWith('#'));
-    if (commandLines.length === 0) return lines.join('\n');
-    const output = commandLines.flatMap((line) => {
-      try {
-        return script.run(line);
-      } catch (error) {
-        throw new Error(`${(error as Error).message} in:\n${block}`, { cause: error });
-      }
-    });
-    return [...lines, '----', ...output].join('\n');
-  });
-  return `${transcribedBlocks.join('\n\n')}\n`;
-}

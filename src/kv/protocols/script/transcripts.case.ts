@@ -5,7 +5,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Protocol } from '../protocol.ts';
-import { transcribe } from './script.ts';
+import { Script } from './script.ts';
 
 /** @param directory The directory of scripts, with a trailing slash. */
 export function testTranscripts(protocol: Protocol, directory: URL): void {
@@ -39,4 +39,25 @@ function defineChecks(protocol: Protocol, path: URL): void {
       expect(new Set(responded).size).toBe(responded.length);
     }
   });
+}
+
+/** Runs a script file and returns it with regenerated transcripts. */
+function transcribe(protocol: Protocol, text: string, reload = false): string {
+  const script = new Script(protocol, reload);
+  const blocks = text.trimEnd().split(/\n{2,}/);
+  const transcribedBlocks = blocks.map((block) => {
+    const [commands = ''] = block.split(/^----$/m);
+    const lines = commands.trimEnd().split('\n');
+    const commandLines = lines.filter((line) => line.trim() !== '' && !line.startsWith('#'));
+    if (commandLines.length === 0) return lines.join('\n');
+    const output = commandLines.flatMap((line) => {
+      try {
+        return script.run(line);
+      } catch (error) {
+        throw new Error(`${(error as Error).message} in:\n${block}`, { cause: error });
+      }
+    });
+    return [...lines, '----', ...output].join('\n');
+  });
+  return `${transcribedBlocks.join('\n\n')}\n`;
 }
