@@ -116,11 +116,15 @@ async function serve(
  * Lets the heap grow to four times its live size, the largest factor that V8 chooses by itself. For a process that hardly
  * allocates, V8 sets a limit so close to the live size that receive buffers cause a full collection every second or two.
  * Doubling the two inlining limits saves a fifth of each step, whereas higher limits make recompilation too slow.
+ * Loops over keys run only a few times, so peeling or unrolling them costs more than it saves.
  */
 function tuneForBorrowedInputs(): void {
   setFlagsFromString('--heap-growing-percent=300');
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=2000');
   setFlagsFromString('--max-inlined-bytecode-size=1000');
+  setFlagsFromString('--no-turbo-loop-peeling');
+  // V8 prints an error for a flag that its version lacks.
+  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--no-turboshaft-loop-unrolling');
 }
 
 function waitForSignal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {

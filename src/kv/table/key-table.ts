@@ -15,6 +15,7 @@
  * the order of insertions and deletions, never on the hash.
  */
 import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
+import { writeU32 } from '../../base/bytes.ts';
 import { latin1Bytes } from '../../base/encodings.ts';
 import { isSameKey, type KeyLike, KeyView } from '../../base/key-view.ts';
 import { copyBytes, copyInto, copyRange, toDataView } from '../../base/memory.ts';
@@ -273,7 +274,8 @@ export class KeyTable implements RowMatcher {
   }
 
   setInt(row: number, field: number, x: number): void {
-    this.#page(row).view.setInt32(this.offset(row) + field, x, true);
+    // V8 fails to inline `setInt32` here.
+    writeU32(this.#page(row).bytes, this.offset(row) + field, x);
   }
 
   /** Reads the 64-bit floating-point field at a byte offset. */

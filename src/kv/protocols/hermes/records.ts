@@ -185,8 +185,7 @@ export class KeyRecords {
 
   #load(rec: KeyRecord, key: KeyLike): KeyRecord {
     const { row, slot } = rec;
-    const fields = this.#table.fields(row);
-    fields.setInt32(this.#table.offset(row) + SLOT, slot, true);
+    this.#table.setInt(row, SLOT, slot);
     this.#candidates.push(slot);
     this.#loadedKeys.set(slot, row, key);
     if (typeof key === 'string' && this.size <= MAX_CACHED_KEYS) this.#latest.set(key, rec);
