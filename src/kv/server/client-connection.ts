@@ -111,6 +111,8 @@ export class ClientConnection implements ReplyListener {
       this.#scheduleFlush();
       this.resume();
     });
+    // A client that has closed only its own direction still reads the delayed replies.
+    socket.on('end', () => void (this.#out = this.#channel.flush(this.#out, 0)));
     socket.on('error', () => this.#socket.destroy());
     socket.on('close', () => this.#close());
   }

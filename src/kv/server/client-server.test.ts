@@ -228,3 +228,15 @@ test('delayed replies are written although a later request never completes', asy
   expect((await earlier).map(text)).toEqual(keys.map((key) => `of ${key}`));
   expect(lab.turns[0]).toBe(0);
 });
+
+test('delayed replies are written when the client closes its direction', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const lab = createHarness({ delaysResponses: true });
+  const socket = await lab.open();
+  const earlier = replies(socket, 8);
+  socket.write(gets('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'stuck'));
+  while (lab.turns.length === 0) await new Promise(setImmediate);
+  socket.end();
+  expect(await earlier).toHaveLength(8);
+});
