@@ -4,7 +4,8 @@
  * so that a client reads its own writes as with Redis. Such a request is postponed, and later ones proceed. When too
  * many requests are in flight on the connection or the node, reading stops, which applies backpressure instead of
  * returning errors. The reply to a GET, SET or INCR is encoded as soon as its turn has come. `flush` encodes the others
- * and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
+ * and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them,
+ * unless `response-delay.ts` postpones the write.
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';

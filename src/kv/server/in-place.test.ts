@@ -71,8 +71,8 @@ test('reused requests keep their keys, values and order, also after other client
   }
 });
 
-/** The size of a boxed number. Only code that is not optimized yet allocates them, so they are not counted. */
-const NUMBER_BYTES = 16;
+/** The size of a boxed number or 64-bit integer. Only code that is not optimized yet allocates them, so they are not counted. */
+const NUMBER_BYTES = 24;
 
 /** Returns the number of objects that each function of the sources allocates, including those of built-in functions. */
 async function countAllocations(action: () => Promise<void>): Promise<Map<string, number>> {

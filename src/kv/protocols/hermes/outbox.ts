@@ -29,13 +29,7 @@ export function buildInv(
   rmw: boolean,
   re: boolean,
 ): Outgoing {
-  const m = build(
-    s,
-    installed,
-    'INV',
-    s.keys.borrowKey(rec),
-    update === undefined ? rec.ts : update.ts,
-  );
+  const m = build(s, installed, 'INV', s.keys.borrowKey(rec), update?.ts ?? rec.ts);
   m.rmw = rmw;
   m.value = update?.value === undefined ? rec.borrowValue() : update.value;
   m.re = re;
