@@ -113,7 +113,7 @@ export class ClientConnection implements ReplyListener {
       this.resume();
     });
     // A client that has closed only its own direction still reads the delayed replies.
-    socket.on('end', () => void (this.#out = this.#channel.flush(this.#out, 0)));
+    socket.on('end', () => this.#write());
     socket.on('error', () => this.#socket.destroy());
     socket.on('close', () => this.#close());
   }
@@ -144,14 +144,19 @@ export class ClientConnection implements ReplyListener {
     if (this.#closed) return 0;
     this.#writeReady(maxBytes);
     if (this.#first === undefined) this.#held?.reset();
-    const bytesWritten = this.#mayWrite() ? this.#out.length : 0;
-    if (bytesWritten > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
+    const bytesWritten = this.#mayWrite() ? this.#write() : 0;
     this.#unsentBytes = this.#socket.writableLength;
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
     // If the socket's send buffer is full, no flush is scheduled until its `drain` event.
     if (this.#isReady() && !this.#isBackedUp()) this.#scheduleFlush();
     return bytesWritten;
+  }
+
+  #write(): number {
+    const { length } = this.#out;
+    if (length > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
+    return length;
   }
 
   /** A delay is pointless if the connection has stopped reading, or if the write is large anyway. */

@@ -71,8 +71,10 @@ test('reused requests keep their keys, values and order, also after other client
   }
 });
 
-/** The size of a boxed number or 64-bit integer. Only code that is not optimized yet allocates them, so they are not counted. */
-const NUMBER_BYTES = 24;
+/** The size of a boxed number. Only code that is not optimized yet allocates them, so they are not counted. */
+const NUMBER_BYTES = 16;
+/** The same for the 64-bit words that `copyRange` moves. */
+const WORD_BYTES = 24;
 
 /** Returns the number of objects that each function of the sources allocates, including those of built-in functions. */
 async function countAllocations(action: () => Promise<void>): Promise<Map<string, number>> {
@@ -98,7 +100,10 @@ async function countAllocations(action: () => Promise<void>): Promise<Map<string
   const counts = new Map<string, number>();
   for (const { nodeId, size } of (profile as unknown as { samples: Sample[] }).samples) {
     const name = functions.get(nodeId) ?? '';
-    if (size > NUMBER_BYTES && /\/src\/(?!.*\.test\.ts)/.test(name))
+    if (
+      size > (name.startsWith('copyRange ') ? WORD_BYTES : NUMBER_BYTES) &&
+      /\/src\/(?!.*\.test\.ts)/.test(name)
+    )
       counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return counts;

@@ -86,12 +86,14 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
 
   take(result: Result): void {
     const listener = this.#listener as ReplyListener;
-    const out = result.type === 'done' && this.f === 'set' ? listener.replyNow(this) : undefined;
+    const isSuccess = result.type === 'integer' || (result.type === 'done' && this.f === 'set');
+    const out = isSuccess ? listener.replyNow(this) : undefined;
     if (out === undefined) {
       this.#result = result;
       return listener.decided(this);
     }
-    writeOk(out);
+    if (result.type === 'integer') writeInteger(out, result.value);
+    else writeOk(out);
     this.release();
   }
 
