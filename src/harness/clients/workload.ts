@@ -71,6 +71,11 @@ export interface Workload<S = unknown> {
   race?(s: S, at: Parameters<Workload['next']>[1]): Op | 'wait' | 'done' | undefined;
   update?(s: S, event: HistoryEvent): void;
   /**
+   * Returns whether a successful operation changed any data. By default, every operation other than a read did. A run
+   * in which none did is `unknown`.
+   */
+  isUpdate?(completion: HistoryEvent): boolean;
+  /**
    * Creates the adapter of one client. Without it, the target receives the operations as they are recorded. With it, the
    * target must support only the operations in `needs`.
    */
