@@ -26,12 +26,16 @@ export interface WorkloadOptions {
   readonly shortValues?: boolean | undefined;
   /** The maximum number of micro-operations in a transaction. It is omitted if the system has no transactions. */
   readonly txnLength?: number | undefined;
+  /** The workload's `revision` at the time when the plan was made. */
+  readonly revision?: number | undefined;
 }
 
 export interface Workload<S = unknown> {
   readonly name: string;
   /** A one-line description for `--help`. */
   readonly about?: string;
+  /** The version of the generator. Plans store it, so that a changed workload can replay older plans unchanged. */
+  readonly revision?: number;
   readonly needs: readonly OpName[];
   readonly checks: readonly CheckName[];
   /** The model of a single key, as accepted by `--model`. */

@@ -131,7 +131,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     timing: { scale },
     workload: {
       name: workload.name,
-      ...given({ module: module?.path, sha256: module?.sha256 }),
+      ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
       keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
       opsPerKey: requireInteger(
         '--ops-per-key',

@@ -86,6 +86,8 @@ export interface Plan {
     readonly shortValues?: true;
     /** The maximum number of micro-operations in a transaction, if the run uses transactions. */
     readonly txnLength?: number;
+    /** The version of the workload's generator, if it declares one. */
+    readonly revision?: number;
   };
   readonly clients: {
     readonly count: number;

@@ -119,10 +119,18 @@ export class Runner {
     this.#options = options;
     const { plan, system, recorder, workload } = options;
     this.#notes.push(...(options.warnings ?? []));
-    const { keys, opsPerKey, distribution, mix, valueBytes, txnLength, shortValues } =
+    const { keys, opsPerKey, distribution, mix, valueBytes, txnLength, shortValues, revision } =
       plan.workload;
     this.#keys = new KeyPool({ keys, opsPerKey, distribution });
-    const workloadOptions = { keys, ops: plan.ops, mix, valueBytes, txnLength, shortValues };
+    const workloadOptions = {
+      keys,
+      ops: plan.ops,
+      mix,
+      valueBytes,
+      txnLength,
+      shortValues,
+      revision,
+    };
     this.#state = workload.init(workloadOptions);
     this.#createAdapter = workload.adapter?.bind(workload, workloadOptions);
     this.#clientSystem = this.#createAdapter ? withAdapters(system, this.#createAdapter) : system;
