@@ -12,7 +12,7 @@ import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
 import { makeDirectory } from './make-directory.ts';
 import { spool } from './spool.ts';
-import { etcdReportRoot, isEtcdReport } from './tools/etcd-directory.ts';
+import { findEtcdReport } from './tools/etcd-directory.ts';
 import {
   findDirectories,
   siblingHistory,
@@ -196,8 +196,8 @@ export async function locate(
   const kind = await fileKind(argument);
   if (kind === 'pipe' || (kind === 'file' && REDIRECTED_FILE.test(argument)))
     return { history: await spool(argument), pipe: argument };
-  const etcdReport = etcdReportRoot(resolve(argument));
-  if (kind !== undefined && (await isEtcdReport(etcdReport))) return { history: etcdReport };
+  const etcdReport = kind === undefined ? undefined : await findEtcdReport(resolve(argument));
+  if (etcdReport !== undefined) return { history: etcdReport };
   const found =
     kind === 'file'
       ? await locateFile(resolve(argument))

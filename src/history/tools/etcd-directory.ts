@@ -6,6 +6,8 @@ import { fileError } from '../../base/file-error.ts';
 import { isEtcdOperations } from './etcd-requests.ts';
 
 const CLIENT_DIRECTORY = /^client-\d+$/;
+/** etcd saves each report in the directory of its test, and names it after the time in nanoseconds. */
+const REPORT_DIRECTORY = /^\d{19}$/;
 
 /**
  * Returns the `operations.json` files of an etcd robustness report, or an empty list if the path is not such a
@@ -21,23 +23,30 @@ export async function etcdOperationFiles(directory: string): Promise<string[]> {
 }
 
 /**
- * Returns whether the directory is an etcd robustness report. Other programs may use the same file names, so the first
- * file's contents are inspected too.
+ * Returns the report that a path refers to, if any. The path may be a report, one of its clients, or the directory of a
+ * test, which stands for its latest report.
  */
-export async function isEtcdReport(directory: string): Promise<boolean> {
-  const [first] = await etcdOperationFiles(directory);
-  if (first === undefined) return false;
-  try {
-    const file = await open(first);
-    const { buffer, bytesRead } = await file.read().finally(() => file.close());
-    return isEtcdOperations(buffer.toString('utf8', 0, bytesRead));
-  } catch (error) {
-    throw fileError(first, 'read', error);
-  }
+export async function findEtcdReport(path: string): Promise<string | undefined> {
+  const client = basename(path) === 'operations.json' ? dirname(path) : path;
+  if (CLIENT_DIRECTORY.test(basename(client)))
+    return (await hasEtcdOperations(dirname(client))) ? dirname(client) : undefined;
+  const reports = (await readdir(path).catch(() => [])).filter((name) =>
+    REPORT_DIRECTORY.test(name),
+  );
+  for (const name of ['', ...reports.sort().reverse()])
+    if (await hasEtcdOperations(join(path, name))) return join(path, name);
+  return undefined;
 }
 
-/** Returns the report directory if the path is a client's directory or its `operations.json`, and otherwise the path. */
-export function etcdReportRoot(path: string): string {
-  const client = basename(path) === 'operations.json' ? dirname(path) : path;
-  return CLIENT_DIRECTORY.test(basename(client)) ? dirname(client) : path;
+/** Other programs may use the same file names, and each of their files is then a history of its own. */
+async function hasEtcdOperations(directory: string): Promise<boolean> {
+  for (const path of await etcdOperationFiles(directory))
+    try {
+      const file = await open(path);
+      const { buffer, bytesRead } = await file.read().finally(() => file.close());
+      if (bytesRead > 0) return isEtcdOperations(buffer.toString('utf8', 0, bytesRead));
+    } catch (error) {
+      throw fileError(path, 'read', error);
+    }
+  return false;
 }

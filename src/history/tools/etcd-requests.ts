@@ -197,5 +197,8 @@ function rejectField(name: string, expected: string): never {
 
 /** Returns whether a file that starts with this text holds the operations of one client of an etcd robustness test. */
 export function isEtcdOperations(prefix: string): boolean {
-  return /^\s*\{[^{}]*"Input"\s*:\s*\{\s*"Type"\s*:\s*"\w+"\s*,\s*"LeaseGrant"/.test(prefix);
+  // The fields may have been sorted, and those that are null omitted.
+  const isRequest =
+    /"LeaseGrant"\s*:|"(?:Range|Txn)"\s*:\s*\{\s*"(?:Start|End|Conditions|OperationsOn)/;
+  return /^\s*\{[^{}]*"Input"\s*:\s*\{/.test(prefix) && isRequest.test(prefix);
 }
