@@ -91,7 +91,7 @@ export default class CheckCommand extends HermesCommand {
     independent: Flags.option({
       options: ['auto', 'yes', 'no'] as const,
       description:
-        'whether values are [key value] tuples, as in jepsen.independent (default: detected in histories from other tools)',
+        'whether values are [key value] tuples, as in jepsen.independent, and whether a custom model describes each key separately (default: tuples are detected in histories from other tools)',
     })(),
     map: Flags.string({
       description:

@@ -179,7 +179,8 @@ describe('a custom model', () => {
 
   test('checks the history as a single object', () => {
     expect(checkHistory(parseTestHistory(ticks(2)), { model: COUNTING }).valid).toBe(true);
-    expect(checkHistory(parseTestHistory(ticks(1)), { model: COUNTING })).toMatchObject({
+    const request = { model: COUNTING, independent: false };
+    expect(checkHistory(parseTestHistory(ticks(1)), request)).toMatchObject({
       valid: false,
       anomalies: [{ operations: [0, 2], detail: { confirmed: true } }],
     });

@@ -15,8 +15,9 @@ import {
 import { checkDivergence } from './divergence.ts';
 import { type TransactionsRequest, checkTxnHistory } from './elle/check-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
-import { type LinearizableRequest, checkLinearizability } from './linearizable.ts';
+import type { LinearizableRequest } from './linearizable.ts';
 import { checkUpdates } from './linearizable-updates.ts';
+import { checkInEitherScope } from './model-scope.ts';
 import { checkProperty } from './properties/check-property.ts';
 import { findProperty } from './properties/properties.ts';
 import { unknownVerdict } from './undecided.ts';
@@ -56,7 +57,7 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
       checkTxnHistory(history, { ...request, ...(isTransactional && { kind: model }) }),
     );
   if (checkers.includes('linearizable') && !(isTransactional && checkers.includes('elle')))
-    checks.push(() => checkLinearizability(history, request));
+    checks.push(() => checkInEitherScope(history, request));
   if (checkers.includes(LINEARIZABLE_UPDATES)) checks.push(() => checkUpdates(history, request));
   for (const property of checkers.map(findProperty))
     if (property !== undefined)

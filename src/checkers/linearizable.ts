@@ -47,6 +47,8 @@ export interface LinearizableRequest extends Interpretation {
    * operations.
    */
   readonly model?: string | Model | undefined;
+  /** Whether a custom model without `partition` describes each key rather than all of them together. */
+  readonly independent?: boolean | undefined;
   /** The initial value of every key. Defaults to the one in the header, or else to absent. */
   readonly initial?: Value | undefined;
   readonly algorithm?: Algorithm | undefined;
@@ -127,7 +129,8 @@ class LinearizabilityCheck {
     this.#initial = request.initial ?? history.header.initial ?? null;
     this.#model = typeof model === 'object' ? guardModel(model) : model;
     this.#parts =
-      typeof this.#model === 'object'
+      typeof this.#model === 'object' &&
+      (this.#model.partition !== undefined || request.independent !== true)
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
     this.#prefetcher = new Prefetcher(history.events);

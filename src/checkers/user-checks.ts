@@ -18,6 +18,12 @@ export interface CheckLinearizableOptions extends Limits, Interpretation {
    * absent.
    */
   readonly init?: Value;
+  /**
+   * For a custom model without `partition`, whether it describes each key (true) or all keys together (false). By
+   * default it describes all keys, but the verdict is unknown if only that makes the history invalid and the model never
+   * reads `op.key`.
+   */
+  readonly independent?: boolean;
 }
 
 /**
@@ -29,12 +35,13 @@ export function checkLinearizable(
   model: ModelName | Model | NondeterministicModel,
   options: CheckLinearizableOptions = {},
 ): Verdict {
-  const { init: initial, nilRead, failedCas, ...limits } = options;
+  const { init: initial, nilRead, failedCas, independent, ...limits } = options;
   const request = {
     model: typeof model === 'object' ? determinize(model) : model,
     initial,
     nilRead,
     failedCas,
+    independent,
     limits,
   };
   return checkHistory(history, { checkers: ['linearizable'], ...request });

@@ -3,9 +3,10 @@ import type { Value } from '../base/operation.ts';
 import { Drains } from './drains.ts';
 import type { HistoryEvent } from './event.ts';
 import { describeValue } from './event-values.ts';
+import { canonicalName } from './formats/vocabulary.ts';
 import { matchInvocation } from './normalize/canonical-text.ts';
 import { ProcessMap } from './process-map.ts';
-import { addsVersion, contradicts, outcomeIn } from './written.ts';
+import { addsVersion, contradicts, itemsOf, outcomeIn, valueReturnedByCas } from './written.ts';
 
 type Json = Record<string, unknown>;
 type Process = HistoryEvent['process'];
@@ -82,6 +83,7 @@ export class EventPairer {
       this.#reject(
         `"${field}" is ${describeValue(json[field])}, but process ${process} invoked ${describeValue(open[field])}.`,
       );
+    if (!this.hasHeader) moveCasResult(open, json);
     const [invoked, completed] = [open.value, json['value'] as Value];
     const differs = json['type'] === 'ok' && contradicts(open.f, invoked, completed);
     if (differs && !(this.#external && addsVersion(open.f, invoked, completed))) {
@@ -103,6 +105,24 @@ export class EventPairer {
     }
     this.#open.set(process, { event: undefined, line: 0 });
   }
+}
+
+/**
+ * A cas may complete with the register's value instead of its argument. Unless that is the old or the new value, a
+ * further field must report the outcome.
+ */
+function moveCasResult({ f, value }: HistoryEvent, completion: Json): void {
+  if (canonicalName(f) !== 'cas' || completion['result'] !== undefined) return;
+  const completed = completion['value'] as Value;
+  const returned = valueReturnedByCas(value, completed);
+  if (returned === undefined || outcomeIn(f, value, completed) !== undefined) return;
+  const isEcho =
+    completion['type'] === 'ok' &&
+    itemsOf(value).includes(returned) &&
+    itemsOf(completed)[0] !== returned;
+  if (!isEcho && completion['fields'] === undefined) return;
+  completion['value'] = value;
+  if (returned !== itemsOf(value)[1]) completion['result'] = returned;
 }
 
 /**

@@ -19,6 +19,7 @@ import { isObject } from './formats/flatten.ts';
 import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
 import type { Row } from './formats/order-by-time.ts';
+import type { ChooseTies } from './formats/tied-times.ts';
 import { parseTimestamp } from './formats/timestamps.ts';
 import { type Order, OutOfOrder, reorder } from './reorder.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
@@ -61,6 +62,7 @@ export interface ParserOptions {
    * With a function, it sorts the events (`reorder`). By default, the lines define the order.
    */
   readonly order?: 'detect' | (() => Order);
+  readonly chooseTies?: ChooseTies | undefined;
 }
 
 /** Builds a history from events that arrive one at a time, and throws a `UserError` for invalid input. */
@@ -87,8 +89,10 @@ export class HistoryParser implements RecordSink {
   #lineNumber = 0;
   /** The number of records consumed so far. */
   count = 0;
+  readonly chooseTies: ChooseTies | undefined;
 
-  constructor({ name, external = false, timedOut = 'failed', order }: ParserOptions) {
+  constructor({ name, external = false, timedOut = 'failed', order, chooseTies }: ParserOptions) {
+    this.chooseTies = chooseTies;
     this.#order = order;
     this.#normalizer = new EventNormalizer(timedOut);
     this.#clock = new EventClock(external, (why) => this.#reject(why));
@@ -178,8 +182,10 @@ export class HistoryParser implements RecordSink {
       else this.#object(this.#json());
     }
     if (typeof this.#order === 'function')
-      for (const { record, text, line } of reorder(this.#unsorted, () =>
-        this.#external ? (this.#order as () => Order)() : 'time',
+      for (const { record, text, line } of reorder(
+        this.#unsorted,
+        () => (this.#external ? (this.#order as () => Order)() : 'time'),
+        this.chooseTies,
       )) {
         this.#setLocation(text, line);
         if (this.#normalizer.normalize(record, text, line)) this.#event(record);

@@ -20,6 +20,7 @@ import {
   createFormatReader,
 } from './formats/format-readers.ts';
 import { type Format, detectFileFormat } from './formats/sniff.ts';
+import type { ChooseTies } from './formats/tied-times.ts';
 import { HistoryParser, type ParserOptions, type ReadHistory } from './history-parser.ts';
 import { limitingGaps } from './limits.ts';
 import { type Order, OutOfOrder } from './reorder.ts';
@@ -37,6 +38,8 @@ export interface ReadOptions {
   readonly timedOut?: TimeoutPolicy | undefined;
   /** Called if both the lines and the times may give the order of events. By default, the lines do. */
   readonly chooseOrder?: () => Order;
+  /** Called if events are sorted by time. By default, an operation overlaps those that end when it starts. */
+  readonly chooseTies?: ChooseTies;
   /** A progress callback that receives the number of bytes read so far and the size of the file. */
   readonly onRead?: ReadProgress | undefined;
 }
@@ -109,7 +112,7 @@ interface TextReader {
 
 function createReader(
   path: string,
-  { map, timedOut }: ReadOptions,
+  { map, timedOut, chooseTies }: ReadOptions,
   order?: ParserOptions['order'],
 ): TextReader {
   let parser: HistoryParser | undefined;
@@ -122,6 +125,7 @@ function createReader(
         name: basename(path),
         external: format !== 'jsonl',
         timedOut,
+        chooseTies,
         ...(order && { order }),
       });
       reader = createFormatReader(format, parser, map);

@@ -1,6 +1,8 @@
 /** Restores the order of events whose lines disagree with their indices or times. */
 import { getOrCreate } from '../base/get-or-create.ts';
 import { type Operation, type Row, orderByTime, pairByTime } from './formats/order-by-time.ts';
+import type { RecordSink } from './formats/record-sink.ts';
+import { type ChooseTies, TieCounter } from './formats/tied-times.ts';
 import { type Timestamp, compareTimestamps, elapsedBetween } from './formats/timestamps.ts';
 
 /** Thrown at the first index or time that decreases, so that the file is read again and sorted. */
@@ -13,7 +15,11 @@ export type Order = 'lines' | 'time';
  * Sorts events by index, or else by time. If the lines show overlapping operations, their order is plausible too, and
  * `choose` decides.
  */
-export function reorder(rows: readonly Row[], choose: () => Order): readonly Row[] {
+export function reorder(
+  rows: readonly Row[],
+  choose: () => Order,
+  chooseTies?: ChooseTies,
+): readonly Row[] {
   const times = rows.flatMap(({ at }) => at ?? []);
   const steps = times.slice(1).map((at, i) => compareTimestamps(times[i] as Timestamp, at));
   if (steps.some((step) => step < 0) && !steps.some((step) => step > 0)) return rows;
@@ -26,20 +32,20 @@ export function reorder(rows: readonly Row[], choose: () => Order): readonly Row
   const operations = times.length === rows.length ? pairByTime(clientRows) : undefined;
   if (operations?.[0] === undefined || !steps.some((step) => step > 0)) return rows;
   if (showsConcurrency(clientRows) && choose() === 'lines') return rows;
-  return [...inTimeOrder(operations), ...rows.filter((row) => !isClient(row))].sort((a, b) =>
-    compareTimestamps(a.at as Timestamp, b.at as Timestamp),
+  return [...inTimeOrder(operations, { chooseTies }), ...rows.filter((row) => !isClient(row))].sort(
+    (a, b) => compareTimestamps(a.at as Timestamp, b.at as Timestamp),
   );
 }
 
-/** Yields the events of the operations in time order. `note` receives the notes about overlapping operations. */
+/** Yields the events of the operations in time order. `sink` receives the notes about overlapping operations. */
 export function* inTimeOrder(
   unsorted: readonly Operation[],
-  note: (text: string) => void = () => {},
+  sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
 ): Iterable<Row> {
   const operations = unsorted.toSorted((a, b) => a.line - b.line);
   const origin = (operations[0] as Operation).begins;
   const processes = new Map<unknown, number>();
-  const { events, lanes, notes } = orderByTime({
+  const times = {
     begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),
     ends: Float64Array.from(operations, ({ ends }) =>
       ends ? elapsedBetween(origin, ends) : Number.NaN,
@@ -47,7 +53,14 @@ export function* inTimeOrder(
     process: Int32Array.from(operations, ({ invoke }) =>
       getOrCreate(processes, invoke['process'], () => processes.size),
     ),
-  });
+  };
+  const overlapping = orderByTime(times);
+  const ties = new TieCounter();
+  ties.add(times, overlapping.events);
+  const isSequential = sink.chooseTies?.(ties.plausible) === 'sequential';
+  const { events, lanes, notes } = isSequential
+    ? orderByTime({ ...times, isSequential })
+    : overlapping;
   for (const event of events) {
     const { begins, ends, invoke, end = {}, text, line, run } = operations[event >> 1] as Operation;
     const [record, at] = (event & 1) === 0 ? [invoke, begins] : [end, ends];
@@ -55,7 +68,7 @@ export function* inTimeOrder(
     if (lane > 0) record['process'] = `${String(record['process'])}/${lane + 1}`;
     yield { record, at, text, line, run };
   }
-  notes.forEach(note);
+  for (const note of notes) sink.note?.(note);
 }
 
 /** Returns whether another process has an event inside some operation, which lines grouped by client never show. */

@@ -52,6 +52,19 @@ export function outcomeIn(f: string, invoked: Value, completed: Value): 'ok' | '
 }
 
 /**
+ * Returns the value that a cas reports in place of its new one, either alone or after the expected one. Returns undefined
+ * if the completion has no such value.
+ */
+export function valueReturnedByCas(invoked: Value, completed: Value): Value | undefined {
+  const [expected = null, next = null] = itemsOf(invoked);
+  if (itemsOf(invoked).length !== 2 || Array.isArray(next)) return undefined;
+  const [repeated = null, returned = null] = Array.isArray(completed)
+    ? itemsOf(completed)
+    : [null, completed];
+  return returned !== null && (repeated === null || repeated === expected) ? returned : undefined;
+}
+
+/**
  * Returns whether a completion differs from its invocation only by filling in a version, as when `[nil 3]` becomes
  * `[1 3]` in Jepsen's etcd tests. For a cas, `[nil 3]` is not a version but the expected and the new value.
  */

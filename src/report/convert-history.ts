@@ -11,7 +11,7 @@ import { type OutputFormat, serializeHistory } from '../history/formats/write-hi
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
-import { chooseOrder, normalizeOperations } from '../checkers/analyze/check-events.ts';
+import { orderChoices, normalizeOperations } from '../checkers/analyze/check-events.ts';
 import type { CheckJob } from '../checkers/analyze/check-types.ts';
 import { withConditions, withOutcomes } from '../checkers/analyze/interpret-operations.ts';
 import { chooseCheck, forModel } from '../checkers/analyze/plausible-checks.ts';
@@ -60,10 +60,7 @@ export async function convertHistory(
     map: map === undefined ? undefined : parseColumnMap(map),
   };
   const reading = new Reading(assumptions);
-  const input = await readHistory(job.path, {
-    map: job.map,
-    chooseOrder: () => chooseOrder(reading),
-  });
+  const input = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
   const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
   const normalized = isLiteral ? undefined : interpret(input, job, reading);
   let converted = normalized === undefined ? input.history : toNativeForm(normalized);

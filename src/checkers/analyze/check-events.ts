@@ -30,7 +30,6 @@ import { determinize } from '../models/nondeterministic.ts';
 import { describeReading, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadChecker, loadModel } from './user-modules.ts';
-import type { Order } from '../../history/reorder.ts';
 import { surveyEvents } from '../../history/survey.ts';
 
 /** Checks every plausible reading of the history. Throws a `UserError` for invalid input. */
@@ -66,6 +65,7 @@ async function checkReading(
     initials,
     verdictOnly,
     onProgress,
+    independent: { yes: true, no: false, auto: undefined }[job.independent ?? 'auto'],
   };
   const builtInVerdicts =
     request.checkers?.length === 0 ? [] : [checkHistory(history, checkRequest)];
@@ -104,12 +104,7 @@ export async function prepareHistory(
 > {
   const { path, model, independent, map, timedOut } = job;
   let { request } = job;
-  const read = await readHistory(path, {
-    map,
-    timedOut,
-    onRead,
-    chooseOrder: () => chooseOrder(reading),
-  });
+  const read = await readHistory(path, { map, timedOut, onRead, ...orderChoices(reading) });
   const { hasHeader, external } = read;
   const isCustomModel = model !== undefined && isPath(model);
   const custom = isCustomModel ? 'model' : job.customCheckers?.length ? 'checker' : undefined;
@@ -222,8 +217,18 @@ export async function prepareHistory(
   };
 }
 
-export function chooseOrder(reading: Reading): Order {
-  return reading.choose({ id: 'order', answers: ['lines', 'time'] });
+/** Returns the options with which the reader leaves the order of events to a reading. */
+export function orderChoices(reading: Reading): Pick<ReadOptions, 'chooseOrder' | 'chooseTies'> {
+  return {
+    chooseOrder: () => reading.choose({ id: 'order', answers: ['lines', 'time'] }),
+    chooseTies: (answers) =>
+      reading.choose({
+        id: 'ties',
+        answers,
+        allowed: ['overlap', 'sequential'],
+        stricter: ['sequential'],
+      }),
+  };
 }
 
 /**

@@ -17,7 +17,7 @@ import { surveyEvents } from '../../history/survey.ts';
 const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);
 
 /** Matches the counter operations, such as `getAndAdd`, that return the value from before the increment. */
-const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
+export const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
 
 /** Returns a note that lists the renamed operations. */
 export function namesNote(names: readonly string[]): string {

@@ -1,7 +1,7 @@
 /** Normalizes the keys and values of a parsed history to the form in which it is checked and converted. */
 import type { History } from '../../history/event.ts';
 import type { ReadHistory } from '../../history/history-parser.ts';
-import { type Independent, splitKeys } from '../../history/independent.ts';
+import { type Independent, everyInvocation, splitKeys } from '../../history/independent.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from '../../history/normalize/key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
@@ -80,9 +80,14 @@ export function normalizeHistory(
       ? withoutOuterKeys(history, model === 'multi-register')
       : undefined;
   applyStep(outerKeyStep);
+  // For a custom model, `--independent yes` also applies to keys that are already in a field of their own.
+  const hasKeys =
+    custom === 'model' &&
+    independent === 'yes' &&
+    everyInvocation(history.events, ({ key }) => key !== undefined);
   const detected = splitKeys(
     history,
-    outerKeyStep ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')),
+    outerKeyStep || hasKeys ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')),
   );
   const splitResult =
     detected.isAmbiguous === true ? splitKeys(history, choosePairs?.() ?? 'no') : detected;

@@ -62,7 +62,10 @@ export function interpretOutcomes(
       operations.every(({ end }) => cellText(end.result ?? 0) === '0')
     )
       for (const { end } of operations) delete end.result;
-    if (!isCustom && operations[0]?.f === 'cas') interpretWitnesses(operations, written, reading);
+    if (!isCustom && operations[0]?.f === 'cas') {
+      interpretWitnesses(operations, written, reading);
+      interpretCurrentValues(operations, written, reading);
+    }
     const names = [...fieldNames(operations, undefined, 'end'), 'result'];
     const valueOf = (op: Operation, name: string): unknown => {
       if (name !== 'result') return fieldOf(op, name);
@@ -129,6 +132,24 @@ function interpretWitnesses(all: Operation[], written: Set<string>, reading: Rea
     if (!written.has(found(op))) op.end.type = isZero(expectedValue(op)) ? 'ok' : 'info';
     else if (!matches(op))
       Object.assign(op.end, { type: 'fail', mismatch: true, observed: op.end.result });
+    delete op.end.result;
+  }
+}
+
+/** Asks whether each cas that failed returns the value that the register held instead of the expected one. */
+function interpretCurrentValues(all: Operation[], written: Set<string>, reading: Reading): void {
+  const found = ({ end }: Operation): string => cellText(end.result ?? null);
+  const failed = all.filter((op) => op.end.type === 'fail' && written.has(found(op)));
+  // A flag or an unused field may equal a written value by coincidence.
+  if (failed.every((op) => /^(?:-1|[01]|true|false|null|)$/.test(found(op)))) return;
+  const name = all[0]?.invoke.f;
+  const question = { id: `${name}:failed`, answers: ['current', 'ignored'], isStrictFirst: true };
+  const isCurrent = reading.choose(question) === 'current';
+  if (isCurrent) reading.facts.add(`a failed ${name} returns the current value`);
+  for (const op of failed) {
+    // The outcome decides what it means if the cas found the value that it expected.
+    if (isCurrent && found(op) !== cellText(expectedValue(op)))
+      op.end.observed = op.end.result ?? null;
     delete op.end.result;
   }
 }

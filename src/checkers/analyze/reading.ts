@@ -14,7 +14,7 @@ interface Question<T extends string> {
   readonly answers: readonly T[];
   /** Set if a history that is valid with the first answer is also valid with the second. */
   readonly isStrictFirst?: boolean;
-  /** Set if the first answer is so usual that the others are tried only if the history is not valid with it. */
+  /** Set if the first answer is so usual that only `stricter` ones are tried if the history is valid with it. */
   readonly isUsualFirst?: boolean;
   /** The answers that only add constraints to the first, so that their anomalies are the least certain. */
   readonly stricter?: readonly string[];
@@ -131,9 +131,11 @@ function alternatives({ choices, answers }: Reading, { valid }: Verdict): Assump
   const open = [...choices.values()].filter(({ id }) => !Object.hasOwn(answers, id));
   const fixed = { ...answers };
   const branches: Assumptions[] = [];
-  for (const { id, answer, answers: all, isStrictFirst, isUsualFirst } of open) {
-    if (isStrictFirst === true || (isUsualFirst === true && valid === true)) continue;
-    branches.push(...all.slice(1).map((other) => ({ ...fixed, [id]: other })));
+  for (const { id, answer, answers: all, isStrictFirst, isUsualFirst, stricter } of open) {
+    const isSettled = isUsualFirst === true && valid === true;
+    const others = all.slice(1).filter((other) => !isSettled || stricter?.includes(other));
+    if (isStrictFirst === true || others.length === 0) continue;
+    branches.push(...others.map((other) => ({ ...fixed, [id]: other })));
     fixed[id] = answer;
   }
   const lenient = open.flatMap(({ id, answers: all, isStrictFirst }) =>

@@ -1,8 +1,8 @@
 /** Decides from its values which roles a field may have, and applies the role that it has in one reading. */
 import type { Value } from '../../base/operation.ts';
 import {
-  AS_VERSION,
   FAILURE,
+  isClockName,
   isEmpty,
   isIncidental,
   isZero,
@@ -13,6 +13,8 @@ import { cellText } from '../../history/formats/row-record.ts';
 import { isRead } from '../../history/formats/vocabulary.ts';
 import type { Reading } from './reading.ts';
 import { type Operation, byName, rewrite, writtenValues } from './recorded-operations.ts';
+import { findTotals, recordTotals } from './running-totals.ts';
+import { mayBeVersion, recordVersions } from './version-columns.ts';
 
 type Operations = readonly Operation[];
 type CellOf = (op: Operation) => Value | undefined;
@@ -42,17 +44,24 @@ export function interpretColumn(
       [...byName(all)].every(([, each]) => each.some((op) => cellOf(op) !== undefined)) &&
       !(isRepeated && mayBeFlag([...parts.keys()].map((cell) => cellText(cell ?? '')))));
   const isOption = named === undefined && cells.length === 1;
-  const isAccounted = mayBeMetadata || isHolder || named === 'expiry' || conditional.length > 0;
+  const isClock = isClockName(name);
+  const mayBeTotal = !isClock && /^(?:metadata|expected)$/.test(named ?? 'metadata');
+  const totals = mayBeTotal ? findTotals(all, name, cellOf) : [];
+  const isTotal = totals.length > 0 && !isRequestCounter(all, cellOf);
+  const isAccounted =
+    mayBeMetadata || isTotal || isHolder || named === 'expiry' || conditional.length > 0;
   if (!isAccounted && !isOption) return false;
   const isDuration =
     isOption && conditional.length === 0 && /^\d+[a-z]*$|\b[ep]x\b/i.test(cellText(cells[0]));
   const varies = mayBeMetadata && isRepeated && !isRequestCounter(all, cellOf);
   const doubtful =
     mayBeMetadata && parts.size > 1 && named === undefined ? findDoubtful(all, name, parts) : [];
-  const isVersion = varies && mayBeVersion(all, cellOf);
+  const isVersion = varies && mayBeVersion(all, cellIn, isClock);
   // As a part of the key, a version would excuse every stale read. Only a few values leave doubt about which it is.
   const isSequence =
-    /seq|serial/i.test(name) || (isVersion && cells.length > 8 && all[0]?.invoke.key !== undefined);
+    isClock ||
+    /seq|serial/i.test(name) ||
+    (isVersion && cells.length > 8 && all[0]?.invoke.key !== undefined);
   const roles = {
     ignore: true,
     key: varies && !parts.has(undefined) && !isSequence && mayBeKey(all, cellOf),
@@ -61,18 +70,20 @@ export function interpretColumn(
     expiry:
       named === 'expiry' || (isDuration && all.every((op) => !isRead(op.f) || isZero(cellOf(op)))),
     version: isVersion,
-    previous: mayBeMetadata && mayBePrevious(all, cellOf),
+    previous: mayBeMetadata && !isClock && mayBePrevious(all, cellOf),
+    total: isTotal,
   };
   const allowed = Object.keys(roles) as (keyof typeof roles)[];
   const answers = isHolder ? ['holder'] : allowed.filter((each) => roles[each]);
-  // Versions and previous values add constraints, so they must be tried even if the history is otherwise valid.
-  const stricter = ['version', 'previous'] as const;
-  const isUsualFirst = !stricter.some((each) => roles[each]);
-  const role = reading.choose({ id: name, answers, allowed, isUsualFirst, stricter });
+  // These roles add constraints, so they must be tried even if the history is otherwise valid.
+  const stricter = ['version', 'previous', 'total'] as const;
+  const role = reading.choose({ id: name, answers, allowed, isUsualFirst: true, stricter });
   const isAssumed = reading.assumed(name, allowed) !== undefined;
   if (role !== 'ignore') reading.facts.add(`${name} as ${role}`);
   if (role === 'outcome') for (const { end } of doubtful) end.type = 'info';
   if (role === 'expiry') allowExpiry(all, cellOf);
+  if (role === 'version') recordVersions(all, name, cellIn);
+  if (role === 'total') recordTotals(totals);
   if (conditional.length > 0 && !isAssumed) {
     for (const { end } of conditional) if (end.type === 'ok') end.type = 'info';
     reading.gaps.push(
@@ -91,8 +102,6 @@ export function interpretColumn(
         f: 'cas',
         value: [isEmpty(cell) && !written.has(text) ? null : cell, op.invoke.value],
       });
-    for (const event of role === 'version' ? [op.invoke, op.end] : [])
-      event.fields = { ...event.fields, [name + AS_VERSION]: cellIn(event) };
   }
   return isAccounted || isAssumed || role !== 'ignore';
 }
@@ -107,7 +116,9 @@ function isRequestCounter(all: Operations, cellOf: CellOf): boolean {
   const numbered = all.filter((op) => cellOf(op) !== undefined);
   const clients = [...Map.groupBy(numbered, ({ invoke }) => invoke.process).values()];
   const starts = new Set(clients.flatMap((ops) => ops.map((op, i) => Number(cellOf(op)) - i)));
-  return numbered.length > clients.length && starts.size === 1 && !starts.has(Number.NaN);
+  return (
+    numbered.length > clients.length && starts.size === 1 && [...starts].every(Number.isSafeInteger)
+  );
 }
 
 /** A field may be part of the key if no read returns a value that was written only under another cell. */
@@ -160,30 +171,4 @@ function mayBePrevious(all: Operations, cellOf: CellOf): boolean {
   const known = others.filter((op) => written.has(cellText(cellOf(op))));
   const isVaried = 3 * new Set(known.map(cellOf)).size >= written.size;
   return isVaried && 2 * known.length > others.length && !others.some(({ f }) => isRead(f));
-}
-
-function mayBeVersion(all: Operations, cellOf: CellOf): boolean {
-  const numbered = all.filter((op) => op.end.type === 'ok' && /^\d+$/.test(cellText(cellOf(op))));
-  const updates = numbered.filter(({ f }) => f === 'write' || f === 'cas');
-  // A version changes with most updates of a key, unlike a leader's term or a shard.
-  const distinct = new Set(updates.map((op) => `${op.invoke.key} ${cellText(cellOf(op))}`)).size;
-  if (2 * distinct < Math.max(updates.length, 1) || new Set(numbered.map(cellOf)).size < 2)
-    return false;
-  const versions = new Map<string, number>();
-  const steps = numbered.flatMap((op) => {
-    const [value = cellText(op.end.value)] = writtenValues([op]);
-    const [data, version] = [`${op.invoke.key} ${value}`, Number(cellOf(op))];
-    if (!isRead(op.f)) versions.set(data, version);
-    return isRead(op.f) && versions.has(data) ? version - Number(versions.get(data)) : [];
-  });
-  // If no read reports it, a version must count the updates of its key almost exactly.
-  if (steps.length === 0)
-    return (
-      distinct + 1 >= 0.9 * updates.length &&
-      [...Map.groupBy(updates, ({ invoke }) => invoke.key).values()].every((ofKey) =>
-        ofKey.every((op) => Number(cellOf(op)) <= ofKey.length),
-      )
-    );
-  // A read repeats the version that the write produced, or increments the one that it required.
-  return [0, 1].some((step) => 2 * steps.filter((each) => each === step).length >= steps.length);
 }

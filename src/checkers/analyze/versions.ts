@@ -16,7 +16,7 @@ import {
 } from './recorded-operations.ts';
 
 /** Matches the name of a version that counts the updates of the whole store rather than those of one key. */
-const REVISION = /rev|index|zxid|cas|token|generation/i;
+const REVISION = /rev|index|idx|x(?:n_?)?id|cas|token|generation|time|ts\b|(?:_a|[a-z]A)t\b/i;
 
 interface Versioned {
   readonly op: Operation;

@@ -171,21 +171,22 @@ export abstract class EventReader {
       const isList = Array.isArray(value) && value.every(Array.isArray);
       if (!isList && event.type !== FAIL && event.type !== INFO) return false;
       this.at = from;
-      return this.#learn(from, to, event) && this.matchTemplate() >= 0;
+      return this.#learn(from, to, event, []) && this.matchTemplate() >= 0;
     }
     const unmodifiedEvent = { ...event };
     if (!this.take(event, from)) return false;
     if (this.learns && !this.#sample.isOpen && this.#eventsUntilLearning-- <= 0) {
-      this.#learn(from, to, unmodifiedEvent);
+      this.#learn(from, to, unmodifiedEvent, this.#sample.constants(record['type']));
       this.#eventsUntilLearning = Math.max(0, ++this.#learnedTemplates - EAGER_TEMPLATES_MAX);
     }
     return true;
   }
 
-  #learn(from: number, to: number, event: ScannedEvent): boolean {
+  #learn(from: number, to: number, event: ScannedEvent, constants: readonly string[]): boolean {
     const template = learnTemplate(this.bytes.subarray(from, to), event, {
       txns: !this.#isTable && (this.txns !== undefined || this.#picker !== undefined),
       isTable: this.#isTable,
+      constants,
       parse: (text) => this.parse(text),
       scanned: (record, numbering) => toScannedEvent(record, numbering, this.builder),
     });

@@ -61,6 +61,8 @@ export interface FormatParser {
    * number may be a status code.
    */
   readonly isTable: boolean;
+  /** The fields that stay literal text, so that an event in which one differs does not match the template. */
+  readonly constants: readonly string[];
 }
 
 /**
@@ -88,8 +90,11 @@ export function learnTemplate(
   if (first === undefined || second === undefined) return undefined;
   // Strings that give the event type, the operation or the process stay literal text in the template.
   const literalFields = [first['type'], first['f'], first['process']];
+  const constants = parser.constants.map((name) => first[name]);
   const holes = variableHoles.filter(
-    (hole) => hole.kind !== TEXT || !literalFields.includes(marker(hole, 0)),
+    (hole) =>
+      !constants.includes(marker(hole, 0)) &&
+      (hole.kind !== TEXT || !literalFields.includes(marker(hole, 0))),
   );
   const parsedRecords = holes.length < variableHoles.length ? undefined : [first, second];
   const reparsed: (Json | undefined)[] =

@@ -7,6 +7,7 @@ import { plural } from '../../base/format.ts';
 import { IntList } from '../../base/int-list.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { orderByTime } from '../formats/order-by-time.ts';
+import { TieCounter } from '../formats/tied-times.ts';
 import { isRead } from '../formats/vocabulary.ts';
 import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
@@ -42,6 +43,7 @@ export class OperationRows {
   #clients = 0;
   readonly #event = emptyEvent();
   readonly #notes: string[] = [];
+  readonly #ties = new TieCounter();
   #n = 0;
   readonly #minCapacity: number;
   /** The number of rows to buffer before emitting events. */
@@ -108,11 +110,12 @@ export class OperationRows {
   }
 
   /**
-   * Emits the remaining events and returns notes for the user. Returns undefined if an event needs the general reader
-   * or no operation completed.
+   * Emits the remaining events and returns notes for the user. Returns undefined if an event needs the general reader,
+   * no operation completed, or equal times have several readings.
    */
   finish(): readonly string[] | undefined {
-    return this.#hasEndTime && this.#emitUntil(Infinity) ? mergeNotes(this.#notes) : undefined;
+    if (!this.#hasEndTime || !this.#emitUntil(Infinity)) return undefined;
+    return this.#ties.plausible.length === 1 ? mergeNotes(this.#notes) : undefined;
   }
 
   /**
@@ -149,6 +152,7 @@ export class OperationRows {
     }
     const { events, lanes, notes } = orderByTime({ begins, ends, process, lanes: assignedLanes });
     this.#notes.push(...notes);
+    this.#ties.add({ begins, ends }, events);
     // 64-bit times are relative to the first row, so earlier rows can have negative times.
     this.#timeOrigin ??= Math.min(0, begins[(events[0] as number) >> 1] as number);
     const isReadByName = this.#receiver.words.map(isRead);

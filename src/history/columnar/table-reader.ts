@@ -64,6 +64,8 @@ export class TableReader extends LineReader {
   readonly #firstFields = new Map<string, string>();
   /** The type and the remaining fields of the last row with each operation name, which need no second look. */
   readonly #plainShapes = new Map<unknown, string>();
+  /** The unknown columns that mix digits with other characters, so that a cell of only digits is a coincidence. */
+  readonly #identifiers = new Set<string>();
 
   /** Creates a reader that buffers up to `capacity` whole-operation rows before it emits their events. */
   constructor(
@@ -117,8 +119,7 @@ export class TableReader extends LineReader {
     if (!this.#hasFirstRow) tryParse(() => this.#templateParser.line(row));
     const parsedRow = this.#table.rows.popLast();
     if (parsedRow === undefined) return true;
-    const isFirst = !this.#hasFirstRow;
-    if (isFirst) this.#begin(parsedRow);
+    if (!this.#hasFirstRow) this.#begin(parsedRow);
     if ('begins' in parsedRow !== (this.#operations !== undefined)) return false;
     this.builder.readsHaveResults ||= this.#table.rows.readsHaveResults;
     const times = 'begins' in parsedRow ? [parsedRow.begins, parsedRow.ends] : [parsedRow.at];
@@ -127,13 +128,21 @@ export class TableReader extends LineReader {
     const record = this.#toRecord(parsedRow);
     this.#hasExtraFields ||= 'node' in record || 'error' in record;
     const { fields = {} } = 'begins' in parsedRow ? parsedRow.invoke : parsedRow.record;
-    // Only the whole table shows whether an unknown column holds versions, flags or previous values.
-    const mayBeData = ([name, x]: [string, unknown]): boolean =>
-      isIncidental(name, x) && (/^\d+$/.test(String(x)) || isEmpty(x));
-    if (isFirst && Object.entries(fields as Fields).some(mayBeData)) return false;
+    if (this.#mayHaveData(fields as Fields)) return false;
     // Whether an empty string is a value or means nil can be decided only from the whole table.
     if (record['value'] === '' || this.#table.rows.needsAllRows) return false;
     return this.#hasPlainFields(record) && this.record(record, from, to);
+  }
+
+  /** Only the whole table shows whether an unknown column holds versions, flags or previous values. */
+  #mayHaveData(fields: Fields): boolean {
+    for (const name in fields) {
+      if (this.#identifiers.has(name) || !isIncidental(name, fields[name])) continue;
+      const text = String(fields[name]);
+      if (/^\d+$/.test(text) || isEmpty(fields[name])) return true;
+      if (/\d/.test(text)) this.#identifiers.add(name);
+    }
+    return false;
   }
 
   /** Returns whether the remaining fields of a row can be ignored, which otherwise only the general checker can tell. */

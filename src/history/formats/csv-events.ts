@@ -23,11 +23,13 @@ import { isOperation, parseOutcome, parseEventType } from './vocabulary.ts';
 export const SEPARATORS = ['\t', ';', ',', '|'];
 /**
  * The separators of tables whose columns are aligned with spaces. A single space is accepted only if every word in the
- * header is a known field name.
+ * header is a known field name, or if there is no header and `--map` numbers the columns.
  */
 export const SPACE_SEPARATORS = ['  ', ' '];
 /** The maximum number of rows that may precede the header. */
 const MAX_PREAMBLE_ROWS = 20;
+/** Matches a comment in a table without a header. */
+const COMMENT = /^\s*#\s/;
 
 /** Returns whether the text starts with a recognizable header row. */
 export function isCsv(prefix: string): boolean {
@@ -60,6 +62,8 @@ export class CsvEvents {
   /** The start of a row that continues on the next line because a quote is open. */
   #incompleteRow = '';
   #line = 0;
+  /** The number of columns in a table that has no header and separates its cells with single spaces. */
+  #width: number | undefined;
   #localizedNumbers = new LocalizedNumbers('');
   /** A cache of the parsed values of cells that contain no digits. */
   readonly #cellCache = new Map<string, string | null>();
@@ -110,6 +114,7 @@ export class CsvEvents {
     if (
       typeof header === 'object' &&
       header.names === undefined &&
+      header.separator !== ' ' &&
       (this.#rejectedHeader?.fields ?? 0) > 1
     )
       this.#rejectHeader();
@@ -162,6 +167,8 @@ export class CsvEvents {
         this.#line,
       );
     }
+    if (names === undefined && COMMENT.test(row)) return;
+    if (names === undefined && separator === ' ') this.#validateWidth(cells.length, columns, row);
     const { time, start, end } = columns;
     const values = cells.map((cell, i) => {
       const number = parseNatural(cell);
@@ -175,6 +182,19 @@ export class CsvEvents {
       return value;
     });
     this.rows.take(columns, values, row, this.#line, names);
+  }
+
+  /** Rejects a row whose cells may have shifted, because spaces cannot mark an empty cell or quote a value. */
+  #validateWidth(width: number, columns: FieldColumns, row: string): void {
+    const mapped = Object.values(columns) as number[];
+    const max = (this.#width ??= Math.max(width - 1, ...mapped) + 1);
+    const { process = 0, f = 0, type = 0, start = 0, end = 0, time = 0, duration = 0 } = columns;
+    if (width <= max && width > Math.max(process, f, type, start, end, time, duration)) return;
+    this.#sink.reject(
+      `the row has ${width} cells but the table has ${max} columns, so the columns are ambiguous. Save the table with tabs or commas.`,
+      row,
+      this.#line,
+    );
   }
 
   /**
@@ -254,9 +274,15 @@ function parseHeader(row: string, separators: readonly string[], map: ColumnMap)
   for (const separator of separators) {
     const names = splitRow(row, separator)?.map((name) => name.trim());
     if (names === undefined || (names.length < 2 && separators.length > 1)) continue;
-    if (separator === ' ' && countKnownFields(names) < names.length) continue;
-    const columns = jepsenTxtColumns(names) ?? headerlessColumns(names, map);
-    if (columns !== undefined) return { columns, separator, names: undefined };
+    const isProse = separator === ' ' && countKnownFields(names) < names.length;
+    const columns =
+      (isProse ? undefined : jepsenTxtColumns(names)) ?? headerlessColumns(names, map);
+    if (columns !== undefined && !COMMENT.test(row)) {
+      // Aligned columns may be only one space apart in later rows.
+      const hasWordsAsCells = separator === '  ' && splitRow(row, ' ')?.length === names.length;
+      return { columns, separator: hasWordsAsCells ? ' ' : separator, names: undefined };
+    }
+    if (isProse || columns !== undefined) continue;
     const resolved = resolveColumns(names, map);
     if (typeof resolved === 'object') return { columns: resolved, separator, names };
     const fields = countKnownFields(names);

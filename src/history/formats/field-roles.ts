@@ -23,7 +23,7 @@ const ROLES = {
   expiry:
     /^(?:key|lock|lease|cache)?ttl|expir|^(?:[ep]x(?:at)?|exp(?:time)?|lease(?!id|holder|owner).+)$|^(?:maxage|lifetime|timetolive|valid(?:for|until))/,
   metadata:
-    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|.addr|.address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
+    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|.addr|.address|nanos|millis|edat)$|^(?:seq\w*|serial|op|operation|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
 } as const;
 export type Role = keyof typeof ROLES;
 
@@ -42,8 +42,11 @@ export const AS_VERSION = ' (version)';
 const CONDITION =
   /(?:\b|_)(?:[nx]x|excl|(?:create|insert|update).?(?:only|new)|no.?(?:overwrite|clobber)|(?:only|put|set)?(?:if|not|must).?(?:not.?)?(?:exists?|absent|present|missing))\b(?!\??=(?:false|0|no|null|undefined|)$)|\b(?:overwrite|replace|upsert|prev.?exists?)\??=false/i;
 const EVENT_FIELD =
-  /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|observed|mismatch|final\??|un(?:timed|known)Client|txn|ends|fields|)$/;
+  /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|time|index|mismatch|final\??|un(?:timed|known)Client|txn|ends|fields|)$/;
 
+const CLOCK = /(?:\bts|\bidx|time|timestamp|index|txn?.?id|ed.?at)$/i;
+
+const clockNames = new Map<string, boolean>();
 const besideNames = new Map<string, boolean>();
 const roles = new Map<string, Role | null>();
 
@@ -85,14 +88,21 @@ export function statesCondition(name: string, value: unknown): boolean {
   return CONDITION.test(`${name}=${String(value)}`);
 }
 
+/** Returns whether a field is named like a time or a position in a log, which some stores use as a version. */
+export function isClockName(name: string): boolean {
+  return getOrCreate(clockNames, name, () => roleOf(name) === 'metadata' && CLOCK.test(name));
+}
+
 /**
  * Returns whether a property of an event is an annotation, which is metadata unless its values suggest otherwise.
- * Jepsen lets a test add any field, and a name such as `seq` or `shard` may also denote a version or a part of the key.
+ * Jepsen lets a test add any field, and a name such as `seq`, `ts` or `shard` may also denote a version or a part of the
+ * key.
  */
 export function isAnnotation(name: string, value: unknown, f: unknown): boolean {
   if (EVENT_FIELD.test(name) || typeof (value ?? null) === 'object') return false;
-  if (roleOf(name) !== undefined && !/\b(?:seq\w*|serial|shard|partition)\b/i.test(name))
-    return false;
+  if (name === 'observed' && canonicalName(String(f)) === 'cas') return false;
+  const mayBeData = isClockName(name) || /\b(?:seq\w*|serial|shard|partition)\b/i.test(name);
+  if (roleOf(name) !== undefined && !mayBeData) return false;
   return (
     (f !== 'txn' && isOperation(canonicalName(String(f)))) || FAILURE.test(name.replace('?', ''))
   );
@@ -103,7 +113,7 @@ export function significantFields(record: Fields): Fields | undefined {
   const version = splitVersion(record['value'])?.version;
   let fields: Fields | undefined = version === undefined ? undefined : { 'value.version': version };
   for (const name in record) {
-    const isResult = /^(?:returned|ret|output|response)$/.test(name) && !isRead(record['f']);
+    const isResult = /^(?:returned|ret|res|output|response)$/.test(name) && !isRead(record['f']);
     const role = isResult ? undefined : (roleOf(name) ?? 'metadata');
     // A status may contradict the type of an update, whereas an error has no bearing on the type in Jepsen.
     const mayContradict = record['type'] === 'ok' && !isRead(record['f']) && !isZero(record[name]);

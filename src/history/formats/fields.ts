@@ -172,7 +172,9 @@ export function resolveColumns(
     const available = (columnsByField[field] ?? []).filter((at) => !mappedIndices.has(at));
     // If an event has several timestamps, they imply the same order, so the one named `time` is used without asking.
     const exactMatch =
-      isJepsen || field === 'time' ? available.find((at) => names[at] === field) : undefined;
+      isJepsen || field === 'time' || field === 'f'
+        ? available.find((at) => names[at] === field)
+        : undefined;
     // A top-level field takes precedence over fields of nested objects.
     const topLevel = available.filter((at) => names[at]?.includes('.') === false);
     const candidates =
@@ -287,6 +289,9 @@ function guessFields(
   const phase = candidates.find((at) => /^(?:call|invoke|return)$/i.test(String(values[at])));
   if (phase !== undefined && columnsByField.type === undefined)
     columnsByField.type = candidates.splice(candidates.indexOf(phase), 1);
+  // Beside a field that names the operation, a number in a field such as `op` is an ID.
+  const named = candidates.filter((at) => typeof values[at] === 'string');
+  if (named.length > 0) columnsByField.f = named;
   const typeColumn = POSSIBLE_TYPE_COLUMNS.map((name) => normalizedNames.indexOf(name)).find((at) =>
     parseEventType(values[at]),
   );

@@ -168,5 +168,5 @@ export function hasStandardNames(record: Json): boolean {
   if (parseEventType(type) === undefined || (typeof time === 'string' && !/^\d+$/.test(time)))
     return false;
   if (process !== undefined && f !== undefined) return !hasNonstandardNames(names);
-  return typeof resolveColumns(names, {}) === 'string';
+  return typeof resolveColumns(names, {}, { values: Object.values(record) }) === 'string';
 }

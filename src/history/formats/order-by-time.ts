@@ -3,7 +3,8 @@
  *
  * Events within one clock tick have no known order, so invocations are placed first. The operations then overlap, which
  * constrains their order the least. A process can have only one open operation, so a process whose operations overlap,
- * or cannot be ordered by the clock, is split into several virtual processes, called lanes.
+ * or cannot be ordered by the clock, is split into several virtual processes, called lanes. `tied-times.ts` says when
+ * completions are placed first instead.
  */
 import { plural } from '../../base/format.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
@@ -45,6 +46,8 @@ export interface OperationTimes {
    * operation's lane from an earlier call, or −1 if none has been assigned.
    */
   readonly lanes?: Int32Array;
+  /** Whether an operation follows those that end when it starts, instead of overlapping them. */
+  readonly isSequential?: boolean;
 }
 
 export interface EventOrder {
@@ -60,8 +63,9 @@ export interface EventOrder {
 
 /**
  * The sort order of events with equal times. Invocations come first and completions last, except that one process per
- * clock tick may complete an operation and invoke its next one in between.
+ * clock tick may complete an operation and invoke its next one in between. `EARLY_END` applies to sequential ties.
  */
+const EARLY_END = -1;
 const [BEGIN, PREVIOUS_END, NEXT_BEGIN, END] = [0, 1, 2, 3];
 
 export function orderByTime(times: OperationTimes): EventOrder {
@@ -97,10 +101,10 @@ export function orderByTime(times: OperationTimes): EventOrder {
  * that have equal times.
  */
 function assignLanes(
-  { begins, ends, process, lanes: assignedLanes }: OperationTimes,
+  { begins, ends, process, lanes: assignedLanes, isSequential = false }: OperationTimes,
   sorted: Int32Array,
-): Omit<EventOrder, 'events'> & { tickOrder: Uint8Array } {
-  const tickOrder = new Uint8Array(2 * sorted.length);
+): Omit<EventOrder, 'events'> & { tickOrder: Int8Array } {
+  const tickOrder = new Int8Array(2 * sorted.length);
   const lanes = new Int32Array(sorted.length);
   /** The most recent operation in each virtual process (lane), indexed by process and then by lane. */
   const lastByProcess: (number | undefined)[][] = [];
@@ -112,6 +116,8 @@ function assignLanes(
   let [overlappingCount, tiedCount] = [0, 0];
   /** The most recent time at which a process both completed one operation and invoked its next. */
   let lastSameTickTime = Number.NaN;
+  const hasEnded = (i: number, time: number): boolean =>
+    (ends[i] as number) < time || (ends[i] === time && tickOrder[2 * i + 1] === EARLY_END);
   for (let at = 0; at < sorted.length; at++) {
     const i = sorted[at] as number;
     const begin = begins[i] as number;
@@ -125,9 +131,9 @@ function assignLanes(
     )
       blocked++;
     blockedLanes[process[i] as number] = blocked;
-    let lane = assigned < 0 ? findIdleLane(processLanes, ends, begin, blocked) : assigned;
+    let lane = assigned < 0 ? findIdleLane(processLanes, blocked, begin, hasEnded) : assigned;
     tickOrder[2 * i] = BEGIN;
-    tickOrder[2 * i + 1] = END;
+    tickOrder[2 * i + 1] = isSequential && ends[i] !== begin ? EARLY_END : END;
     if (assigned < 0 && lane !== 0 && first !== undefined) {
       if (ends[first] !== begin) overlappingCount++;
       else if (lastSameTickTime === begin) tiedCount++;
@@ -151,13 +157,13 @@ function assignLanes(
  */
 function findIdleLane(
   processLanes: readonly (number | undefined)[],
-  ends: Float64Array,
-  begin: number,
   from: number,
+  begin: number,
+  hasEnded: (operation: number, time: number) => boolean,
 ): number {
   for (let lane = from; lane < processLanes.length; lane++) {
     const last = processLanes[lane];
-    if (last === undefined || (ends[last] as number) < begin) return lane;
+    if (last === undefined || hasEnded(last, begin)) return lane;
   }
   return -1;
 }

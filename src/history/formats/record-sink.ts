@@ -1,3 +1,5 @@
+import type { ChooseTies } from './tied-times.ts';
+
 /** Receives the event records, notes and errors that the parser of a history format produces. */
 export interface RecordSink {
   /** Receives one event record. `text` is shown if the record is rejected. */
@@ -13,6 +15,8 @@ export interface RecordSink {
   truncated(line: number): void;
   /** Reports that reads in this file have results, so that a read without one means that the key was absent. */
   markReadsHaveResults(): void;
+  /** Decides how to order operations with equal times. By default, they overlap. */
+  readonly chooseTies?: ChooseTies | undefined;
   /** Adds a note that tells the user how the input was interpreted. */
   note(what: string): void;
   /** Rejects the input by throwing a `UserError` with the file name and line number. */

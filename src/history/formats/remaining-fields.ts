@@ -58,10 +58,12 @@ function findCandidates({ columns, cells, names }: ParsedRow, map: ColumnMap): C
     ...[...fieldAt.keys()].map((at) => (typeof at === 'number' ? at + 1 : 0)),
   );
   return Array.from({ length: width }, (_, at): Candidate[] => {
-    const [field, own = ''] = [fieldAt.get(at), names[at]];
+    const own = names[at] ?? '';
+    // A row with a start time has no use for another time, which may therefore be a version.
+    const field = at === columns.time && columns.start !== undefined ? undefined : fieldAt.get(at);
     // In a file with Jepsen's field names, any field is metadata unless it states a condition or an outcome.
-    const role =
-      roleOf(own) ?? (columns.hasJepsenNames === true || own === '' ? 'metadata' : undefined);
+    const isMetadata = columns.hasJepsenNames === true || own === '' || at === columns.time;
+    const role = roleOf(own) ?? (isMetadata ? 'metadata' : undefined);
     const isPlain =
       field === undefined
         ? /^(?:args|arguments)$/i.test(own)

@@ -35,7 +35,7 @@ export class RowOrder {
     const [first] = this.operations;
     if (first !== undefined) {
       this.#validateEnds(first, hasSpareColumn);
-      this.#emit(inTimeOrder(this.operations, (note) => this.#sink.note(note)));
+      this.#emit(inTimeOrder(this.operations, this.#sink));
     }
     const firstDecrease = this.events.find(({ at }, i) => isBefore(at, this.events[i - 1]?.at));
     const paired = firstDecrease === undefined ? undefined : pairByTime(this.events);
@@ -43,7 +43,7 @@ export class RowOrder {
     this.#sink.note(
       `the times decrease on line ${firstDecrease.line}, so events were sorted by time`,
     );
-    this.#emit(inTimeOrder(paired, (note) => this.#sink.note(note)));
+    this.#emit(inTimeOrder(paired, this.#sink));
   }
 
   #validateEnds(first: Operation, hasSpareColumn: boolean): void {

@@ -14,7 +14,7 @@ import {
 } from './fields.ts';
 import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
-import { sideOf } from './field-roles.ts';
+import { isClockName, sideOf } from './field-roles.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
   type Cells,
@@ -68,6 +68,8 @@ export class Rows {
   /** The name of each process's current operation, which is needed because a completion row may omit it. */
   readonly #currentOperation = new Map<unknown, unknown>();
   #hasJepsenNames = false;
+  /** Whether an invocation had no time, in which case a column such as `ts` may hold versions instead. */
+  #hasUntimedInvocation = false;
   /** Whether some row has a cell that `--map` could assign to a missing field. */
   #hasSpareColumn = false;
   /** Whether transactions have no client but an unmapped cell, which matters for models with session order. */
@@ -283,6 +285,10 @@ export class Rows {
     this.#observeResult(record, row);
     this.#observe(record, row);
     if (index !== null) record['index'] = index;
+    this.#hasUntimedInvocation ||= type === 'invoke' && at === undefined;
+    const timeName = row.names[row.columns.time ?? -1] ?? '';
+    if (this.#hasUntimedInvocation && timeName !== 'time' && isClockName(timeName))
+      record[timeName] = cellOf('time');
     addRemainingFields(row, this.#map, record, record);
     this.#order.events.push({ record, at, run: cellOf('run'), text, line });
   }
