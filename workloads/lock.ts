@@ -15,6 +15,8 @@ const lock: Workload<HeldLocks> = {
   checks: ['linearizable', 'stats'],
   model: 'mutex',
   mix: {},
+  // With fewer locks than clients, some client is always trying to take a lock whose lease may have expired.
+  defaults: { keys: 2 },
   init: () => ({}),
 
   next(held, { process, key, random }) {

@@ -468,6 +468,10 @@ unknown
 The verdict when hermes found no anomaly but cannot call the run valid, and the only cause of exit code 2. For example, the check reached a limit, nothing was observed, a fault never took effect, or the cluster did not recover. The summary gives the reason, and docs/guides/unknown.md lists the remedies.
 hermes fuzz --unknown-ok
 
+updates, contended
+The operations of a run that changed data. An update contended if another client tried to update the same key while it was in flight. A run without updates is unknown, and one with few is a weak pass.
+  updates      106 succeeded, of which 50 contended with another for a key
+
 upgrade, rolling upgrade
 A fault that shuts one node down gracefully and starts it on its data with another build. With --upgrade-to, hermes upgrades every node in turn under load, and injects the other faults between the steps.
 hermes fuzz --target redis --upgrade-to ./src/redis-server
@@ -497,7 +501,7 @@ The checker for the watch workload of Jepsen's etcd test. All watchers of a key 
 hermes check --checker watch-log history.edn
 
 weak
-A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. Usually the history had too few observations for the self-check to inject a violation, so run more operations on fewer keys. A pass is also weak if more than 1% of the reads returned nil and were ignored.
+A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. A run is weak if few updates succeeded, its faults were too short, or its leader never changed. A history is weak if the self-check could not inject a violation, or if more than 1% of the reads returned nil and were ignored.
 hermes fuzz --keys 3 --ops 2000
 
 wgl, search

@@ -29,7 +29,7 @@ const PLAIN = new Set(
   ended event events ever every everything explains failed final first for forbids found from fuzz had happen
   happened have help hermes hold i6 i8 imply in into is it its key keys kind last later left lie live longest max
   middle more ms must name near needs never no node nodes none not nothing observations observed of older on one only
-  operation operations or order out outcomes protocol proved put read reads recovered refuted replayed
+  operation operations or order out outcomes protocol proved put raise read reads recovered refuted replayed
   replicas requires return returned rule run same satisfy saw second seen serial show so still suffice suffices taken tested
   than that the their them then there this through to took two until up value values verified via violated was
   weakest were what when which whole with within worst would write wrote
@@ -45,6 +45,7 @@ const BUGS = new Set(hermes.bugs.map(({ name }) => name));
 function unexplained(text: string): string[] {
   const prose = text
     .replaceAll(/^ +(repeat|shrink|help|files?|report|errors|try next) .*(\n {10,}.*)*/gm, '')
+    .replaceAll(/--[\w-]+/g, '')
     .replaceAll(/\b([nkT]\d+|[a-z])\b/g, '');
   const words = new Set(prose.match(/[A-Za-z][A-Za-z0-9]*(?:[-’'][A-Za-z0-9]+)*/g));
   return [...words].filter(

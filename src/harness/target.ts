@@ -184,6 +184,8 @@ export interface Target {
   readonly usualNodes?: number;
   /** The workload to run if the user does not pass `--workload`. The default is `rmw`. */
   readonly usualWorkload?: string;
+  /** Replaces the defaults of the flags with these names, unless the workload does. */
+  readonly defaults?: Readonly<Partial<Record<'keys' | 'opsPerKey' | 'concurrency', number>>>;
   /** Returns a sentence for each part of a workload that the client cannot perform. `mix` holds the planned weights. */
   warnings?(workload: { name: string; mix: Readonly<Record<string, number>> }): string[];
   /**
@@ -225,6 +227,8 @@ export interface Target {
   connect(node: NodeInfo, signal: AbortSignal): Promise<Client>;
   status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
   leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;
+  /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
+  readonly fixedLeader?: boolean;
   /**
    * The names of the ports that each node needs in addition to its client port. If this is set, `NodeInfo.places` lists
    * every node's addresses, and the nodes connect to each other directly instead of through the link proxy. Network

@@ -46,11 +46,14 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['tested', describeTest(results)],
     ['upgrade', describeUpgrade(results)],
     ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
+    ['updates', describeUpdates(results)],
     ['races', describeRaces(results)],
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', describeOnlineViolation(results)],
     ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
+    ['longest', describeLongestFaults(results)],
+    ['leader', describeLeaderChanges(results)],
     ...labelRows('kubernetes', listReactions(results, verbose ? Infinity : MAX_REACTIONS)),
     ...labelRows('effects', listEffects(results)),
     ...labelRows(
@@ -166,6 +169,21 @@ function latencyTable(results: Results): string[] {
     latency(counts.p99Ms),
   ]);
   return aligned([['name', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
+}
+
+export function describeUpdates({ updates }: Results): string | undefined {
+  if (updates === undefined) return undefined;
+  return `${count(updates.succeeded)} succeeded, of which ${count(updates.contended)} contended with another for a key`;
+}
+
+export function describeLongestFaults({ longestFaultMs = {} }: Results): string | undefined {
+  const parts = Object.entries(longestFaultMs).map(([kind, ms]) => `${kind} ${duration(ms)}`);
+  return parts.join(', ') || undefined;
+}
+
+export function describeLeaderChanges({ leaderChanges, faults }: Results): string | undefined {
+  if (leaderChanges === undefined || faults.length === 0) return undefined;
+  return leaderChanges === 0 ? 'never changed' : `changed ${plural(leaderChanges, 'time')}`;
 }
 
 export function describeRaces({ races }: Pick<Results, 'races'>): string | undefined {

@@ -74,6 +74,8 @@ function templateClient(template: Template, settings: UrlSettings): Target {
     name: 'http',
     operations,
     modes: [MODE],
+    // A key can be created only once, so testing that needs many keys and clients that meet on them.
+    ...(create && { defaults: { keys: 2, opsPerKey: 'cas' in entries ? 40 : 8 } }),
     warnings({ name, mix }) {
       const missing = Object.keys(mix).filter((f) => mix[f] === 0 && !operations.includes(f));
       if (mix['cas']) missing.push(...['cas', 'create'].filter((each) => !(each in entries)));

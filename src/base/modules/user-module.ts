@@ -3,11 +3,15 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { UserError } from '../user-error.ts';
 import { importFile } from './import-file.ts';
+import { type Members, validateMembers } from './members.ts';
+import { locateException } from './user-exception.ts';
 
 export interface Loaded<T> {
   readonly value: T;
   /** The file that defines the value. It is undefined for a built-in. */
   readonly module: { readonly path: string; readonly sha256: string } | undefined;
+  /** A sentence for each member that seems to be misspelled. */
+  readonly warnings?: readonly string[];
 }
 
 /** Whether a flag's argument names a file rather than a built-in. */
@@ -15,14 +19,11 @@ export function isPath(name: string): boolean {
   return /\.[cm]?[jt]s$/.test(name);
 }
 
-/**
- * Loads and validates a file's default export. `required` maps each required property to its `typeof`, or to `value` if
- * any defined value is acceptable.
- */
+/** Loads a file's default export and validates its members. */
 export async function loadFile<T>(
   path: string,
   kind: string,
-  required: Readonly<Record<string, string>>,
+  members: Members,
 ): Promise<Loaded<T>> {
   const absolute = resolve(path);
   const source = await readFile(absolute).catch((error: NodeJS.ErrnoException) => {
@@ -32,20 +33,13 @@ export async function loadFile<T>(
     );
   });
   const value = await importDefault(absolute, path, kind);
-  for (const [name, type] of Object.entries(required)) {
-    const property = (value as Record<string, unknown>)[name];
-    if (type === 'value' ? property === undefined : typeof property !== type || property === null) {
-      throw new UserError(
-        `${path}: the ${kind} has no ${type === 'function' ? `function ${name}()` : `"${name}"`}.`,
-        `A ${kind} has at least: ${Object.keys(required).join(', ')}.`,
-      );
-    }
-  }
+  const warnings = validateMembers(value, members, path, kind);
   // node:crypto is imported lazily because it is slow to load and most commands load no user file.
   const { createHash } = await import('node:crypto');
   return {
     value: value as T,
     module: { path: absolute, sha256: createHash('sha256').update(source).digest('hex') },
+    warnings,
   };
 }
 
@@ -54,7 +48,11 @@ async function importDefault(absolute: string, path: string, kind: string): Prom
   try {
     module = await importFile(absolute);
   } catch (error) {
-    throw new UserError(`${path}: ${summarizeError(error)}`, 'Fix the file and try again.');
+    if (error instanceof UserError) throw error;
+    throw new UserError(
+      `${locateException(error) ?? path}: ${summarizeError(error)}`,
+      'Fix the file and try again.',
+    );
   }
   const { default: value } = module;
   if (typeof value === 'object' && value !== null) return value;

@@ -31,7 +31,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
 }
 
 /** Describes how hermes understood a cluster that the user brought: its groups of services, and what is checked. */
-export function describeUserCluster({ flags, services, mode, expect }: Plan): string[] {
+export function describeUserCluster({ flags, services, mode, expect, checks }: Plan): string[] {
   if ((flags ?? services) === undefined) return [];
   const {
     groups = [],
@@ -42,7 +42,7 @@ export function describeUserCluster({ flags, services, mode, expect }: Plan): st
     reasons = {},
   } = services ?? {};
   const isAimed = aimed.length < groups.flat().length;
-  const promises = (mode?.promises ?? ['linearizable']).join(', ');
+  const promises = (checks ?? mode?.promises ?? ['linearizable']).join(', ');
   const rows: [label: string, text: string][] = [
     ['groups', formatGroups(groups)],
     ['aim', isAimed ? aimed.join(' ') : ''],

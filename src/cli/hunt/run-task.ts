@@ -5,11 +5,11 @@ import { getSignature } from '../../checkers/signature.ts';
 import { keepSnapshot } from '../../harness/exact/exact-record.ts';
 import {
   classifyRun,
+  countFailovers,
   type ClassifiedRun,
   NO_PROGRESS,
   withoutShared,
 } from '../../harness/hunt/classify-run.ts';
-import { countLeaderChanges, LeaderPoll } from '../../harness/hunt/leader-changes.ts';
 import { getGroupKey } from '../../harness/hunt/hunt-tally.ts';
 import type { RoundRun, RoundRunner } from '../../harness/hunt/round-runner.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
@@ -91,7 +91,7 @@ async function simulate(
     signal,
   });
   const faults = runRecord.faults.map(({ fault, bitten }) => ({ ...fault, bitten }));
-  const leaderChanges = countLeaderChanges(listViewChanges(runRecord));
+  const leaderChanges = countFailovers({ ...runRecord, ...listViewChanges(runRecord) });
   return classifyRun({ plan, verdict, history, faults, leaderChanges }, task);
 }
 
@@ -105,11 +105,7 @@ async function record(
   const runs: RoundRun[] = [];
   const outcomes: RunOutcome[] = [];
   try {
-    using poll = new LeaderPoll();
-    for (const setup of [
-      poll.attachTo(first),
-      ...(await Promise.all(requests.slice(1).map(prepare))),
-    ])
+    for (const setup of [first, ...(await Promise.all(requests.slice(1).map(prepare)))])
       runs.push({ setup, directory: await createRunIn(task.dir, { seed, startedAt: new Date() }) });
     const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs, fresh });
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
@@ -121,7 +117,7 @@ async function record(
         continue;
       }
       const { faults, left, recorder } = result.results;
-      const leaderChanges = countLeaderChanges(result.results) ?? poll.changes;
+      const leaderChanges = countFailovers(result.results);
       const run = withoutShared(
         classifyRun({ ...result, faults, leaderChanges }, task),
         outcomes.map((each) => each.run),

@@ -12,7 +12,7 @@ export function countRaces(events: readonly HistoryEvent[]): number | undefined 
   const groups = new Map<string, { size: number; endIndex: number; hasWinner: boolean }>();
   const races = new Set<object>();
   for (const event of events) {
-    if (event.f !== 'cas' || isRejection(event)) continue;
+    if (event.f !== 'cas' || isUnserved(event)) continue;
     if (event.type === 'invoke') {
       invocations.set(event.process, event);
       continue;
@@ -31,6 +31,6 @@ export function countRaces(events: readonly HistoryEvent[]): number | undefined 
 }
 
 /** Returns whether the request failed before it could compete with another one. */
-function isRejection({ type, error = '' }: HistoryEvent): boolean {
+export function isUnserved({ type, error = '' }: HistoryEvent): boolean {
   return type === 'fail' && (error === NOT_CONNECTED.error || backsOff({ type, error }));
 }

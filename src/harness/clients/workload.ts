@@ -79,6 +79,8 @@ export interface Workload<S = unknown> {
    * in which none did is `unknown`.
    */
   isUpdate?(completion: HistoryEvent): boolean;
+  /** Whether the checks look only for races, so that a run is `unknown` unless updates of one key overlapped. */
+  readonly needsContention?: boolean;
   /**
    * Creates the adapter of one client. Without it, the target receives the operations as they are recorded. With it, the
    * target must support only the operations in `needs`.

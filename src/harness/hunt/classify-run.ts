@@ -6,7 +6,7 @@ import type { History } from '../../history/event.ts';
 import { countRaces } from '../clients/count-races.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { FaultResult } from '../runner/results.ts';
+import type { FaultResult, Results } from '../runner/results.ts';
 import type { Features, GroupStatus, RunClass } from './hunt-result.ts';
 
 export interface FinishedRun {
@@ -107,6 +107,14 @@ export function classifyRun(
     races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
   };
+}
+
+/** Returns the number of leader changes, or of view changes if there is no leader, or null if neither is known. */
+export function countFailovers({
+  leaderChanges,
+  epochs,
+}: Pick<Results, 'epochs'> & { readonly leaderChanges?: number | undefined }): number | null {
+  return leaderChanges ?? (epochs === null ? null : epochs.last - epochs.first);
 }
 
 /** Removes from a run what the `earlier` runs of its round have counted: the faults, and the failures that they share. */

@@ -50,6 +50,8 @@ export interface ScheduleOptions {
 }
 
 const MS = 1e6;
+/** The length that is assumed for the leases and timeouts of a third-party system that states no failover time. */
+export const ASSUMED_TIMEOUT_MS = 2500;
 const DEFAULT_DURATION_NS = 10.5e9;
 const DEFAULT_MIN_FAULTS = 6;
 const DEFAULT_MAX_FAULTS = 10;
@@ -286,6 +288,8 @@ function assign(
   { failoverNs = 0, unknownSystem = false, external }: ScheduleOptions,
 ): { readonly fault: Fault; readonly certain: boolean }[] {
   const outlastsFailover = failoverNs > 0;
+  const minPauseNs =
+    external === true ? Math.round(1.2 * (failoverNs || ASSUMED_TIMEOUT_MS * MS)) : 0;
   const priorities = mix.map((choice) =>
     slots.map((_, i) => random.split(`${choice.kind} wish ${i}`).next()),
   );
@@ -322,7 +326,7 @@ function assign(
         ? generated.map((fault) => ({ ...fault, forNs: endNs - fault.atNs }))
         : generated;
       return faults.map((fault) => ({
-        fault: isGuaranteed ? forceEffect(fault) : fault,
+        fault: isGuaranteed ? forceEffect(fault, minPauseNs) : fault,
         certain: isGuaranteed,
       }));
     });
@@ -353,8 +357,12 @@ function withCertainShapes(choice: FaultChoice): FaultChoice {
   return shapes.length === 0 ? choice : { ...choice, shapes };
 }
 
-/** Makes a disk fault trigger a write immediately instead of waiting for the next one. */
-function forceEffect(fault: Fault): Fault {
+/**
+ * Makes a pause outlast the system's leases, because most are drawn for those of the built-in store. Makes a disk fault
+ * trigger a write immediately instead of waiting for the next one.
+ */
+function forceEffect(fault: Fault, minPauseNs: number): Fault {
+  if (fault.kind === 'pause') return { ...fault, forNs: Math.max(fault.forNs, minPauseNs) };
   return 'atOnce' in fault.params ? { ...fault, params: { ...fault.params, atOnce: 1 } } : fault;
 }
 

@@ -12,7 +12,7 @@ import { UserError } from '../../base/user-error.ts';
 import { CHECKER_NAMES, LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import { separateFaults } from '../nemesis/upgrade-schedule.ts';
-import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
+import { ASSUMED_TIMEOUT_MS, scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
 import { FITTED } from './fitted-faults.ts';
@@ -33,6 +33,7 @@ import { defaultNodeCount, regionOptions, regionTimeScale } from '../regions/reg
 import { isUrl } from '../target/address.ts';
 import { toStoredFlags } from '../target/url-target.ts';
 import type { InjectableBug, Subject } from '../subject.ts';
+import { listChecks } from '../runner/history-header.ts';
 
 const DEFAULT_NODES = 5;
 const DEFAULT_CLIENTS = 5;
@@ -62,7 +63,7 @@ const POD_RECOVERY_MS = 60_000;
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
   const { subject, regions } = context;
-  const { defaults = {} } = context.workload;
+  const defaults = { ...subject.target.defaults, ...context.workload.defaults };
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
   const request = withBugDefaults(withoutSecrets(rawRequest), bugs);
   const nodes =
@@ -102,6 +103,11 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const recoveryMs = context.services === undefined ? 0 : 3 * (planFailover(request, context) ?? 0);
   const usesRealNodes = context.runtime !== 'sim';
   const simulator = usesRealNodes ? undefined : subject.simulator;
+  const expectations = {
+    ...planMode(request.mode ?? context.mode, context),
+    ...planExpect(request.expect),
+  };
+  const canRead = context.operations.includes('read') || workload.adapter !== undefined;
   return Object.freeze<Plan>({
     format: 'hermes-plan/1',
     version: context.version,
@@ -109,8 +115,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     seed,
     protocol: subject.protocol ?? '',
     ...given({ revision: subject.revision }),
-    ...planMode(request.mode ?? context.mode, context),
-    ...planExpect(request.expect),
+    ...expectations,
+    checks: listChecks(expectations, workload),
     ...given({ caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
@@ -169,6 +175,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...(request.maxOutageS !== undefined && {
       maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
     }),
+    ...(subject.target.faults === undefined &&
+      usesRealNodes && { outlastMs: planFailover(request, context) ?? ASSUMED_TIMEOUT_MS }),
     nemesis: nemesis.words,
     faults,
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
@@ -195,6 +203,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
         (FINAL_TIMEOUT_MS + recoveryMs + (hasPods ? POD_RECOVERY_MS : 0)) * scale,
       ),
       ...(usesRealNodes && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
+      ...(!canRead && { skipsReads: true }),
     },
   });
 }

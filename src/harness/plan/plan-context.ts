@@ -34,6 +34,8 @@ export interface PlanContext {
   readonly modes: readonly Mode[];
   /** The mode that was chosen when a running cluster was started. */
   readonly mode?: string | undefined;
+  /** A sentence for each member of the user's files that seems to be misspelled. */
+  readonly warnings?: readonly string[];
   /** The default number of nodes, if it is not 5. */
   readonly usualNodes?: number;
   /** The time needed to replace a failed leader. If it is omitted, every fault is assumed to outlast a failover. */

@@ -24,6 +24,8 @@ export interface Plan {
   readonly mode?: Pick<Mode, 'name' | 'promises' | 'unconditional'>;
   /** The checkers and consistency models that replace the mode's guarantees. */
   readonly expect?: readonly string[];
+  /** The checkers and consistency models that apply to this workload. Older plans lack them. */
+  readonly checks?: readonly string[];
   /** A caveat that explains where the check demands more than the vendor promises. */
   readonly caveat?: string;
   readonly bugs: readonly string[];
@@ -102,6 +104,8 @@ export interface Plan {
   readonly untilHealed?: true;
   /** The run is invalid if no client was served for this long. */
   readonly maxOutageMs?: number;
+  /** The timeouts and leases of a third-party system are assumed to last this long, so a fault should outlast it. */
+  readonly outlastMs?: number;
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
@@ -130,5 +134,7 @@ export interface Plan {
     readonly timeoutMs: number;
     /** How long the cluster may take to accept the final write. Simulated runs and older plans have no final write. */
     readonly writeMs?: number;
+    /** Set if the system has no `read` operation, so that only the workload's own final operations run. */
+    readonly skipsReads?: true;
   };
 }

@@ -38,14 +38,15 @@ export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   return (await loadBuiltInStore()).createSubject(request);
 }
 
-function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequest): Subject {
+function wrapTarget(loaded: Loaded<Target>, request: PlanRequest): Subject {
+  const { value: target, module, warnings = [] } = loaded;
   return {
     target,
     module,
     modes: target.modes ?? [],
     isolatesRuns: target.isolatesRuns ?? module === undefined,
     findBuild: (runtime) => runtime.findBuild(target, request.bin),
-    warnings: (plan) => target.warnings?.(plan.workload) ?? [],
+    warnings: (plan) => [...warnings, ...(target.warnings?.(plan.workload) ?? [])],
     createTarget: (plan, { workload }) =>
       configureTarget(target, {
         ...plan,

@@ -21,7 +21,7 @@ import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { usedOperations } from './plan-workload.ts';
 import { type LoadedWorkload, loadNemesis } from './user-modules.ts';
-import { isPath } from '../../base/modules/user-module.ts';
+import { isPath, type Loaded } from '../../base/modules/user-module.ts';
 import { loadRegions } from '../regions/load-regions.ts';
 import { resolveSubject } from './resolve-subject.ts';
 import { isUrl } from '../target/address.ts';
@@ -183,7 +183,8 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     subject,
     capabilities: deployment.capabilities,
     workload: workload.value,
-    nemeses,
+    nemeses: new Map([...nemeses].map(([path, { value }]) => [path, value])),
+    warnings: [workload, ...nemeses.values()].flatMap(({ warnings = [] }) => warnings),
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
     ...given({
       panicPatterns,
@@ -278,10 +279,12 @@ function rejectStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanC
   );
 }
 
-async function loadNemeses(texts: readonly string[]): Promise<ReadonlyMap<string, Nemesis>> {
+async function loadNemeses(
+  texts: readonly string[],
+): Promise<ReadonlyMap<string, Loaded<Nemesis>>> {
   const paths = texts.flatMap((text) => text.split(',')).filter(isPath);
   const loaded = await Promise.all(
-    paths.map(async (path) => [path, (await loadNemesis(path)).value] as const),
+    paths.map(async (path) => [path, await loadNemesis(path)] as const),
   );
   return new Map(loaded);
 }

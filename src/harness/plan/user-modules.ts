@@ -8,6 +8,8 @@ import type { Nemesis } from '../nemesis/fault.ts';
 import type { Script } from '../sql/script.ts';
 import type { Target } from '../target.ts';
 import { isPath, type Loaded, loadFile } from '../../base/modules/user-module.ts';
+import { guardNemesis } from './guard-nemesis.ts';
+import { TARGET_MEMBERS, validateChecks, WORKLOAD_MEMBERS } from './module-members.ts';
 
 /** The built-in workloads, with the default first. */
 export const WORKLOADS: readonly string[] = [
@@ -61,14 +63,9 @@ export async function loadWorkload(name: string): Promise<LoadedWorkload> {
       `${didYouMean(name, WORKLOADS)}Choose ${WORKLOADS.join(', ')}, or give the path of a file: --workload ./mine.ts or ./mine.sql.`,
     );
   }
-  return loadFile(name, 'workload', {
-    name: 'string',
-    needs: 'object',
-    checks: 'object',
-    mix: 'object',
-    init: 'function',
-    next: 'function',
-  });
+  const loaded = await loadFile<Workload>(name, 'workload', WORKLOAD_MEMBERS);
+  validateChecks(loaded.value, name);
+  return loaded;
 }
 
 /** Loads a target by name or path. The link proxy loads the same file in its own process to get the frame format. */
@@ -79,12 +76,7 @@ export async function loadTarget(nameOrPath: string): Promise<Loaded<Target>> {
       `${didYouMean(nameOrPath, TARGETS)}Choose ${TARGETS.join(', ')}, give the path of a file (--target ./mine.ts), or omit the flag to test the built-in store.`,
     );
   const path = isPath(nameOrPath) ? nameOrPath : builtInTargetPath(nameOrPath);
-  const loaded = await loadFile<Target>(path, 'target', {
-    name: 'string',
-    operations: 'object',
-    ready: 'function',
-    connect: 'function',
-  });
+  const loaded = await loadFile<Target>(path, 'target', TARGET_MEMBERS);
   const { name } = loaded.value;
   const { withSpec } = await import('../target/target-spec.ts');
   withSpec(loaded.value, { kind: 'module', path: resolve(path), name });
@@ -104,6 +96,7 @@ export function toTargetArgument(target: { readonly name: string; readonly path:
   return TARGETS.includes(name) && path === builtInTargetPath(name) ? name : path;
 }
 
-export function loadNemesis(path: string): Promise<Loaded<Nemesis>> {
-  return loadFile(path, 'nemesis', { name: 'string', schedule: 'function' });
+export async function loadNemesis(path: string): Promise<Loaded<Nemesis>> {
+  const loaded = await loadFile<Nemesis>(path, 'nemesis', { name: 'string', schedule: 'function' });
+  return { ...loaded, value: guardNemesis(loaded.value, path) };
 }

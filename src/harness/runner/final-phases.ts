@@ -111,9 +111,10 @@ export class FinalPhases {
     run.enter('reading');
     const { recorder, plan, workload, keys } = run;
     const mark = hasFinalReads(recorder.history) && { final: true as const };
+    const readKeys = plan.final.skipsReads === true ? [] : keys;
     const ops: readonly Op[] =
       workload.final?.(run.workloadState, keys) ??
-      keys.map((key) => ({ f: 'read', key, value: null, ...mark }));
+      readKeys.map((key) => ({ f: 'read', key, value: null, ...mark }));
     const untilNs = this.#deadlineNs();
     const options = {
       system: run.clientSystem,

@@ -118,7 +118,7 @@ export async function fuzzRun(
     options.directory ??
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   await writePlan(directory, plan);
-  const warnings = listWarnings(plan, setup.context.subject);
+  const warnings = collectWarnings(plan, setup);
   observer.onPlan?.(plan, directory, warnings);
   const startupSignal = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
@@ -154,6 +154,10 @@ interface Run extends RunToRecord {
   readonly observer: FuzzObserver;
 }
 
+function collectWarnings(plan: Plan, { context }: TestSetup): string[] {
+  return [...(context.warnings ?? []), ...listWarnings(plan, context.subject)];
+}
+
 function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
   return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
 }
@@ -169,7 +173,7 @@ async function replan(run: Run): Promise<Run> {
   });
   await writePlan(run.directory, plan);
   const change = `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`;
-  return { ...run, plan, warnings: [change, ...listWarnings(plan, context.subject)] };
+  return { ...run, plan, warnings: [change, ...collectWarnings(plan, run.setup)] };
 }
 
 /** Checks a recording, stops its system and writes the results. A guest has already stopped its own system. */
@@ -204,14 +208,19 @@ async function conclude(
   await attempts.try('timestamping the logs', () => run.logWatcher?.save());
   await attempts.try('masking secrets in the logs', () => redactLogs(directory.nodes));
   const logs = await checkNodeLogs(directory.history, options.logPatterns);
+  const { context } = run.setup;
   const runVerdict = decideRunVerdict(joinVerdicts([historyVerdict, ...logs]), runRecord, {
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: mustServe(plan),
     panics: panics ?? [],
     services: plan.services,
     outage: findLongOutage(plan, history.events, runRecord.faults),
+    outlastMs: plan.outlastMs,
+    needsContention: context.workload.needsContention,
+    canFailOver:
+      (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
+      context.subject.target.fixedLeader !== true,
   });
-  const { context } = run.setup;
   // With --expect, the user names the guarantee, so it does not matter what the system promises.
   const promised =
     context.subject.target.detectsCorruption === true || plan.expect !== undefined

@@ -9,6 +9,8 @@ import { prepareTest } from '../plan/test-setup.ts';
 
 /** The flags of `hermes fuzz`, in camel case. All of them are optional. */
 export interface FuzzOptions extends PlanRequest {
+  /** The name of a built-in target, or the path of a user's target. It is an alias of `system`. */
+  readonly target?: string | undefined;
   /** The seed, which is part of the run directory's name. The default is random. */
   readonly seed?: number;
   /** The directory for recorded runs. The default is `histories`. */
@@ -33,7 +35,7 @@ export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdic
   compilePatterns(request.logPatterns);
   const store = request.store ?? DEFAULT_STORE;
   checkStoreWritable(store);
-  const setup = await prepareTest(request);
+  const setup = await prepareTest({ ...request, system: request.system ?? request.target });
   const seed = request.seed ?? freshSeed();
   const options = {
     store,

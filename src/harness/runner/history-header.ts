@@ -42,6 +42,14 @@ function selectChecks(
   return { checks: [...new Set([...updates, ...sessions, ...remaining])] };
 }
 
+/** Returns the names of what a run must satisfy, for display. */
+export function listChecks(plan: Pick<Plan, 'mode' | 'expect'>, workload: Workload): string[] {
+  const { checks = [], consistencyModels = ['strict-serializable'] } = selectChecks(plan, workload);
+  return checks
+    .filter((name) => name !== 'stats')
+    .flatMap((name) => (name === 'elle' ? consistencyModels : name));
+}
+
 /** Whether the workload checks something under these guarantees, and nothing beyond them. */
 export function canCheck(workload: Workload, promises: readonly string[]): boolean {
   if (promises.includes('linearizable')) return true;

@@ -25,6 +25,8 @@ import {
   type VerdictDocument,
   verdictPart,
 } from '../../checkers/analyze/verdict-document.ts';
+import type { UpdateCounts } from './count-updates.ts';
+import { measureFaultMs } from './weak-run.ts';
 
 export interface FaultResult
   extends
@@ -82,6 +84,12 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly interrupted: boolean;
   /** The outcomes of the workload's operations, excluding the final reads. */
   readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
+  /** The updates of the run, and how many of them contended for a key. Older runs lack it. */
+  readonly updates?: UpdateCounts;
+  /** The duration of the longest effective fault of each kind. Older runs lack it. */
+  readonly longestFaultMs?: Readonly<Record<string, number>>;
+  /** How often the leader changed. It is absent if the system reports no leader. */
+  readonly leaderChanges?: number;
   /** With `--races`, how often concurrent compare-and-sets expected the same current value. */
   readonly races?: number;
   /** The number of final reads, which cover every key on every node after healing. */
@@ -171,6 +179,8 @@ export function makeResults(parts: ResultParts): Results {
     durationMs: Math.round(runRecord.durationNs / 1e6),
     interrupted: runRecord.interrupted,
     outcomes: tally.outcomes,
+    longestFaultMs: measureLongestFaults(runRecord.faults),
+    ...given({ updates: runRecord.updates, leaderChanges: runRecord.leaderChanges }),
     ...given({ races: plan.clients.races && countRaces(events) }),
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
     ...given({ finalWrite: runRecord.finalWrite }),
@@ -201,6 +211,15 @@ export function makeResults(parts: ResultParts): Results {
     },
     again: parts.again,
   };
+}
+
+function measureLongestFaults(faults: readonly FaultRecord[]): Record<string, number> {
+  const longest: Record<string, number> = {};
+  for (const record of faults.filter(({ bitten }) => bitten)) {
+    const { kind } = record.fault;
+    longest[kind] = Math.max(longest[kind] ?? 0, measureFaultMs(record));
+  }
+  return longest;
 }
 
 function describeViolation({

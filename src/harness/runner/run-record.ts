@@ -11,6 +11,7 @@ import type { LostHost } from './lost-hosts.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
+import type { UpdateCounts } from './count-updates.ts';
 
 /** The unexpected exit of a replica, with its time. */
 export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
@@ -57,6 +58,10 @@ export interface Progress {
 export interface RunRecord {
   readonly faults: readonly FaultRecord[];
   readonly tally: Tally;
+  /** It is absent if the guest that performed the run was lost. */
+  readonly updates?: UpdateCounts;
+  /** How often the leader changed. It is absent if the system reports no leader. */
+  readonly leaderChanges?: number | undefined;
   /** The nodes that did not serve again after all faults were healed. */
   readonly notRecovered: readonly NotRecovered[];
   readonly notServed: readonly FailedRead[];

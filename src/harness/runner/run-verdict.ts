@@ -32,8 +32,9 @@ import {
 } from './unknown-reasons.ts';
 import type { Panic } from './panics.ts';
 import { given } from '../../base/given.ts';
+import { qualifyPass, type Requirements } from './weak-run.ts';
 
-export interface RunVerdictOptions {
+export interface RunVerdictOptions extends Requirements {
   /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
   readonly allowMissingFaults: boolean;
   /**
@@ -114,7 +115,8 @@ export function decideRunVerdict(
     (options.allowMissingFaults
       ? undefined
       : (notApplied(run) ?? dataNotFaulted(run, options.services)));
-  return reason === undefined ? historyVerdict : { ...common, valid: 'unknown', ...reason };
+  if (reason !== undefined) return { ...common, valid: 'unknown', ...reason };
+  return historyVerdict.valid ? qualifyPass(historyVerdict, run, options) : historyVerdict;
 }
 
 /** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */

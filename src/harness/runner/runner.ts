@@ -42,6 +42,9 @@ import type {
 import type { RunClock } from './run-clock.ts';
 import type { RunNemesis } from './shared-nemesis.ts';
 import { Tally } from './tally.ts';
+import { guardWorkload } from '../clients/guard-workload.ts';
+import { countUpdates } from './count-updates.ts';
+import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
 
 export interface RunnerOptions {
   readonly plan: Plan;
@@ -94,6 +97,7 @@ export class Runner {
   /** The nodes that exited after their files were damaged. */
   readonly #stoppedByDamage: NodeName[] = [];
   readonly #reactions: TimedReaction[] = [];
+  readonly #leader: LeaderPoll;
   readonly #lost = new LostHosts();
   readonly #notes: string[] = [];
   readonly #state: unknown;
@@ -116,8 +120,13 @@ export class Runner {
   #end: ((runRecord: RunRecord) => void) | undefined;
 
   constructor(options: RunnerOptions) {
-    this.#options = options;
-    const { plan, system, recorder, workload } = options;
+    const { plan, system, recorder } = options;
+    const workload =
+      plan.workload.module === undefined
+        ? options.workload
+        : guardWorkload(options.workload, (error) => this.#abort(error));
+    this.#options = { ...options, workload };
+    this.#leader = new LeaderPoll(system);
     this.#notes.push(...(options.warnings ?? []));
     const { keys, opsPerKey, distribution, mix, valueBytes, txnLength, shortValues, revision } =
       plan.workload;
@@ -186,8 +195,8 @@ export class Runner {
   }
 
   /**
-   * Runs to the end, and returns what went wrong as part of the result. It rejects only if the user's target throws a
-   * programming error before the first fault.
+   * Runs to the end, and returns what went wrong as part of the result. It rejects only for a mistake in the user's
+   * code.
    */
   async run(): Promise<RunRecord> {
     const { system, plan } = this.#options;
@@ -229,6 +238,7 @@ export class Runner {
     clock.begin();
     this.#options.onProgress?.(() => this.#progress());
     this.#sampleAll();
+    if (plan.faults.length > 0 && this.#nemesis.isFollower !== true) this.#leader.start();
     this.#clients.start();
     this.#nemesis.start();
     system.at(clock.systemNs(plan.timeLimitMs * MS), () => this.#stopWork());
@@ -344,10 +354,13 @@ export class Runner {
   #finish(notServed: readonly FailedRead[]): void {
     if (this.#phase === 'done') return;
     this.#enter('done');
-    const { system } = this.#options;
+    this.#leader.stop();
+    const { system, recorder, workload } = this.#options;
     const record: RunRecord = {
       faults: this.#nemesis.records,
       tally: this.#tally,
+      updates: countUpdates(recorder.history.events, workload),
+      leaderChanges: countReportedChanges(this.#changes) ?? this.#leader.changes,
       notRecovered: this.#finalPhases?.notRecovered ?? [],
       notServed,
       finalWrite: this.#finalPhases?.finalWrite,
@@ -398,8 +411,12 @@ export class Runner {
     const hadFault = this.#nemesis.records.some(({ startNs }) => startNs !== undefined);
     const isTargetBug =
       this.#options.plan.target !== undefined && !hadFault && isProgrammingError(error);
-    if (!isTargetBug && !(error instanceof WorkloadError)) return;
-    this.#clientBug = targetError(hook, error);
+    if (isTargetBug || error instanceof WorkloadError) this.#abort(targetError(hook, error));
+  }
+
+  /** Ends the run because of a mistake in the user's code. */
+  #abort(error: Error): void {
+    this.#clientBug ??= error;
     this.#giveUp();
   }
 

@@ -10,6 +10,8 @@ export interface RunNemesis extends Pick<
 > {
   /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
   ready?(): Promise<void>;
+  /** Whether another run observes the cluster on behalf of this one. */
+  readonly isFollower?: boolean;
 }
 
 export class SharedNemesis {
@@ -54,6 +56,7 @@ export class SharedNemesis {
     if (this.#done) queueMicrotask(options.onDone);
     return {
       records: nemesis.records,
+      isFollower: run > 0,
       explains: (node) => nemesis.explains(node),
       damaged: (node) => nemesis.damaged(node),
       observe: (event) => (run === 0 ? nemesis.observe(event) : undefined),

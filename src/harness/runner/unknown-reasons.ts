@@ -9,7 +9,10 @@ import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-
 type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
 
 /** The events of a run, other than its history, that affect the verdict. */
-export type RunEvents = Pick<RunRecord, 'broken' | 'crashes' | 'gone' | 'violation'> &
+export type RunEvents = Pick<
+  RunRecord,
+  'broken' | 'crashes' | 'gone' | 'violation' | 'updates' | 'leaderChanges'
+> &
   ClientEvents &
   RecoveryEvents &
   FaultEvents;
