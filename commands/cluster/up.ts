@@ -1,5 +1,5 @@
 import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
-import { yourClusterFlags } from '../../src/cli/cluster/your-cluster-flags.ts';
+import { YOUR_CLUSTER_FLAGS } from '../../src/cli/cluster/your-cluster-flags.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterUpCommand extends ChangeCommand {
@@ -73,7 +73,7 @@ export default class ClusterUpCommand extends ChangeCommand {
       summary: "extra argument for the target's server, such as --arg=--snapshot-count=1000",
       dependsOn: ['target'],
     }),
-    ...yourClusterFlags(['bug', 'trace']),
+    ...YOUR_CLUSTER_FLAGS,
     client: Flags.string({
       summary: 'template that describes an HTTP store',
       dependsOn: ['compose'],

@@ -1,35 +1,19 @@
 /** Reads default flags from the `x-hermes` block of a Compose project. */
 import { readFile } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { isPath } from '../base/modules/user-module.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { findCompose, readProject } from '../harness/cluster/compose/compose-command.ts';
 import { isTemplate } from '../harness/target/url-target.ts';
-import { isSection, toFlagName } from './config-file.ts';
+import { isObject } from '../base/modules/members.ts';
+import type { Option } from '../harness/options/option.ts';
+import { OPTIONS } from '../harness/options/option-table.ts';
+import { findOption, resolvePaths, toFlagName } from '../harness/options/read-options.ts';
 
-/**
- * A Compose file may come from anyone, so the block cannot hold a flag that runs code on the host (`--setup`, `--target`)
- * or lifts a guard (`--allow-outbound`).
- */
-const ALLOWED = [
-  ...['address', 'client', 'ca', 'cert', 'key', 'mode', 'expect', 'workload', 'mix', 'keys'],
-  ...[
-    'concurrency',
-    'ops',
-    'rate',
-    'time-limit',
-    'nemesis',
-    'failover',
-    'max-outage',
-    'group',
-    'aim',
-    'spare',
-  ],
-];
-const ALIASES: Readonly<Record<string, string>> = { faults: 'nemesis', groups: 'group' };
-const PEM_FILES = ['ca', 'cert', 'key'];
-const TEMPLATE = /\.(?:json|ya?ml)$/i;
+const ALLOWED = Object.values<Option>(OPTIONS).flatMap(({ flag, inCompose }) =>
+  inCompose ? flag : [],
+);
 
 /** Returns the values of the block by flag name. Paths in it are relative to the first file, as elsewhere in Compose. */
 export async function readComposeFlags(files: readonly string[]): Promise<Map<string, unknown>> {
@@ -39,7 +23,7 @@ export async function readComposeFlags(files: readonly string[]): Promise<Map<st
   const project =
     command && (await readProject(command, files).catch(() => readProject(command, files, ['*'])));
   const block = project?.['x-hermes'] ?? {};
-  if (!isSection(block))
+  if (!isObject(block))
     throw new UserError(
       'x-hermes must map flags to their values.',
       "For example: x-hermes: { address: 'postgres://app@db*/shop' }",
@@ -47,42 +31,38 @@ export async function readComposeFlags(files: readonly string[]): Promise<Map<st
   const directory = dirname(files[0] ?? '');
   return new Map(
     Object.entries(block).map(([key, value]) => {
-      const name = ALIASES[key] ?? toFlagName(key);
-      if (!ALLOWED.includes(name))
+      const [, option] = findOption(OPTIONS, key) ?? [];
+      const name = option?.flag ?? toFlagName(key);
+      if (option?.inCompose !== true)
         throw new UserError(
           `x-hermes cannot hold "${key}".`,
           `${didYouMean(name, ALLOWED)}It accepts ${ALLOWED.join(', ')}; pass other flags on the command line.`,
         );
       const values: unknown[] =
-        isSection(value) && name === 'group'
+        isObject(value) && name === 'group'
           ? Object.entries(value).map(([group, members]) => `${group}=${String(members)}`)
           : [value].flat();
       return [
         name,
         values.map((each) =>
-          typeof each === 'string' ? resolveValue(name, each, directory) : each,
+          typeof each === 'string' ? resolveValue(option, each, directory) : each,
         ),
       ];
     }),
   );
 }
 
-function resolveValue(name: string, escaped: string, directory: string): string {
+function resolveValue(option: Option, escaped: string, directory: string): unknown {
   const value = escaped.replaceAll('$$', '$');
-  if (
-    PEM_FILES.includes(name) ||
-    (name === 'client' && TEMPLATE.test(value)) ||
-    (name === 'workload' && /\.sql$/i.test(value))
-  )
-    return resolve(directory, value);
+  const name = option.flag;
   const isCode =
     name === 'client'
       ? !isTemplate(value)
-      : name !== 'address' && value.split(',').some((word) => isPath(word.trim()));
+      : option.path === 'or name' && value.split(',').some((word) => isPath(word.trim()));
   if (isCode)
     throw new UserError(
       `x-hermes cannot name the program ${value}, because it would run on this machine.`,
       `If you trust it, pass --${name} on the command line.`,
     );
-  return value;
+  return resolvePaths(option, value, directory);
 }

@@ -7,6 +7,8 @@ import { extname, resolve } from 'node:path';
 import { nearest } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { importFile } from '../base/modules/import-file.ts';
+import { isObject } from '../base/modules/members.ts';
+import { toFlagName } from '../harness/options/read-options.ts';
 
 /** The subset of an oclif flag definition that this module needs. */
 interface Flag {
@@ -43,7 +45,7 @@ export async function readConfigArguments(
   for (const [name, value] of Object.entries(content)) {
     const id = name.replaceAll(' ', ':');
     const command = catalog.commands.find((each) => each.id === id);
-    if (command !== undefined && isSection(value)) {
+    if (command !== undefined && isObject(value)) {
       for (const [key, inner] of Object.entries(value)) {
         const flag = resolveAlias(toFlagName(key), command.flags);
         if (!(flag in command.flags))
@@ -97,19 +99,8 @@ async function readConfig(file: string): Promise<Section> {
   } catch (error) {
     throw new UserError(`${file} cannot be read: ${(error as Error).message}.`, hint);
   }
-  if (!isSection(content)) throw new UserError(`${file} does not contain an object.`, hint);
+  if (!isObject(content)) throw new UserError(`${file} does not contain an object.`, hint);
   return content;
-}
-
-export function isSection(value: unknown): value is Section {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/**
- * Converts a key of the config file to a flag name. Keys may be written in camel case: `timeLimit` is `--time-limit`.
- */
-export function toFlagName(key: string): string {
-  return key.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 /**

@@ -1,28 +1,20 @@
-import { FUZZ_FLAGS } from '../fuzz/flags.ts';
+import { OPTIONS } from '../../harness/options/option-table.ts';
 import { Flags, type Parsed } from '../oclif.ts';
+import { toFlags } from '../option-flags.ts';
 
-/** The flags of `hermes fuzz` that select or keep a single run, and so do not apply to a hunt. */
-const SINGLE_RUN_FLAGS = [
-  'against',
-  'upgrade-to',
-  'keep',
-  'keep-on-failure',
-  'allow-missing-faults',
-  'stop-on-violation',
-  'trace',
-  'seeds',
-  'runs',
-  'report',
-  'chart',
-  'print-plan',
-] as const;
+type Options = typeof OPTIONS;
+type HuntTable = {
+  [
+    Field in keyof Options as Options[Field] extends { singleRun: true } ? never : Field
+  ]: Options[Field];
+};
 
-const fuzzFlags = Object.fromEntries(
-  Object.entries(FUZZ_FLAGS).filter(([name]) => !SINGLE_RUN_FLAGS.some((each) => each === name)),
-) as Omit<typeof FUZZ_FLAGS, (typeof SINGLE_RUN_FLAGS)[number]>;
+const huntOptions = Object.fromEntries(
+  Object.entries(OPTIONS).filter(([, option]) => !('singleRun' in option)),
+) as HuntTable;
 
 export const HUNT_FLAGS = {
-  ...fuzzFlags,
+  ...toFlags(huntOptions),
   for: Flags.string({
     default: '10m',
     description: 'time budget, including shrinking: 90s, 10m, 8h',

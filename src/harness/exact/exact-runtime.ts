@@ -6,7 +6,8 @@ import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { createRuntime } from '../cluster/create-runtime.ts';
 import { PACKET_FEATURES } from '../cluster/netns/probe.ts';
-import { FLAGS, type PlanRequest, withoutSecrets } from '../plan/plan-request.ts';
+import { PLAN_OPTIONS } from '../options/option-table.ts';
+import { type PlanRequest, withoutSecrets } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Runtime } from '../target.ts';
 import { findKernel } from './host-programs.ts';
@@ -27,8 +28,8 @@ export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<
   const field = Object.keys(flags).find((each): each is keyof PlanRequest => EXCLUDED.test(each));
   if (field !== undefined)
     throw new UserError(
-      `--exact cannot be combined with --${FLAGS[field]}: it starts one build of a target inside its own guest.`,
-      `Remove --${FLAGS[field]}, and name the system with --target.`,
+      `--exact cannot be combined with --${PLAN_OPTIONS[field].flag}: it starts one build of a target inside its own guest.`,
+      `Remove --${PLAN_OPTIONS[field].flag}, and name the system with --target.`,
     );
   if (withoutSecrets(request).args?.some((arg, i) => arg !== args[i]))
     throw new UserError(

@@ -3,7 +3,7 @@ import type { BugInfo } from '../protocols/bug-info.ts';
 import type { BugRequirements } from '../../harness/subject.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { given } from '../../base/given.ts';
-import { FLAGS } from '../../harness/plan/plan-request.ts';
+import { PLAN_OPTIONS } from '../../harness/options/option-table.ts';
 
 export interface ListedBug extends Pick<
   BugInfo,
@@ -38,7 +38,7 @@ function reasons({ explore, sim, run }: BugInfo): ListedBug['cannot'] {
 /** Formats the required settings as command-line flags. */
 function formatFlags(run: BugRequirements = {}): string {
   return REQUIREMENT_NAMES.flatMap((name) =>
-    run[name] === undefined ? [] : [`--${FLAGS[name]} ${run[name]}`],
+    run[name] === undefined ? [] : [`--${PLAN_OPTIONS[name].flag} ${run[name]}`],
   ).join(' ');
 }
 
