@@ -9,6 +9,7 @@ import * as check from './api-check.ts';
 import * as api from './api.ts';
 import { reachable } from './api-declarations.case.ts';
 import { testDirectory } from './history/directory.case.ts';
+import { PLAN_OPTIONS } from './harness/options/option-table.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -71,7 +72,8 @@ test('no field of a JSON document was removed', () => {
       const fields = [...new Set(text.match(/(?<=^ +(?:readonly )?)\w+(?=\??:)/gm))].toSorted();
       return name === undefined || fields.length === 0 ? [] : `${name}: ${fields.join(' ')}`;
     });
-  expect(findRemoved('api.fields.txt', lines)).toEqual([]);
+  const request = `PlanRequest: ${Object.keys(PLAN_OPTIONS).toSorted().join(' ')}`;
+  expect(findRemoved('api.fields.txt', [...lines, request])).toEqual([]);
 });
 
 test('hermes/check exports the functions that record and check', () => {
