@@ -75,6 +75,7 @@ const REDUCED = [
   'examples/compose/compose.cluster',
   'src/kv/protocols/epaxos/recovery',
   'src/kv/replicated/exactly-once.cluster',
+  'src/kv/server/half-close.cluster',
   'src/kv/sim/{hermes,membership}',
 ].map((name) => `${name}.test.ts`);
 

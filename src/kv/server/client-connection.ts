@@ -92,6 +92,8 @@ export class ClientConnection implements ReplyListener {
   readonly #conflicts: readonly number[];
   #waiting = false;
   #ending = false;
+  /** Whether the client has closed its direction. The parser may still hold some of its requests. */
+  #inputEnded = false;
   /** Whether a flush is already scheduled. */
   #dirty = false;
   #closed = false;
@@ -112,8 +114,13 @@ export class ClientConnection implements ReplyListener {
       this.#scheduleFlush();
       this.resume();
     });
-    // A client that has closed only its own direction still reads the delayed replies.
-    socket.on('end', () => this.#write());
+    // A client that has closed only its own direction still reads. It cannot be told from one that has closed both, so
+    // its requests run until they complete or time out.
+    socket.allowHalfOpen = true;
+    socket.on('end', () => {
+      this.#inputEnded = true;
+      this.#scheduleFlush();
+    });
     socket.on('error', () => this.#socket.destroy());
     socket.on('close', () => this.#close());
   }
@@ -132,7 +139,9 @@ export class ClientConnection implements ReplyListener {
     if (!this.#waiting) return;
     this.#waiting = false;
     this.#read();
-    if (!this.#waiting) this.#socket.resume();
+    if (this.#waiting) return;
+    if (this.#inputEnded) this.#scheduleFlush();
+    else this.#socket.resume();
   }
 
   /**
@@ -146,7 +155,8 @@ export class ClientConnection implements ReplyListener {
     if (this.#first === undefined) this.#held?.reset();
     const bytesWritten = this.#mayWrite() ? this.#write() : 0;
     this.#unsentBytes = this.#socket.writableLength;
-    if (this.#ending && this.#pipelined === 0) this.#socket.end();
+    const hasReadAll = this.#ending || (this.#inputEnded && !this.#waiting);
+    if (hasReadAll && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
     // If the socket's send buffer is full, no flush is scheduled until its `drain` event.
     if (this.#isReady() && !this.#isBackedUp()) this.#scheduleFlush();
@@ -163,7 +173,7 @@ export class ClientConnection implements ReplyListener {
   #mayWrite(): boolean {
     const { length } = this.#out;
     if (length === 0 || this.#delay === undefined) return true;
-    const isUrgent = this.#waiting || length >= MAX_EARLY_BYTES;
+    const isUrgent = this.#waiting || this.#inputEnded || length >= MAX_EARLY_BYTES;
     return this.#delay.mayWrite(this.#encoded, isUrgent ? 0 : this.#encoded + this.#pipelined);
   }
 

@@ -4,6 +4,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Command } from '../../base/operation.ts';
 import { encodeRequest, ReplyParser, type Reply } from '../../harness/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
+import { MAX_PIPELINE } from './client-connection.ts';
 import type { Pipelining } from './client-request.ts';
 import { ClientServer, MAX_FLUSH_BYTES } from './client-server.ts';
 
@@ -240,3 +241,15 @@ test('delayed replies are written when the client closes its direction', async (
   socket.end();
   expect(await earlier).toHaveLength(8);
 });
+
+test.each([0, 1, 3 * MAX_PIPELINE])(
+  'answers %i requests of a client that has closed its direction, and then closes its own',
+  async (count) => {
+    const socket = await createHarness({ delaysResponses: true }).open();
+    const keys = Array.from({ length: count }, (_, i) => `k${i}`);
+    // The last request is incomplete, and must not keep the connection open.
+    socket.end(Buffer.concat([gets(...keys), Buffer.from('*2\r\n')]));
+    const received = Buffer.concat(await socket.toArray()).toString();
+    expect(received.match(/k\d+/g) ?? []).toEqual(keys);
+  },
+);

@@ -206,13 +206,13 @@ test('fires timers once in local time, and never fires cancelled ones', async ()
   expect(await a.command('HERMES crash')).toBe('-ERR no');
 });
 
-test('notifies the state machine when a client disconnects before its response', async () => {
+test('notifies the state machine when a client resets its connection before the response', async () => {
   const [one] = (await start(1)) as [LedgerState];
   const a = await client(0);
   void a.command('INCR k').catch(() => undefined);
   void a.command('MSET b 1 k 2').catch(() => undefined);
   await eventually(async () => lines.some((line) => line.includes('"machine asked","key":"b"')));
-  await a[Symbol.asyncDispose]();
+  a.socket.resetAndDestroy();
   await eventually(async () => one.gone.length > 0);
 });
 
