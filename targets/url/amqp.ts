@@ -65,6 +65,20 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
         withChannel(node, login, signal, (channel) => channel.checkQueue(keyPrefix(node))),
       ),
     ));
+  const declareQueue = (
+    nodes: readonly NodeInfo[],
+    signal: AbortSignal,
+    replaces: boolean,
+  ): Promise<void> =>
+    retry(signal, async () => {
+      const [node] = nodes as [NodeInfo];
+      await withChannel(node, login, signal, async (channel) => {
+        if (replaces) await channel.deleteQueue(keyPrefix(node));
+        await channel.assertQueue(keyPrefix(node), options);
+      });
+      // A node that lacks the queue is not part of the same cluster.
+      await requireQueue(nodes, signal);
+    });
   return {
     name: 'amqp',
     operations: ['enqueue', 'dequeue'],
@@ -74,15 +88,12 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
     failoverMs: 10_000,
     survives: { data: 'disk' },
     ready: (node, signal) => withChannel(node, login, signal, async () => {}),
-    setup: (nodes, signal) =>
-      retry(signal, async () => {
-        const [node] = nodes as [NodeInfo];
-        await withChannel(node, login, signal, (channel) =>
-          channel.assertQueue(keyPrefix(node), options),
-        );
-        // A node that lacks the queue is not part of the same cluster.
-        await requireQueue(nodes, signal);
-      }),
+    async setup(nodes, signal) {
+      await declareQueue(nodes, signal, false);
+      // A node that joins the cluster gets no member of an existing queue, so the first one only showed that all have.
+      if (quorumArguments !== undefined && nodes.length > 1)
+        await declareQueue(nodes, signal, true);
+    },
     settled: requireQueue,
     teardown: (nodes, signal) =>
       onAnyNode(nodes, (node) =>
