@@ -80,6 +80,21 @@ describe.runIf(server)('s3', () => {
     });
   });
 
+  test('leaves no delete marker in a bucket whose versioning is suspended', async () => {
+    await request('PUT', '/suspended');
+    const versioning =
+      '<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>';
+    await request('PUT', '/suspended?versioning', versioning);
+    const { target, nodes } = await load('suspended');
+    const client = await target.connect(nodes[0], signal);
+    onTestFinished(() => client.close());
+    await client.invoke({ f: 'write', key: 1, value: 1 }, signal);
+    await client.invoke({ f: 'write', key: 2, value: 2 }, signal);
+    await client.invoke({ f: 'delete', key: 2, value: null }, signal);
+    await target.teardown?.(nodes, AbortSignal.timeout(20_000));
+    expect(await request('GET', '/suspended?versions')).not.toContain('<Key>');
+  });
+
   test('lists and removes more objects than fit in one response, under the prefix of the URL', async () => {
     await request('PUT', '/plain');
     const { target, nodes } = await load('plain/some/prefix');

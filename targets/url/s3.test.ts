@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { outcomeFromError, outcomeFromResponse } from '../../src/base/client-outcome.ts';
 import type { Op } from '../../src/base/operation.ts';
+import { keyPrefix } from '../shared/key-prefix.ts';
 import { loadUrl } from './url-client.case.ts';
 
 const { signal } = new AbortController();
@@ -82,6 +83,13 @@ test.each([
   's3://host/bucket?a=1',
 ])('rejects %s', async (address) => {
   await expect(loadUrl({ address })).rejects.toThrow('an S3 URL needs a bucket');
+});
+
+test('stops removing objects that the store keeps listing', async () => {
+  let listing = '';
+  const { target, nodes } = await serve(() => [200, listing]);
+  listing = `<Version><Key>${keyPrefix(nodes[0])}/1</Key><VersionId>null</VersionId></Version>`;
+  await expect(target.teardown?.(nodes, signal)).rejects.toThrow('still lists the objects');
 });
 
 test('requires credentials in the environment', async () => {

@@ -87,27 +87,38 @@ export class Bucket {
 
   /** Removes the objects of the run, with their versions if the store has any and permits listing them. */
   async removeAll(signal: AbortSignal): Promise<void> {
-    const prefix = `prefix=${encodeURIComponent(this.#root)}`;
-    for (;;) {
-      const listing = await this.#send('GET', `?versions&${prefix}`, signal).catch(() =>
-        this.#send('GET', `?list-type=2&${prefix}`, signal),
-      );
-      const objects = selectAll(listing.body, '(?:Version|DeleteMarker|Contents)').flatMap(
-        (item) => {
-          const [key, version = 'null'] = [selectText(item, 'Key'), selectText(item, 'VersionId')];
-          // The server's filter is not trusted, because the bucket may hold other data.
-          if (key?.startsWith(this.#root) !== true) return [];
-          const id =
-            version === 'null' || version === '' ? '' : `<VersionId>${version}</VersionId>`;
-          return `<Object><Key>${key}</Key>${id}</Object>`;
-        },
-      );
-      if (objects.length === 0) return;
-      const request = `<Delete><Quiet>true</Quiet>${objects.join('')}</Delete>`;
+    const deleted = new Set<string>();
+    let previous = '';
+    for (let objects; (objects = await this.#listVersions(signal)).length > 0;) {
+      // Naming a version needs a further permission, so the version `null` is named only if a plain deletion left it.
+      // That happens if versioning is suspended.
+      const items = objects.map(({ key, version }) => {
+        const isPlain = version === '' || (version === 'null' && !deleted.has(key));
+        return `<Object><Key>${key}</Key>${isPlain ? '' : `<VersionId>${version}</VersionId>`}</Object>`;
+      });
+      const request = `<Delete><Quiet>true</Quiet>${items.join('')}</Delete>`;
+      if (request === previous)
+        throw new Error(`the store still lists the objects in ${this.#root} after their deletion`);
+      previous = request;
       const checksum = { 'content-md5': createHash('md5').update(request).digest('base64') };
       const { body } = await this.#send('POST', '?delete', signal, request, checksum);
       if (body.includes('<Error>')) throw new S3Error(200, body);
+      for (const { key } of objects) deleted.add(key);
     }
+  }
+
+  /** Returns the first page of the run's objects. `version` is empty if the store lists no versions. */
+  async #listVersions(signal: AbortSignal): Promise<{ key: string; version: string }[]> {
+    const prefix = `prefix=${encodeURIComponent(this.#root)}`;
+    const listing = await this.#send('GET', `?versions&${prefix}`, signal).catch(() =>
+      this.#send('GET', `?list-type=2&${prefix}`, signal),
+    );
+    return selectAll(listing.body, '(?:Version|DeleteMarker|Contents)').flatMap((item) => {
+      const key = selectText(item, 'Key');
+      // The server's filter is not trusted, because the bucket may hold other data.
+      if (key?.startsWith(this.#root) !== true) return [];
+      return { key, version: selectText(item, 'VersionId') ?? '' };
+    });
   }
 
   close(): void {
