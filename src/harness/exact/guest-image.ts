@@ -10,7 +10,9 @@ import { UserError } from '../../base/user-error.ts';
 import { type TarEntry, withParents } from '../cluster/docker/image/tar-entry.ts';
 import { installedPackages, listPackageFiles } from '../cluster/docker/image/installed-packages.ts';
 import * as machine from '../cluster/docker/image/machine-root.ts';
+import { resolveParent } from '../cluster/docker/image/shared-libraries.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
+import { PROGRAM_EXIT } from './guest-failure.ts';
 import { findKernel, type Kernel, readModules } from './host-programs.ts';
 
 /** The whole image is held in the guest's memory, twice while it boots. */
@@ -44,19 +46,18 @@ export interface GuestImage {
 export async function describeImage({ root, packages, files }: ImageContents): Promise<GuestImage> {
   const hermes = globSync(HERMES_FILES, { cwd: root });
   const tools = ['sh', 'unshare', 'nsenter', 'setpriv'].map((name) => findTool(name) as string);
-  const [base, packaged, programs] = await Promise.all([
-    machine.machineRoot(),
+  const [packaged, programs] = await Promise.all([
     packages.length > 0 &&
       installedPackages(packages).then((found) => found && listPackageFiles(found)),
     machine.withLibraries([...tools, ...files.filter(isNative)]),
   ]);
   const main = join(root, 'dist/src/harness/exact/in-guest/main.js');
-  return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, [
+  const entries = await machine.machineRoot([
     ...(packaged || []).filter(isPublic),
     ...[...hermes.map((name) => join(root, name)), ...files].flatMap(copyPath),
     ...programs,
-    ...base,
   ]);
+  return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, entries);
 }
 
 /** Returns an image that has only BusyBox, and runs a shell script. */
@@ -98,13 +99,13 @@ function formatInit(busybox: string, script: string): string {
 ${busybox} mkdir /busybox && ${busybox} --install -s /busybox
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/busybox HOME=/root NODE_ENV=production
 busybox mount -t proc proc /proc; busybox mount -t sysfs sys /sys; busybox mount -t devtmpfs dev /dev
-mkdir -p /dev/shm /var; busybox mount -t tmpfs -o size=1T shm /dev/shm; ln -sn /run /var/run
+mkdir -p /dev/shm /var; busybox mount -t tmpfs -o size=1T shm /dev/shm; [ -L /var/run ] || [ -e /var/run ] || ln -s /run /var/run
 busybox mount -o remount,size=1T /
 echo 1 >/proc/sys/vm/panic_on_oom; echo 1 >/proc/sys/vm/overcommit_memory; echo guest >/proc/sys/kernel/hostname
 for module in /modules/*; do busybox insmod $module; done
 ulimit -n 65536; echo ${TIMER_SLACK_NS} >/proc/self/timerslack_ns
 ${script}
-echo "the guest's program exited with code $?"; busybox reboot -f
+echo "${PROGRAM_EXIT} $?"; busybox reboot -f
 `;
 }
 
@@ -131,7 +132,7 @@ function copyPath(path: string): TarEntry[] {
   for (let at = path; file !== path && at !== '/'; at = dirname(at))
     if (lstatSync(at).isSymbolicLink())
       entries.push({
-        path: machine.resolveParent(at).slice(1),
+        path: resolveParent(at).slice(1),
         content: { link: realpathSync(at) },
       });
   return entries;

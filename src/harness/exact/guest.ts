@@ -9,6 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import { findTool, runTool } from '../cluster/netns/tool.ts';
 import { observeChild, type ObservedChild } from '../cluster/observe-child.ts';
 import { spawnGroup } from '../cluster/watchdog.ts';
+import { explainConsole } from './guest-failure.ts';
 import { QEMU } from './host-programs.ts';
 import type { BootMessage, Frame, RunMessage } from './protocol.ts';
 import { MAILBOX, NO_EVENT, PAUSE_SLOT } from './protocol.ts';
@@ -224,11 +225,8 @@ export class Guest implements AsyncDisposable {
 
   #explainExit(): GuestError {
     const { console } = this.#fail('');
-    if (/out of memory|deadlocked on memory|unpacking failed|No space left/i.test(console))
-      return this.#fail(
-        `the guest ran out of its ${this.#options.memoryMb} MB of memory (raise --memory)`,
-      );
-    return this.#fail(this.#exit === 'exit 0' ? 'the guest stopped' : `QEMU ended (${this.#exit})`);
+    const otherwise = this.#exit === 'exit 0' ? 'the guest stopped' : `QEMU ended (${this.#exit})`;
+    return this.#fail(explainConsole(console, this.#options.memoryMb) ?? otherwise);
   }
 
   #fail(message: string): GuestError {

@@ -1,7 +1,15 @@
 /** Finds the emulator and the guest's kernel on the host. */
 import { execFileSync } from 'node:child_process';
-import { accessSync, constants, existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, extname, join } from 'node:path';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  globSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
+import { basename, extname, join, resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { findTool } from '../cluster/netns/tool.ts';
 import type { Build } from '../target.ts';
@@ -22,13 +30,21 @@ const IMAGE_TOOLS = {
 /** The modules for the output port, the netns runtime and its faults. `libcrc32c` needs the first without saying so. */
 const MODULES = [
   ...['crc32c_generic', 'virtio_pci', 'virtio_console', 'veth', 'bridge', 'fuse', 'tcp_diag'],
-  ...['nft_compat', 'iptable_filter', 'xt_statistic', 'xt_owner', 'xt_TEE'],
-  ...['sch_netem', 'sch_htb', 'sch_tbf', 'sch_prio', 'cls_u32'],
+  ...[
+    'xt_statistic',
+    'xt_owner',
+    'xt_TEE',
+    'sch_netem',
+    'sch_htb',
+    'sch_tbf',
+    'sch_prio',
+    'cls_u32',
+  ],
 ];
 const DECOMPRESSORS: Record<string, string> = { '.xz': 'xz', '.zst': 'zstd', '.gz': 'gzip' };
 
 const KERNEL_FIX =
-  'Download one without root: apt-get download linux-image-VERSION-cloud-amd64 (apt-cache search cloud-amd64 lists the versions), unpack it with dpkg -x FILE DIR, and set HERMES_KERNEL=DIR.';
+  'Download one without root, unpack each package with dpkg -x FILE DIR, and set HERMES_KERNEL=DIR. On Debian, use apt-get download linux-image-VERSION-cloud-amd64; on Ubuntu, apt-get download linux-{image,modules,modules-extra}-VERSION-generic. apt-cache search ^linux-image lists the versions.';
 
 export interface Kernel {
   readonly path: string;
@@ -45,29 +61,62 @@ export function findQemu(): Promise<Build> {
   return (qemu ??= identifyBuild(findTool(QEMU) as string, need));
 }
 
-/** Returns the newest kernel in `HERMES_KERNEL` or on this machine. Throws a `UserError` if an image cannot be built. */
+/**
+ * Returns the kernel that `HERMES_KERNEL` names, or else the newest one in that directory or on this machine. Throws a
+ * `UserError` if an image cannot be built.
+ */
 export function findKernel(): Kernel {
   requireTools({ ...EMULATOR, ...IMAGE_TOOLS });
-  const root = process.env['HERMES_KERNEL'] || '/';
-  const kernels = globSync(['boot/vmlinuz-*', '{,usr/}lib/modules/*/vmlinuz'], { cwd: root })
-    .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))
-    .flatMap((file): Kernel[] => {
-      const version = /vmlinuz-(.+)|([^/]+)\/vmlinuz$/.exec(file)?.slice(1).join('') ?? '';
-      const moduleDir = ['lib', 'usr/lib']
-        .map((lib) => join(root, lib, 'modules', version))
-        .find((dir) => existsSync(dir));
-      const path = join(root, file);
-      return moduleDir !== undefined && isReadable(path) ? [{ path, version, moduleDir }] : [];
-    });
-  if (kernels[0] !== undefined) return kernels[0];
+  return selectKernel(process.env['HERMES_KERNEL'] || '/');
+}
+
+/** `location` is a kernel image or a root directory. A kernel without modules of its own uses those in `installed`. */
+export function selectKernel(location: string, installed = '/', canRead = isReadable): Kernel {
+  const isImage = statSync(location, { throwIfNoEntry: false })?.isFile() === true;
+  const images = isImage
+    ? [location]
+    : globSync(['boot/vmlinuz-*', '{,usr/}lib/modules/*/vmlinuz'], { cwd: location })
+        .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+        .map((file) => join(location, file));
+  const kernels = images.flatMap((path): Kernel[] => {
+    const version = kernelVersion(path, isImage);
+    const moduleDir = [location, installed]
+      .flatMap((root) => ['lib', 'usr/lib'].map((lib) => join(root, lib, 'modules', version)))
+      .find((dir) => existsSync(join(dir, 'modules.builtin')));
+    return moduleDir === undefined ? [] : [{ path: resolve(path), version, moduleDir }];
+  });
+  const kernel = kernels.find(({ path }) => canRead(path));
+  if (kernel !== undefined) return kernel;
+  if (kernels[0] !== undefined)
+    throw new UserError(
+      `--exact needs a Linux kernel for the guest, but this user may not read ${kernels[0].path}.`,
+      `Copy it with sudo install -m 644 ${kernels[0].path} ~/, and set HERMES_KERNEL=~/${basename(kernels[0].path)}.`,
+    );
   throw new UserError(
-    `--exact needs a Linux kernel for the guest, but ${join(root, 'boot')} has no readable one with modules.`,
+    images[0] === undefined
+      ? `--exact needs a Linux kernel for the guest, but ${join(location, 'boot')} has none.`
+      : `--exact needs the modules of the kernel ${images[0]}, but they are not in lib/modules/${kernelVersion(images[0], isImage)}.`,
     KERNEL_FIX,
   );
 }
 
+/** A copy may have any name, so its version is read from the header that the x86 boot protocol defines. */
+function kernelVersion(path: string, isCopy: boolean): string {
+  const image = isCopy && isReadable(path) ? readFileSync(path) : Buffer.alloc(0);
+  if (image.toString('latin1', 0x202, 0x206) !== 'HdrS')
+    return /vmlinuz-([^/]+)$|([^/]+)\/vmlinuz$/.exec(path)?.slice(1).join('') ?? 'VERSION';
+  const start = 0x200 + image.readUInt16LE(0x20e);
+  return image.toString('latin1', start, image.indexOf(' ', start));
+}
+
+/** Returns the module of the backend that the guest's iptables uses. Since Linux 6.17, most kernels lack the legacy one. */
+function iptablesModule(): string {
+  const isNftables = /nft/.test(basename(realpathSync(findTool('iptables') as string)));
+  return isNftables ? 'nft_compat' : 'iptable_filter';
+}
+
 /** Returns the contents of the modules that the guest loads, each after its dependencies. */
-export function readModules({ moduleDir, version }: Kernel): Buffer[] {
+export function readModules({ moduleDir, version }: Kernel, iptables = iptablesModule()): Buffer[] {
   const toName = (file: string): string => basename(file).replace(/\..*/, '').replaceAll('-', '_');
   const files = new Map(
     globSync('**/*.ko*', { cwd: moduleDir }).map((file) => [toName(file), file]),
@@ -90,7 +139,7 @@ export function readModules({ moduleDir, version }: Kernel): Buffer[] {
     const dependencies = bytes.toString('latin1', start, bytes.indexOf(0, start)).match(/[\w-]+/g);
     return [...(dependencies ?? []).map(toName).flatMap(read), bytes];
   };
-  return MODULES.flatMap(read);
+  return [...MODULES, iptables].flatMap(read);
 }
 
 function isReadable(path: string): boolean {

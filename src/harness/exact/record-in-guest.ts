@@ -1,6 +1,7 @@
 /** Records a run in a guest, and returns what `record-run.ts` returns for a run on this machine. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { readHistory } from '../../history/read.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../runner/best-effort.ts';
@@ -9,6 +10,7 @@ import type { Recording, RunToRecord } from '../runner/record-run.ts';
 import type { Progress, RunRecord } from '../runner/run-record.ts';
 import { Tally } from '../runner/tally.ts';
 import { writeExactRecord } from './exact-record.ts';
+import { consoleLines, PROGRAM_EXIT } from './guest-failure.ts';
 import { GuestError } from './guest.ts';
 import type { Frame } from './protocol.ts';
 import { runGuest } from './run-guest.ts';
@@ -53,7 +55,7 @@ class Follower {
   }
 }
 
-/** A guest that exits or hangs gives a recording whose verdict is unknown. */
+/** A guest that exits or hangs gives a recording whose verdict is unknown. Throws a `UserError` if its program cannot start. */
 export async function recordInGuest(run: RunToRecord): Promise<Recording> {
   const { plan, directory, options, observer, setup } = run;
   const signal = AbortSignal.any([options.interrupt, options.abort]);
@@ -81,7 +83,13 @@ export async function recordInGuest(run: RunToRecord): Promise<Recording> {
   } catch (error) {
     if (error instanceof GuestError) {
       await writeAtomically(`${directory.dir}/console.log`, [error.console]);
-      const [text, log] = [error.message, error.console.trim().split('\n').slice(-CONSOLE_LINES)];
+      // A program that exits while the guest boots would do so with every seed.
+      if (snapshot === undefined && error.message.startsWith(PROGRAM_EXIT))
+        throw new UserError(
+          `${error.message}.`,
+          `If the guest lacks a file of this machine, add it with --guest-file PATH. Its console is in ${directory.dir}/console.log.`,
+        );
+      const [text, log] = [error.message, consoleLines(error.console).slice(-CONSOLE_LINES)];
       ending = { gone: { type: 'gone', text, log, timeNs: follower.progress.timeNs } };
     } else if (error === options.interrupt.reason && follower.last) ending = { interrupted: true };
     else throw error;

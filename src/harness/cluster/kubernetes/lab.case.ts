@@ -16,11 +16,11 @@ import { createArchive } from '../docker/image/archive.ts';
 import type { TarEntry } from '../docker/image/tar-entry.ts';
 import {
   machineRoot,
-  resolveParent,
   skeleton,
   usrMergeLinks,
   withLibraries,
 } from '../docker/image/machine-root.ts';
+import { resolveParent } from '../docker/image/shared-libraries.ts';
 import { programFiles, SOURCE } from '../docker/image/program-files.ts';
 import { freshName } from '../docker/lab.case.ts';
 import { findClusterProcesses } from '../lab.case.ts';

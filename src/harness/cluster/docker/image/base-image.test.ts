@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Engine } from '../engine.ts';
-import { baseTag, ensureBase } from './base-image.ts';
+import { baseTag, ensureBase, importFiles } from './base-image.ts';
 import { NODE_IMAGE } from './dockerfile.ts';
+import { skeleton } from './machine-root.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -46,4 +47,35 @@ test.each([
   const engine = engineWithForeignBuilder(flags);
   expect(await ensureBase(engine, () => {})).toBe(baseTag());
   expect(readFileSync(join(directory, 'builder'), 'utf8').trim()).toBe(builder);
+});
+
+test.each([
+  [0, ['import', 'run', 'tag', 'image']],
+  [127, ['import', 'run', 'image']],
+])('tags an imported image only if its program runs (exit code %i)', async (code, commands) => {
+  const log = join(directory, 'log');
+  const script = `#!/bin/sh
+echo "$*" >> ${log}
+case "$1" in
+  import) cat > /dev/null ;;
+  run) echo 'libnode.so is missing' >&2; exit ${code} ;;
+esac
+`;
+  writeFileSync(join(directory, 'docker'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  const imageTest = { command: ['node'] as const, isFailure: () => true, fix: '' };
+  const outcome = await importFiles(
+    new Engine({ flags: [], url: 'x' }),
+    'a:1',
+    skeleton(),
+    [],
+    imageTest,
+  ).then(
+    () => 'imported',
+    (error: Error) => error.message,
+  );
+  expect(outcome).toMatch(code === 0 ? 'imported' : /^node cannot run .*libnode.so is missing/);
+  const calls = readFileSync(log, 'utf8').trimEnd().split('\n');
+  expect(calls.map((call) => call.split(' ')[0])).toEqual(commands);
+  expect(calls.at(-1)).toBe('image rm a:1-untested');
 });

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { UserError } from '../../../../base/user-error.ts';
 import { type Engine, getStderr } from '../engine.ts';
 import { toEngineError } from '../engine-errors.ts';
+import { INSIDE } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
@@ -16,8 +17,18 @@ const REGISTRY_TIMEOUT_MS = 4_000;
 export const PULL_TIMEOUT_MS = 600_000;
 const BUILD_TIMEOUT_MS = 300_000;
 const IMPORT_TIMEOUT_MS = 120_000;
+/** The flags of a short-lived container that has no network and no privileges. */
+export const SANDBOX_FLAGS = [
+  '--rm',
+  '--network',
+  'none',
+  '--user',
+  '65534:65534',
+  '--cap-drop',
+  'ALL',
+];
 /** The version of the base image's build procedure. Increment it when the procedure changes. */
-const RECIPE = 7;
+const RECIPE = 8;
 
 /** Returns the tag of the base image for this Node version and recipe. */
 export function baseTag(): string {
@@ -111,7 +122,11 @@ async function importMachine(engine: Engine, tag: string): Promise<void> {
       `Run docker pull ${NODE_IMAGE} on a machine with registry access, and transfer it with docker save and docker load.`,
     );
   }
-  await importFiles(engine, tag, await machineRoot(), [`LABEL ${LABEL.image}=base`]);
+  await importFiles(engine, tag, await machineRoot(), [`LABEL ${LABEL.image}=base`], {
+    command: [INSIDE.node, '--eval', '0'],
+    isFailure: () => true,
+    fix: `Run hermes with a Node from nodejs.org, or load ${NODE_IMAGE} into the engine with docker load.`,
+  });
 }
 
 /** Returns the platforms of the engine and of this machine, such as `linux/amd64`. */
@@ -121,19 +136,51 @@ export async function platforms(engine: Engine): Promise<readonly [string, strin
   return [enginePlatform.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
 }
 
-/** Creates an image that contains only the given files. */
+/** A command that shows whether an image's program can start. */
+interface ImageTest {
+  readonly command: readonly [string, ...string[]];
+  /** Returns whether the error output of a command that failed shows that the program could not start. */
+  isFailure(stderr: string): boolean;
+  readonly fix: string;
+}
+
+/**
+ * Creates an image that contains only the given files. It gets its tag only after it has passed the test, because a tagged
+ * image is never built again. Throws a `UserError` on failure.
+ */
 export async function importFiles(
   engine: Engine,
   tag: string,
   files: readonly TarEntry[],
   changes: readonly string[],
+  test: ImageTest | undefined,
 ): Promise<void> {
   const flags = changes.flatMap((change) => ['--change', change]);
   const { createArchive } = await import('./archive.ts');
-  await engine.step('import an image', ['import', ...flags, '-', tag], {
+  const untested = `${tag}-untested`;
+  await engine.step('import an image', ['import', ...flags, '-', untested], {
     input: createArchive(files),
     timeoutMs: IMPORT_TIMEOUT_MS,
   });
+  try {
+    if (test !== undefined) await testImage(engine, untested, test);
+    await engine.step('tag an image', ['tag', untested, tag]);
+  } finally {
+    await engine.call(['image', 'rm', untested]).catch(() => {});
+  }
+}
+
+async function testImage(engine: Engine, image: string, test: ImageTest): Promise<void> {
+  const [program, ...args] = test.command;
+  await engine
+    .call(['run', ...SANDBOX_FLAGS, '--entrypoint', program, image, ...args])
+    .catch((error: Error) => {
+      if (!test.isFailure(getStderr(error))) return;
+      throw new UserError(
+        `${program} cannot run in an image of this machine's files: ${getStderr(error).trim() || error.message}`,
+        test.fix,
+      );
+    });
 }
 
 const GO_ARCH: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };

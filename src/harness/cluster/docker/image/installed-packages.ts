@@ -5,7 +5,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runTool } from '../../netns/tool.ts';
-import { resolveParent } from './machine-root.ts';
+import { resolveParent } from './shared-libraries.ts';
 import type { TarEntry } from './tar-entry.ts';
 
 /** A package, as dpkg describes it. */

@@ -3,10 +3,11 @@
  * libraries. It is used when no registry is reachable, and works only on Linux.
  */
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
-import { findTool, runTool } from '../../netns/tool.ts';
+import { findTool } from '../../netns/tool.ts';
 import { INSIDE } from '../inside-paths.ts';
+import { findLibraries, layOutLibraries, resolveParent } from './shared-libraries.ts';
 import type { TarEntry } from './tar-entry.ts';
 
 const TOOLS = ['ip', 'tc', 'ss', 'mount', 'umount', 'sync'] as const;
@@ -16,8 +17,8 @@ const PLUGIN_LIBRARY = /\/libxtables\.so/;
 /** The directories that may hold the delay distribution tables of `tc`. The location depends on how it was built. */
 const TC_TABLE_DIRECTORIES = ['/usr/lib/tc', '/lib/tc', '/usr/lib64/tc', '/usr/share/tc'];
 
-/** Returns every file of the root file system. Throws a `UserError` that lists any missing tools. */
-export async function machineRoot(): Promise<TarEntry[]> {
+/** Returns every file of the root file system, including `extras`. Throws a `UserError` that lists any missing tools. */
+export async function machineRoot(extras: readonly TarEntry[] = []): Promise<TarEntry[]> {
   const missing = [...TOOLS, ...IPTABLES].filter((name) => findTool(name) === undefined);
   if (missing.length > 0) {
     throw new UserError(
@@ -25,7 +26,9 @@ export async function machineRoot(): Promise<TarEntry[]> {
       'Install them (on Debian: apt-get install iproute2 iptables mount), or pull node:24-bookworm-slim.',
     );
   }
-  const programs = new Map<string, string>([[INSIDE.node, realpathSync(process.execPath)]]);
+  const node = realpathSync(process.execPath);
+  const nodeLibraries = layOutLibraries(await findLibraries([node]), node, INSIDE.node);
+  const programs = new Map<string, string>();
   const links = new Map<string, string>();
   for (const name of TOOLS) programs.set(`/usr/sbin/${name}`, resolveTool(name));
   // Only the agent for Kubernetes needs Perl.
@@ -45,14 +48,20 @@ export async function machineRoot(): Promise<TarEntry[]> {
   const hostFiles = [...libraries, ...plugins, ...pluginLibraries, ...tcTables].map(
     (path) => [resolveParent(path), path] as const,
   );
+  const files = new Map([[INSIDE.node, node], ...nodeLibraries.files, ...programs, ...hostFiles]);
+  // Of two entries for one path, the later one stays.
   return [
+    ...linkEntries(nodeLibraries.fallbacks),
+    ...extras,
     ...skeleton(),
     ...usrMergeLinks(),
-    ...[...new Map([...programs, ...hostFiles])].map(([imagePath, path]) =>
-      fileEntry(imagePath, path),
-    ),
-    ...[...links].map(([path, link]): TarEntry => ({ path: path.slice(1), content: { link } })),
+    ...[...files].map(([imagePath, path]) => fileEntry(imagePath, path)),
+    ...linkEntries(links),
   ];
+}
+
+function linkEntries(links: ReadonlyMap<string, string>): TarEntry[] {
+  return [...links].map(([path, link]) => ({ path: path.slice(1), content: { link } }));
 }
 
 /** Returns the directories and files that every root file system needs. */
@@ -90,11 +99,6 @@ export function usrMergeLinks(): TarEntry[] {
   });
 }
 
-/** Resolves the symlinks in a path's directory, but not in its last component. */
-export function resolveParent(path: string): string {
-  return join(realpathSync(dirname(path)), basename(path));
-}
-
 /** Returns the programs and their shared libraries, at the same paths as on this machine. */
 export async function withLibraries(programs: readonly string[]): Promise<TarEntry[]> {
   const paths = [...programs, ...(await findLibraries(programs))];
@@ -110,23 +114,6 @@ function fileEntry(imagePath: string, path: string): TarEntry {
 
 function resolveTool(name: string): string {
   return realpathSync(findTool(name) as string);
-}
-
-/** Returns the shared libraries that these files load at startup, including the dynamic loader. */
-async function findLibraries(files: readonly string[]): Promise<string[]> {
-  if (files.length === 0) return [];
-  const libraryPaths = new Set<string>();
-  // ldd exits with 1 if a file is linked statically, but still lists the libraries of the others.
-  const output = await runTool(['sh', '-c', 'ldd "$@" || [ $? = 1 ]', 'ldd', ...files], {
-    timeoutMs: 60_000,
-  });
-  for (const line of output.split('\n')) {
-    const missing = /^\s*(\S+) => not found/.exec(line);
-    if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);
-    const path = /^\s*(?:\S+ => )?(\/\S+) \(0x/.exec(line)?.[1];
-    if (path !== undefined) libraryPaths.add(path);
-  }
-  return [...libraryPaths];
 }
 
 /**

@@ -23,6 +23,7 @@ import {
   importFiles,
   platforms,
   PULL_TIMEOUT_MS,
+  SANDBOX_FLAGS,
 } from './base-image.ts';
 import { withImageLock } from './image-lock.ts';
 import { listPackageFiles, installedPackages } from './installed-packages.ts';
@@ -72,9 +73,8 @@ export async function inspectBuild(
   const sha256 = (await engine.step('inspect an image', inspect)).trim().replace(/^sha256:/, '');
   if (main === undefined) return { path: image, sha256 };
   const { program, version = [] } = main;
-  const sandboxFlags = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
   const output = await engine
-    .call(['run', ...sandboxFlags, '--entrypoint', program, image, ...version])
+    .call(['run', ...SANDBOX_FLAGS, '--entrypoint', program, image, ...version])
     .catch((error: unknown) => {
       if (!/executable file not found|no such file/i.test(getStderr(error))) return '';
       throw new UserError(
@@ -160,10 +160,15 @@ async function copy(
     programs.flatMap((path) => (path === undefined ? [] : [dirname(path)])),
   );
   const files = [...skeleton(), ...usrMergeLinks(), ...(await installed.files())];
-  await importFiles(engine, tag, files, [
-    LABEL_INSTRUCTION,
-    `ENV PATH=${[...directories, PATH].join(':')}`,
-  ]);
+  const changes = [LABEL_INSTRUCTION, `ENV PATH=${[...directories, PATH].join(':')}`];
+  // Without the arguments that print its version, a server would keep running.
+  const [main] = needs;
+  const test = main?.version && {
+    command: [main.program, ...main.version] as const,
+    isFailure: (stderr: string) => /error while loading shared libraries/.test(stderr),
+    fix: 'Select an image with --image.',
+  };
+  await importFiles(engine, tag, files, changes, test);
 }
 
 async function install(
