@@ -12,6 +12,7 @@ import {
   LINEARIZABLE_UPDATES,
   requestedCheckers,
 } from './check-names.ts';
+import { type LocateException, describeCrash } from './custom-code.ts';
 import { checkDivergence } from './divergence.ts';
 import { type TransactionsRequest, checkTxnHistory } from './elle/check-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
@@ -36,6 +37,8 @@ export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequ
   readonly allowDuplicates?: boolean | undefined;
   /** For `total-queue`, whether the element of a failed enqueue may be dequeued. */
   readonly allowFailedEnqueues?: boolean | undefined;
+  /** Locates an exception from a custom model. The caller supplies it, because it needs the file system's paths. */
+  readonly locateException?: LocateException | undefined;
 }
 
 /**
@@ -65,21 +68,23 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
-  const verdicts = checks.flatMap((check) => runChecker(check) ?? []);
+  const verdicts = checks.flatMap((check) => runChecker(check, request.locateException) ?? []);
   return verdicts.length === 0
     ? unknownVerdict('nothing-to-check', 'No final samples of the replicas were recorded.')
     : joinVerdicts(verdicts);
 }
 
 /** Converts an exception to an unknown verdict, so that one checker cannot hide the anomalies that another finds. */
-function runChecker(check: () => Verdict | undefined): Verdict | undefined {
+function runChecker(
+  check: () => Verdict | undefined,
+  locate: LocateException | undefined,
+): Verdict | undefined {
   try {
     return check();
   } catch (error) {
     if (error instanceof MalformedHistory)
       return unknownVerdict('not-applicable', `The history is malformed: ${error.message}`);
-    const message = error instanceof Error ? error.message : String(error);
-    return unknownVerdict('crashed-check', `The checker crashed: ${message}`);
+    return unknownVerdict('crashed-check', `The checker crashed: ${describeCrash(error, locate)}`);
   }
 }
 

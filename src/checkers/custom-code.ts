@@ -6,8 +6,23 @@ import type { History } from '../history/event.ts';
 import type { Checker, Model } from './checker.ts';
 import type { Anomaly, VerdictBase, Limits, Unknown, Verdict } from './verdict.ts';
 
+/** Returns the file and line of a user's code that threw an exception, if it did. */
+export type LocateException = (thrown: unknown) => string | undefined;
+
+/** Returns the message of an exception, followed by its location if that is known. */
+export function describeCrash(thrown: unknown, locate?: LocateException): string {
+  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  const location = locate?.(thrown);
+  return location === undefined ? message : `${message} (at ${location})`;
+}
+
 /** Runs a custom checker and fills in its name and any missing fields. Never throws. */
-export function runCustomChecker(checker: Checker, history: History, limits?: Limits): Verdict {
+export function runCustomChecker(
+  checker: Checker,
+  history: History,
+  limits?: Limits,
+  locate?: LocateException,
+): Verdict {
   const { name } = checker;
   const operations = history.events.filter(({ type }) => type === 'invoke').length;
   const keys = new Set(history.events.map(({ key }) => key)).size;
@@ -30,7 +45,7 @@ export function runCustomChecker(checker: Checker, history: History, limits?: Li
   try {
     result = checker.check(history, limits);
   } catch (error) {
-    return crashVerdict(`failed: ${error instanceof Error ? error.message : String(error)}`);
+    return crashVerdict(`failed: ${describeCrash(error, locate)}`);
   }
   if (result instanceof Promise) {
     result.catch(() => {});

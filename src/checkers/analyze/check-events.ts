@@ -29,7 +29,7 @@ import { type Reading, checkReadings } from './reading.ts';
 import { determinize } from '../models/nondeterministic.ts';
 import { describeReading, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
-import { isPath, loadChecker, loadModel } from './user-modules.ts';
+import { isPath, loadChecker, loadModel, locateException } from './user-modules.ts';
 import { surveyEvents } from '../../history/survey.ts';
 
 /** Checks every plausible reading of the history. Throws a `UserError` for invalid input. */
@@ -65,13 +65,14 @@ async function checkReading(
     initials,
     verdictOnly,
     onProgress,
+    locateException,
     independent: { yes: true, no: false, auto: undefined }[job.independent ?? 'auto'],
   };
   const builtInVerdicts =
     request.checkers?.length === 0 ? [] : [checkHistory(history, checkRequest)];
   const combinedVerdict = joinVerdicts([
     ...builtInVerdicts,
-    ...custom.map(({ value }) => runCustomChecker(value, history, request.limits)),
+    ...custom.map(({ value }) => runCustomChecker(value, history, request.limits, locateException)),
     ...logVerdicts,
   ]);
   const checkMs = performance.now() - startTime;
@@ -81,7 +82,7 @@ async function checkReading(
       : addPossibleStates(combinedVerdict, history, checkSettings);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
-    notes,
+    notes: [...notes, ...custom.flatMap(({ warnings = [] }) => warnings)],
     reading: summary,
     shown: selectEvidence(history, verdict),
   };
@@ -310,8 +311,8 @@ async function chooseModel(
   checkers: readonly string[] = MODEL_BASED_CHECKERS,
 ): Promise<{ model?: CheckRequest['model']; notes: readonly string[] }> {
   if (flag !== undefined && isPath(flag)) {
-    const { value } = await loadModel(flag);
-    return { model: determinize(value), notes: [] };
+    const { value, warnings = [] } = await loadModel(flag);
+    return { model: determinize(value), notes: warnings };
   }
   if (history.events.length === 0) return { notes: [] };
   if (flag === undefined && !checkers.some((name) => MODEL_BASED_CHECKERS.includes(name)))

@@ -13,3 +13,6 @@ export async function loadModel(path: string): Promise<never> {
 }
 
 export { loadModel as loadChecker };
+
+/** The playground runs no code of a user. */
+export function locateException(): undefined {}
