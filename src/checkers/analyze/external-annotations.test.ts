@@ -145,6 +145,7 @@ describe('the fast path', () => {
   test.each<[string, (i: number, type: string) => object]>([
     ['a constant', () => ({ epoch: 3 })],
     ['a unique ID', (i) => ({ ticket: 1000 + i })],
+    ['the second of each completion', (i, type) => (type === 'ok' ? { ts: 17e8 + (i >> 8) } : {})],
     ['a coarse clock', (i) => ({ ts: 1000 + (i >> 3) })],
   ])('disregards %s', async (_, annotate) => {
     expect(await usesFastPath(long(annotate))).toBe(true);

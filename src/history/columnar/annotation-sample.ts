@@ -14,15 +14,19 @@ interface Column {
   /** The combinations of a cell and the value that was written or read. */
   readonly withValues: Set<string>;
   isRepeated: boolean;
+  updates: number;
 }
 
 const SAMPLE_SIZE = 200;
+/** A date or a Unix time that this many updates share is too coarse to be their version. */
+const UPDATES_PER_TICK_MIN = 8;
+const UNIX_TIME_MIN = 1e9;
 
 export class AnnotationSample {
   /** Whether an annotation groups operations, as a part of the key or an outcome would. */
   formsGroups = false;
   readonly #names = new Set<string>();
-  /** The annotations that hold the time of each event. Unlike a version, that is known when a read is invoked. */
+  /** The annotations that evidently hold the time of each event. */
   readonly #clocks = new Set<string>();
   readonly #columns = new Map<string, Column>();
   readonly #operationNames = new Set<unknown>();
@@ -58,9 +62,9 @@ export class AnnotationSample {
     for (const name in record) {
       if (!isAnnotation(name, record[name], f) || this.#clocks.has(name)) continue;
       if (f === 'txn' || statesCondition(name, record[name])) return false;
+      // Unlike a version, a time is known when a read is invoked.
       if (type === 'invoke' && isRead(f) && isClockName(name) && !isEmpty(record[name])) {
-        this.#clocks.add(name);
-        this.#names.delete(name);
+        this.#markClock(name);
         continue;
       }
       // Templates that were learned earlier would bypass the sample.
@@ -82,6 +86,9 @@ export class AnnotationSample {
       const withValue = JSON.stringify([cell, [value].flat(2).at(-1)]);
       column.isRepeated = withValues.has(withValue);
       withValues.add(withValue);
+      if (!isRead(f)) column.updates++;
+      const isCoarse = cells.size === 1 && column.updates >= UPDATES_PER_TICK_MIN;
+      if (isCoarse && isWallTime(cell)) this.#markClock(name);
       return cells.size === 1 || !(column.isRepeated || isMissing);
     }
     this.formsGroups ||= column.isRepeated;
@@ -94,11 +101,21 @@ export class AnnotationSample {
     return cells.size === 1 ? cells.has(record[name]) : this.#operationNames.has(record['f']);
   }
 
+  #markClock(name: string): void {
+    this.#clocks.add(name);
+    this.#names.delete(name);
+  }
+
   #column(type: unknown, name: string): Column {
     return getOrCreate(this.#columns, `${String(type)} ${name}`, () => ({
       cells: new Set(),
       withValues: new Set(),
       isRepeated: false,
+      updates: 0,
     }));
   }
+}
+
+function isWallTime(cell: unknown): boolean {
+  return Number(cell) >= UNIX_TIME_MIN || /\d:\d\d/.test(String(cell));
 }

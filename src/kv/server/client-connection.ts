@@ -114,8 +114,8 @@ export class ClientConnection implements ReplyListener {
       this.#scheduleFlush();
       this.resume();
     });
-    // A client that has closed only its own direction still reads. It cannot be told from one that has closed both, so
-    // its requests run until they complete or time out.
+    // A client that has closed only its own direction still reads. It is indistinguishable from one that has closed
+    // both, so its requests run until they complete or time out.
     socket.allowHalfOpen = true;
     socket.on('end', () => {
       this.#inputEnded = true;
