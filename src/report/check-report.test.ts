@@ -177,7 +177,7 @@ describe('a checker from a file', () => {
     expect(document).toMatchObject({ valid: false, checker: 'mine' }); // No model has a "dance" operation.
     expect(await check([file('broken.ts')], ['linearizable'])).toMatchObject({
       valid: 'unknown',
-      why: 'The checker mine failed: oh.',
+      why: expect.stringMatching(/^The checker mine failed: oh \(at .*broken\.ts:1\)\.$/),
     });
   });
 });

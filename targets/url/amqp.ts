@@ -90,7 +90,7 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
     ready: (node, signal) => withChannel(node, login, signal, async () => {}),
     async setup(nodes, signal) {
       await declareQueue(nodes, signal, false);
-      // A node that joins the cluster gets no member of an existing queue, so the first one only showed that all have.
+      // The first queue shows that all nodes have joined. It is replaced, because it has no member on those that were late.
       if (quorumArguments !== undefined && nodes.length > 1)
         await declareQueue(nodes, signal, true);
     },
