@@ -73,6 +73,7 @@ const CONFORMANCE =
 /** CI runs only some of the seeds or variants of these files. */
 const REDUCED = [
   'examples/compose/compose.cluster',
+  'src/harness/sql/sql.cluster',
   'src/kv/protocols/epaxos/recovery',
   'src/kv/replicated/exactly-once.cluster',
   'src/kv/server/half-close.cluster',

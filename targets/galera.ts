@@ -129,8 +129,8 @@ function galera(mode: string): Target {
     // may enable by default.
     peek: (node, key, signal) => peekMysql(node, key, signal, ['wsrep_sync_wait = 0']),
     connect,
-    sql: sqlAccess('mysql', 'repeatable read', (node, signal) =>
-      openSession(node, ['wsrep_sync_wait = 15'], signal),
+    sql: sqlAccess('mysql', 'repeatable read', (node, signal, login) =>
+      openSession(node, ['wsrep_sync_wait = 15'], signal, login),
     ),
   };
 }

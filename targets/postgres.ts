@@ -12,7 +12,7 @@ import {
 import { awaitReplication } from './shared/await-replication.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
-import { PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
+import { overrideLogin, PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
 import { needsNamespace, runNamespace } from './shared/run-namespace.ts';
 import {
   LONG_FORK_CAVEAT,
@@ -106,6 +106,9 @@ const KNOBS: Knobs = {
   groupCommit: [{ args: ['--commit_delay=2000', '--commit_siblings=0'] }],
 };
 
+/** After the default second, the clients that wait behind a deadlock would time out before it is reported. */
+const SQL_LOGIN = { user: 'postgres', database: 'postgres', options: '-c deadlock_timeout=100ms' };
+
 export default postgres('serializable');
 
 function postgres(mode: string): Target {
@@ -156,8 +159,8 @@ function postgres(mode: string): Target {
     connect: connectInMode,
     sql: readsStandbys(mode)
       ? undefined
-      : sqlAccess('postgres', mode.replace('-', ' '), (node, signal) =>
-          PostgresClient.open(primaryAddress(node), signal),
+      : sqlAccess('postgres', mode.replace('-', ' '), (node, signal, login) =>
+          PostgresClient.open(primaryAddress(node), signal, overrideLogin(SQL_LOGIN, login)),
         ),
   };
 }

@@ -6,7 +6,7 @@
 -- The variable :key moves through fresh numbers, a few at a time, so that the clients keep colliding on new rows.
 
 -- setup
--- These statements run once. One that mentions :key runs once for each key, before its first transaction.
+-- These statements run once, and may be the output of pg_dump or mysqldump. One that mentions :key runs once for each key.
 CREATE TABLE events (id int PRIMARY KEY, seats int NOT NULL);
 CREATE TABLE tickets (event int NOT NULL, guest int NOT NULL);
 CREATE INDEX tickets_by_event ON tickets (event);

@@ -23,7 +23,7 @@ const SEPARATOR = ' │ ';
 export function violationLines({ type, why, detail = {} }: Anomaly): string[] {
   if (type !== 'invariant-violation') return [];
   // A history that is checked again has only the rows, because the search needs the database.
-  const { suspects = [], schedulesTried } = detail;
+  const { suspects = [], schedulesTried, afterFault } = detail;
   const schedule = isObject(detail['schedule']) ? detail['schedule'] : undefined;
   const { setup = [], steps = [] } = schedule ?? {};
   const found = formatRows(detail);
@@ -44,11 +44,11 @@ export function violationLines({ type, why, detail = {} }: Anomaly): string[] {
     schedule === undefined
       ? typeof schedulesTried === 'number' &&
         schedulesTried > 0 && [
-          `None of ${plural(schedulesTried, 'schedule')} of up to three of them reproduced it. It may need more transactions, or a fault.`,
+          `None of ${plural(schedulesTried, 'schedule')} of up to three of them reproduced it. A schedule switches sessions only between statements, so the race may lie inside one statement or routine. It may also need more transactions${afterFault === false ? '' : ', or a fault'}.`,
           [],
         ]
       : [
-          'To reproduce it, run the set-up statements without :key in an empty schema, and then:',
+          'To reproduce it, run the set-up statements without :key in an empty database, and then:',
           [
             ...setup.flatMap((each) => wrap(each, COLUMNS - 4)),
             ...(setup.length > 0 ? [''] : []),

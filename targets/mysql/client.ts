@@ -21,6 +21,9 @@ export const MYSQL_DIALECT = {
  */
 const FLAGS = ['-FOUND_ROWS', '-LOCAL_FILES'];
 
+/** The server limits the prepared statements of all its sessions together, including those of other applications. */
+const MAX_PREPARED_STATEMENTS = 16;
+
 export const MysqlClient = { open };
 
 async function open(
@@ -39,6 +42,7 @@ async function open(
       stream: socket,
       flags: FLAGS,
       connectTimeout: 0,
+      maxPreparedStatements: MAX_PREPARED_STATEMENTS,
       rowsAsArray: true,
       ...{ dateStrings: true, jsonStrings: true, supportBigNumbers: true },
       typeCast: (field) => field.string('utf8'),
@@ -68,6 +72,8 @@ async function open(
 function convertResult(result: unknown, fields: readonly FieldPacket[] = []): SqlRows {
   if (!Array.isArray(result))
     return { rows: [], changed: (result as ResultSetHeader).affectedRows };
+  // CALL returns a list of result sets, each with its own fields.
+  if (Array.isArray(fields[0])) return convertResult(result[0], fields[0]);
   const rows = (result as (string | number | Buffer | null)[][]).map((row) =>
     row.map((value) => value?.toString() ?? null),
   );

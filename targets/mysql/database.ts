@@ -9,7 +9,14 @@ import { withConnection } from '../shared/message-client.ts';
 import { MYSQL_DIALECT, MysqlClient } from './client.ts';
 import { needsNamespace, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
 import type { SqlConnection } from '../sql/connection.ts';
-import { selectKey, SQL_COLUMNS, SQL_TABLE, sqlClient, type SqlKeys } from '../sql/operations.ts';
+import {
+  selectKey,
+  SQL_COLUMNS,
+  SQL_TABLE,
+  sqlClient,
+  type SqlKeys,
+  type SqlLogin,
+} from '../sql/operations.ts';
 
 /** The database name in a cluster that hermes started. */
 const DATABASE = 'test';
@@ -71,12 +78,15 @@ export async function openSession(
   node: NodeInfo,
   settings: readonly string[],
   signal: AbortSignal,
+  login?: SqlLogin,
 ): Promise<SqlConnection> {
-  const client = await MysqlClient.open(node, signal);
+  const client = await MysqlClient.open(node, signal, login);
   return closeOnFailure(client, signal, async () => {
     for (const setting of settings) await client.query(`SET SESSION ${setting}`);
     // A Galera node outside the primary component rejects USE, so the client never sends it an operation.
-    await client.query(`USE ${databaseName(node)}`);
+    await client.query(
+      `USE ${login?.user === undefined ? databaseName(node) : 'information_schema'}`,
+    );
     return client;
   });
 }

@@ -9,12 +9,21 @@ import { SqlError, type SqlSession } from '../sql/connection.ts';
 const CHANNEL_STATEMENTS = ['SHOW ALL SLAVES STATUS', 'SHOW REPLICA STATUS', 'SHOW SLAVE STATUS'];
 const PRIVILEGE_MISSING = 1227;
 
-/** Returns whether the server has a replication channel, or undefined if the user may not find out. */
-export async function isReplica(session: SqlSession): Promise<boolean | undefined> {
+/**
+ * Returns whether the server has a replication channel, or undefined if the user may not find out. A promoted replica
+ * may keep its channels, which are then all `stopped`.
+ */
+export async function isReplica(session: SqlSession): Promise<boolean | 'stopped' | undefined> {
   for (const statement of CHANNEL_STATEMENTS) {
     try {
-      const { rows } = await session.query(statement);
-      return rows.some((row) => !row.some((value) => value?.startsWith('group_replication_')));
+      const { columns = [], rows } = await session.query(statement);
+      const channels = rows.filter(
+        (row) => !row.some((value) => value?.startsWith('group_replication_')),
+      );
+      const isRunning = channels.some((row) =>
+        columns.some((column, i) => /_(?:IO|SQL)_Running$/.test(column) && row[i] !== 'No'),
+      );
+      return channels.length > 0 && (isRunning || 'stopped');
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
       if (error.number === PRIVILEGE_MISSING) return runsApplier(session);

@@ -1,7 +1,14 @@
 /** One PostgreSQL session through `pg`, which neither retries nor reconnects. */
-import { advertisedAddress, dial, type Endpoint } from '../../src/harness/target-api.ts';
+import type { Connection } from 'pg';
+import {
+  advertisedAddress,
+  dial,
+  type Endpoint,
+  type SqlRows,
+} from '../../src/harness/target-api.ts';
 import { type Login, tlsOptions, withOptionalTls } from '../shared/login.ts';
 import { type SqlConnection, SqlError, sqlConnection } from '../sql/connection.ts';
+import type { SqlLogin } from '../sql/operations.ts';
 
 export interface PostgresLogin extends Login {
   readonly options?: string | undefined;
@@ -18,12 +25,27 @@ const SUPERUSER: PostgresLogin = { user: 'postgres', database: 'postgres', optio
 
 export const PostgresClient = { open };
 
+/** The methods of `pg`'s connection for the COPY protocol, which its types omit. */
+interface CopyConnection extends Connection {
+  sendCopyFromChunk(chunk: Buffer): void;
+  endCopyFrom(): void;
+}
+
+/** Applies the settings of a SQL workload to a login. The name of the application is kept as a prefix. */
+export function overrideLogin(
+  login: PostgresLogin,
+  { application, ...overrides }: SqlLogin = {},
+): PostgresLogin {
+  const name = [login.application_name, application].filter(Boolean).join(' ');
+  return { ...login, ...overrides, application_name: name || undefined };
+}
+
 async function open(
   node: Endpoint,
   signal: AbortSignal,
   { password, tls: requested, ...login }: PostgresLogin = SUPERUSER,
 ): Promise<SqlConnection> {
-  const { Client, DatabaseError } = await import('./driver.ts');
+  const { Client, DatabaseError, Query } = await import('./driver.ts');
   const rethrow = (error: unknown): never => {
     throw error instanceof DatabaseError ? new SqlError(error.code ?? '', error.message) : error;
   };
@@ -43,7 +65,7 @@ async function open(
       types: { getTypeParser: () => String },
     });
     client.on('error', () => socket.destroy());
-    return sqlConnection(socket, signal, {
+    const connection = await sqlConnection(socket, signal, {
       login: client.connect().catch(rethrow),
       async query(text, [...values] = []) {
         const { fields, rows, rowCount } = await client
@@ -52,5 +74,17 @@ async function open(
         return { columns: fields.map(({ name }) => name), rows, changed: rowCount ?? 0 };
       },
     });
+    const copy = (text: string, data: string): Promise<SqlRows> =>
+      new Promise<SqlRows>((resolve, reject) => {
+        const query = Object.assign(new Query(text), {
+          handleCopyInResponse(stream: CopyConnection): void {
+            stream.sendCopyFromChunk(Buffer.from(data));
+            stream.endCopyFrom();
+          },
+        });
+        query.on('end', ({ rowCount }) => resolve({ rows: [], changed: rowCount ?? 0 }));
+        client.query(query.on('error', reject));
+      }).catch(rethrow);
+    return { ...connection, copy };
   });
 }

@@ -1,2 +1,2 @@
 /** The build bundles this module, so that the package does not depend on `pg`. Import it on demand. */
-export { Client, DatabaseError } from 'pg';
+export { Client, DatabaseError, Query } from 'pg';

@@ -26,6 +26,8 @@ export interface SqlSession {
 }
 
 export interface SqlConnection extends SqlSession {
+  /** Executes PostgreSQL's `COPY … FROM stdin` with this input. */
+  copy?(statement: string, data: string): Promise<SqlRows>;
   readonly closed: Promise<void>;
 }
 

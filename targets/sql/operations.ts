@@ -58,16 +58,24 @@ const UNAVAILABLE = /^(08|57)/;
 /** MySQL's errors for a write on a read-only server. They have the general SQLSTATE HY000 instead of 25006. */
 const MYSQL_READ_ONLY: ReadonlySet<number> = new Set([1290, 1836]);
 
-/** A changed record under MariaDB's snapshot isolation, a lock wait timeout, and a lock that NOWAIT did not get. */
-const MYSQL_CONFLICTS: ReadonlySet<number> = new Set([1020, 1205, 3572]);
-/** The SQLSTATE classes for syntax, names, privileges, data, cardinality and unsupported features. */
-const MISTAKE = /^(?:42|2[12B]|3[DF]|0A|25001)/;
+/** MariaDB's error for a record that has changed since the snapshot. */
+const MYSQL_RECORD_CHANGED = 1020;
+/** MySQL gives a deadlock the state of a serialization failure. */
+const MYSQL_DEADLOCK = 1213;
+/** A lock wait timeout, and a lock that NOWAIT did not get. */
+const MYSQL_LOCK_TIMEOUTS: ReadonlySet<number> = new Set([1205, 3572]);
+/** An error that a routine signals, and MySQL's violated CHECK constraint. Either may have the general state HY000. */
+const MYSQL_REJECTIONS: ReadonlySet<number> = new Set([1644, 3819]);
+/** The SQLSTATE classes for syntax, names, privileges, data, cardinality, transaction control and unsupported features. */
+const MISTAKE = /^(?:42|2[12BD]|3[DF]|0A|25001)/;
 /** An ambiguous column, a misused aggregate, a column without a value, and a write in a read-only transaction. */
 const MYSQL_MISTAKES: ReadonlySet<number> = new Set([1052, 1111, 1364, 1792]);
 /** The SQLSTATE classes for violated constraints, and for errors that a trigger or a procedure raises. */
 const REJECTION = /^(?:23|44|45|P0)/;
 
 type SqlAccess = NonNullable<Target['sql']>;
+/** The settings with which a SQL workload overrides those of the target. */
+export type SqlLogin = NonNullable<Parameters<SqlAccess['open']>[2]>;
 
 type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value] | PredicateRead;
 type PredicateRead = readonly [f: 'rp', predicate: readonly ['=', number], rows: Value];
@@ -156,8 +164,10 @@ export function sqlAccess(
 
 function classify(error: unknown): ReturnType<SqlAccess['classify']> {
   if (!(error instanceof SqlError) || POSSIBLY_COMMITTED.test(error.message)) return 'other';
-  if (isConflict(error) || error.state === '55P03' || MYSQL_CONFLICTS.has(error.number))
-    return 'conflict';
+  if (error.state === '40P01' || error.number === MYSQL_DEADLOCK) return 'deadlock';
+  if (error.state === '55P03' || MYSQL_LOCK_TIMEOUTS.has(error.number)) return 'lock-timeout';
+  if (isConflict(error) || error.number === MYSQL_RECORD_CHANGED) return 'conflict';
+  if (MYSQL_REJECTIONS.has(error.number)) return 'rejection';
   // MySQL gives an ambiguous column name the state of a violated constraint.
   if (MISTAKE.test(error.state) || MYSQL_MISTAKES.has(error.number)) return 'mistake';
   return REJECTION.test(error.state) ? 'rejection' : 'other';

@@ -1,7 +1,6 @@
 /** The target that a `postgres://` or `mysql://` URL selects. */
 import {
   closeOnFailure,
-  type Endpoint,
   type Mode,
   type NodeInfo,
   type Target,
@@ -11,11 +10,11 @@ import {
 } from '../../src/harness/target-api.ts';
 import { awaitReplication } from '../shared/await-replication.ts';
 import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
-import { asLoginError, type Tls } from '../shared/login.ts';
+import type { Tls } from '../shared/login.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { runNamespace } from '../shared/run-namespace.ts';
-import { findLeader, openAnyWritable, whileUnavailable } from '../shared/writable-node.ts';
-import { type SqlConnection, SqlError, type SqlSession } from './connection.ts';
+import { whileUnavailable } from '../shared/writable-node.ts';
+import type { SqlConnection, SqlSession } from './connection.ts';
 import {
   type Dialect,
   isUnavailable,
@@ -23,18 +22,20 @@ import {
   SQL_COLUMNS,
   sqlAccess,
   sqlClient,
+  type SqlLogin,
 } from './operations.ts';
+import {
+  explain,
+  findPrimary,
+  logIn,
+  openPrimary,
+  openWritable,
+  type SqlServer,
+} from './primary.ts';
 
-export interface SqlSystem extends Pick<Target, 'failoverMs'> {
+export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
   readonly name: 'postgres' | 'mysql';
   readonly modes: readonly [Mode, ...Mode[]];
-  readonly open: (node: Endpoint, signal: AbortSignal) => Promise<SqlConnection>;
-  /** Returns the fix for an error that rejects the login, the database or a privilege. */
-  readonly fix: (error: SqlError) => string | undefined;
-  /** A query whose values are all `off` or 0 on a node that accepts writes. */
-  readonly readOnlyQuery: string;
-  /** Returns whether a server that accepts writes nevertheless replicates another one. */
-  readonly isReplica?: (session: SqlSession) => Promise<boolean | undefined>;
   /** Throws if a run would harm the deployment. It receives a session on each writable node, by name. */
   readonly checkNodes?: (writable: ReadonlyMap<string, SqlSession>) => Promise<void>;
   /** Throws if writing to the run's new table would harm the deployment. */
@@ -99,6 +100,21 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
   const connect: Target['connect'] = (node, signal) => connectInMode(system, mode, node, signal);
   /** The runs that may have a table. Teardown need not wait for a writable node on behalf of the others. */
   const runsWithTable = new Set<string>();
+  const checkTable = async (session: SqlSession, table: string, node: NodeInfo): Promise<void> => {
+    // A Compose project is a copy, which the run cannot harm.
+    if (node.service === undefined || node.service.existing)
+      await system.checkTable?.(session, table);
+  };
+  const sql: Target['sql'] = {
+    ...sqlAccess(system.name, isolationLevel(mode), (node, signal, login) =>
+      openWriter(system, mode, node, signal, login),
+    ),
+    checkTable,
+    async setup(nodes, signal) {
+      await checkWritableNodes(system, nodes, signal);
+      await administer(system, nodes[0] as NodeInfo, signal, async () => {});
+    },
+  };
   return {
     name: system.name,
     operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
@@ -116,9 +132,7 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
         await session.query(`DROP TABLE IF EXISTS ${table}`);
         runsWithTable.add(node.run);
         await session.query(`CREATE TABLE ${table} ${SQL_COLUMNS} ${system.tableOptions ?? ''}`);
-        // A Compose project is a copy, which the run cannot harm.
-        if (node.service === undefined || node.service.existing)
-          await system.checkTable?.(session, table);
+        await checkTable(session, table, node);
         const { onConflictIgnore } = system.dialect('', false);
         await session.query(`INSERT INTO ${table} VALUES ('setup', '') ${onConflictIgnore}`);
       });
@@ -135,43 +149,10 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
       if (mode === 'replica') await awaitReplication(connect, nodes, signal);
       else await (await connect(nodes[0] as NodeInfo, signal)).close();
     },
-    leader: (nodes) => findLeader((node, signal) => openWritable(system, node, signal), nodes),
+    leader: (nodes) => findPrimary(system, nodes),
     connect,
-    sql:
-      mode === 'replica'
-        ? undefined
-        : sqlAccess(system.name, isolationLevel(mode), (node, signal) =>
-            openWriter(system, mode, node, signal),
-          ),
+    sql: mode === 'replica' ? undefined : sql,
   };
-}
-
-function explain(system: SqlSystem, node: Endpoint, error: Error): Error {
-  return asLoginError(node, error, error instanceof SqlError ? system.fix(error) : undefined);
-}
-
-function logIn(system: SqlSystem, node: Endpoint, signal: AbortSignal): Promise<SqlConnection> {
-  return system.open(node, signal).catch((error: Error) => {
-    throw explain(system, node, error);
-  });
-}
-
-async function openWritable(
-  system: SqlSystem,
-  node: Endpoint,
-  signal: AbortSignal,
-): Promise<SqlConnection> {
-  const session = await logIn(system, node, signal);
-  return closeOnFailure(session, signal, async () => {
-    // A proxy that splits reads from writes would send the query to a replica if it were not in a transaction.
-    await session.query('BEGIN');
-    const { rows } = await session.query(system.readOnlyQuery);
-    const isWritable = rows.flat().every((value) => /^(?:off|0)$/i.test(value ?? ''));
-    const isReplica = isWritable && (await system.isReplica?.(session)) === true;
-    await session.query('ROLLBACK');
-    if (isWritable && !isReplica) return session;
-    throw new Error(`${node.name} ${isReplica ? 'has a replication channel' : 'is read-only'}`);
-  });
 }
 
 async function checkWritableNodes(
@@ -200,8 +181,7 @@ function administer(
   use: (session: SqlSession) => Promise<unknown>,
 ): Promise<void> {
   return whileUnavailable(signal, async () => {
-    const opening = openAnyWritable((each, s) => openWritable(system, each, s), node, signal);
-    await withConnection(opening, signal, (session) =>
+    await withConnection(openPrimary(system, node, signal), signal, (session) =>
       use(session).catch((error: Error) => {
         const explained = explain(system, node, error);
         if (explained instanceof UserError || !isUnavailable(error)) throw explained;
@@ -232,13 +212,9 @@ async function openWriter(
   mode: string,
   node: NodeInfo,
   signal: AbortSignal,
+  login?: SqlLogin,
 ): Promise<SqlConnection> {
-  return prepare(
-    system,
-    mode,
-    await openAnyWritable((each, s) => openWritable(system, each, s), node, signal),
-    signal,
-  );
+  return prepare(system, mode, await openPrimary(system, node, signal, login), signal);
 }
 
 async function connectInMode(

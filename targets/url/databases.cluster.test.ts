@@ -213,6 +213,13 @@ describe.runIf(findServer(mariadb))('mysql', () => {
     await query('STOP SLAVE', replica);
     expect(await writeAs('root')).toMatchObject({ rows: [['7']] });
     await expect(writeAs(`app:${PASSWORD}`)).rejects.toThrow('n1 and n2 accept writes');
+    // An operator promotes the replica without removing its channel.
+    await query('RESET SLAVE', replica);
+    const { target, nodes } = await loadUrl({
+      address: `mysql://root@127.0.0.1:${ports[2]},127.0.0.1:${replica}/shop`,
+    });
+    await (await target.connect(nodes[0], signal)).close();
+    expect(await target.leader?.(nodes)).toBe('n2');
   });
 
   test('disconnects from a server that turns read-only, and waits for a writable one', async () => {

@@ -50,7 +50,7 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
       replicaMode('read-committed'),
     ],
     failoverMs: 10_000, // Group Replication suspects a member after 5 s and expels it 5 s later.
-    open: (node, signal) => MysqlClient.open(node, signal, login),
+    open: (node, signal, overrides) => MysqlClient.open(node, signal, { ...login, ...overrides }),
     fix: ({ state, number }: SqlError) =>
       state === '28000' ? `${CREDENTIALS_HINT} MYSQL_PWD.` : FIXES[number],
     readOnlyQuery: 'SELECT @@read_only, @@innodb_read_only',

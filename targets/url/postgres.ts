@@ -1,7 +1,7 @@
 /** The client for `postgres://` URLs. It also serves proxies and compatible systems such as CockroachDB. */
 import { userInfo } from 'node:os';
 import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
-import { PostgresClient, POSTGRES_UPSERT } from '../postgres/client.ts';
+import { overrideLogin, PostgresClient, POSTGRES_UPSERT } from '../postgres/client.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { SqlError, type SqlSession } from '../sql/connection.ts';
@@ -45,7 +45,8 @@ export default function postgres({ user, password, path, parameters, tls }: UrlS
       replicaMode('parallel-snapshot-isolation'),
     ],
     failoverMs: 30_000, // PostgreSQL has no failover of its own. This is Patroni's default `ttl`.
-    open: (node, signal) => PostgresClient.open(node, signal, login),
+    open: (node, signal, overrides) =>
+      PostgresClient.open(node, signal, overrideLogin(login, overrides)),
     fix,
     readOnlyQuery: `${ON_PRIMARY}SELECT current_setting('transaction_read_only')`,
     checkTable: rejectPublishedTable,
@@ -62,7 +63,7 @@ export default function postgres({ user, password, path, parameters, tls }: UrlS
 async function rejectPublishedTable(session: SqlSession, table: string): Promise<void> {
   const { rows } = await session
     .query(
-      `${ON_PRIMARY}SELECT pubname FROM pg_catalog.pg_publication_tables WHERE tablename = '${table}'`,
+      `${ON_PRIMARY}SELECT pubname FROM pg_catalog.pg_publication_tables WHERE '${table}' IN (tablename, schemaname || '.' || tablename)`,
     )
     .catch((error: unknown) => {
       // Some compatible systems lack the view, and have no publications.

@@ -2,10 +2,18 @@
 import { plural } from '../../base/format.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
+import { endsRound, explainFewChanges } from './invariants-changes.ts';
 import { countKeys, createAnomaly, type Property, withResult } from './property.ts';
 
 /** The operation that evaluates the invariants. Its result lists the violated ones. */
 export const INVARIANTS = 'invariants';
+
+/** The errors of transactions that the database aborted because of another one, by their class in `SqlAccess`. */
+export const CONFLICTS: Readonly<Record<string, string>> = {
+  conflict: 'serialization failure',
+  deadlock: 'deadlock',
+  'lock-timeout': 'lock timeout',
+};
 
 /** An invariant that returned rows, with their number and the first few of them. */
 export type Violation = readonly [
@@ -31,12 +39,17 @@ export const invariants: Property = {
       (last, call) => (isOk(call) ? Math.max(last, call.ret) : last),
       -1,
     );
+    const commits = all
+      .filter((call) => isOk(call) && (call.invoke.f !== INVARIANTS || endsRound(call.invoke)))
+      .flatMap(({ end }) => end ?? []);
     const inapplicable =
       overlapped === 0
         ? 'no committed transaction overlapped another one, so isolation was not tested. Use a higher --concurrency or --rate.'
         : checks.some((call) => call.call > lastCommit)
-          ? undefined
+          ? explainFewChanges(commits, header)
           : 'the invariants could not be evaluated after the last transaction.';
+    const countFailures = (kind: string): number =>
+      transactions.filter(({ end }) => end?.error === CONFLICTS[kind]).length;
     return {
       observed: checks.length,
       keys: countKeys({ all }),
@@ -45,9 +58,8 @@ export const invariants: Property = {
       figures: {
         committed: transactions.filter(isOk).length,
         overlapped,
-        serializationFailures: transactions.filter(
-          ({ end }) => end?.error === 'serialization failure',
-        ).length,
+        serializationFailures: countFailures('conflict'),
+        deadlocks: countFailures('deadlock'),
         evaluations: checks.length,
       },
       ...(inapplicable !== undefined && { inapplicable }),
@@ -86,7 +98,8 @@ function countOverlaps(transactions: readonly Call[], isKeyed: boolean): number 
   let count = 0;
   for (const call of transactions) {
     // A transaction that never reached the database, or never ended, shows no overlap.
-    if (!isOk(call) && !(isFailed(call) && call.end?.error === 'serialization failure')) continue;
+    const isConflict = isFailed(call) && Object.values(CONFLICTS).includes(call.end?.error ?? '');
+    if (!isOk(call) && !isConflict) continue;
     const key = isKeyed ? call.invoke.key : undefined;
     const other = latest.get(key);
     if (other !== undefined && other.ret > call.call && (isOk(call) || isOk(other))) count++;

@@ -1,60 +1,52 @@
 /** Compiles the expressions of `\set` and `\if`, which follow pgbench. Strings in single quotes are an extension. */
 import type { Random } from '../../base/random.ts';
-
-/** A value from the database stays a string, so that it loses no digits. */
-export type SqlValue = number | string | boolean | null;
-export type Variables = ReadonlyMap<string, SqlValue>;
+import { FUNCTIONS, type Operation, OPERATORS } from './functions.ts';
+import {
+  getVariable,
+  inferType,
+  isNumber,
+  isTrue,
+  type Numeric,
+  type SqlValue,
+  toNumber,
+  toText,
+  type Variables,
+} from './value.ts';
 
 /** Throws an `Error` if a variable is not set or an operand has the wrong type. */
 export type Expression = (variables: Variables, random: Random) => SqlValue;
 
-type Operation = (operands: number[], random: Random) => SqlValue;
-
-const TOKEN = /\s*(\d+\.?\d*(?:e[-+]?\d+)?|:?\w+|'(?:[^']|'')*'|<>|[<>!]=|\S)/giy;
+const TOKEN =
+  /\s*((?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|:?[\w\u0080-\uffff]+|'(?:[^']|'')*'|<>|<<|>>|[<>!]=|\S)/giy;
 const CONSTANTS: ReadonlyMap<string, SqlValue> = new Map([
   ['true', true],
   ['false', false],
   ['null', null],
 ]);
 
-/** The binary operators, from the lowest precedence to the highest. */
+/** The operators, from the lowest precedence to the highest. */
 const LEVELS = [
   ['or'],
   ['and'],
   ['not'],
-  ['is'],
+  ['is', 'isnull', 'notnull'],
   ['=', '<>', '!=', '<', '<=', '>', '>='],
+  ['|', '#', '&', '<<', '>>', '~'],
   ['+', '-'],
   ['*', '/', '%'],
 ];
-
-const remainder: Operation = ([a = 0, b = 0]) => a % requireDivisor(b);
-const ARITHMETIC: Readonly<Record<string, Operation>> = {
-  '+': ([a = 0, b = 0]) => a + b,
-  '-': ([a = 0, b = 0]) => a - b,
-  '*': ([a = 0, b = 0]) => a * b,
-  '/': ([a = 0, b = 0]) =>
-    ([a, b].every(Number.isInteger) ? Math.trunc : Number)(a / requireDivisor(b)),
-  '%': remainder,
-};
-
-/** Each function has its number of arguments, or 0 for any number. */
-const FUNCTIONS: ReadonlyMap<string, readonly [arity: number, Operation]> = new Map([
-  ['random', [2, ([low = 0, high = 0], random) => drawInteger(random, low, high)]],
-  ['abs', [1, ([a = 0]) => Math.abs(a)]],
-  ['int', [1, ([a = 0]) => Math.trunc(a)]],
-  ['mod', [2, remainder]],
-  ['pow', [2, ([a = 0, b = 0]) => a ** b]],
-  ['least', [0, (operands) => Math.min(...operands)]],
-  ['greatest', [0, (operands) => Math.max(...operands)]],
-]);
 
 /** Throws an `Error` for a syntax error. */
 export function compileExpression(text: string): Expression {
   const parser = new Parser(Array.from(text.trimEnd().matchAll(TOKEN), ([, token = '']) => token));
   const expression = parser.parse();
   parser.expect('');
-  return expression;
+  // pgbench gives every result a type, but a quoted string such as '007' must stay text.
+  return text.includes("'") ? expression : (...scope) => inferType(expression(...scope));
+}
+
+function findLevel(operator: string): number {
+  return LEVELS.findIndex((operators) => operators.includes(operator));
 }
 
 class Parser {
@@ -64,15 +56,17 @@ class Parser {
     this.#tokens = tokens;
   }
 
+  /** Parses an operand and the operators after it whose precedence is at least `level`. */
   parse(level = 0): Expression {
-    const operators = LEVELS[level];
-    if (operators === undefined) return this.#parseOperand();
-    if (operators[0] === 'not')
-      return this.#accept('not') ? negate(this.parse(level)) : this.parse(level + 1);
-    let left = this.parse(level + 1);
-    for (let name; (name = operators.find((each) => this.#accept(each)));)
-      left = name === 'is' ? this.#parseNullTest(left) : combine(name, left, this.parse(level + 1));
-    return left;
+    let left = this.#parseOperand();
+    for (;;) {
+      const name = this.#tokens[0]?.toLowerCase() ?? '';
+      if (findLevel(name) < level || name === 'not' || name === '~') return left;
+      this.#tokens.shift();
+      left = /^is|^notnull/.test(name)
+        ? this.#parseTest(name, left)
+        : combine(name, left, this.parse(findLevel(name) + 1));
+    }
   }
 
   /** The empty token stands for the end. */
@@ -90,19 +84,24 @@ class Parser {
     return matches;
   }
 
-  #parseNullTest(operand: Expression): Expression {
-    const isNegated = this.#accept('not');
-    this.expect('null');
-    return (...scope) => (operand(...scope) === null) !== isNegated;
+  #parseTest(name: string, operand: Expression): Expression {
+    const isNegated = name === 'is' ? this.#accept('not') : name === 'notnull';
+    const expected =
+      name === 'is' ? CONSTANTS.get(this.#tokens.shift()?.toLowerCase() ?? '') : null;
+    if (expected === undefined) throw new Error('expected NULL, TRUE or FALSE after IS');
+    return (...scope) => (inferType(operand(...scope)) === expected) !== isNegated;
   }
 
   #parseOperand(): Expression {
     const token = this.#tokens.shift() ?? 'the end of the line';
     const word = token.toLowerCase();
-    if (token === '-' || token === '+') return combine(token, () => 0, this.#parseOperand());
-    if (/^\d/.test(token)) return () => Number(token);
+    if (token === '+') return this.#parseOperand();
+    if (token === '-') return combine('-', () => 0n, this.#parseOperand());
+    if (token === '~') return combine('#', () => -1n, this.parse(findLevel(token) + 1));
+    if (word === 'not') return negate(this.parse(findLevel(word)));
+    if (/^\.?\d/.test(token)) return () => toNumber(word);
     if (/^'.*'$/s.test(token)) return () => token.slice(1, -1).replaceAll("''", "'");
-    if (/^:\w/.test(token)) return (variables) => getVariable(variables, token.slice(1));
+    if (/^:./.test(token)) return (variables) => getVariable(variables, token.slice(1));
     if (CONSTANTS.has(word)) return () => CONSTANTS.get(word) ?? null;
     if (word === 'case') return this.#parseCase();
     if (/^\w+$/.test(token) && this.#accept('(')) return this.#parseCall(word);
@@ -120,93 +119,66 @@ class Parser {
     }
     const condition = this.parse();
     this.expect('then');
-    const [value, rest] = [this.parse(), this.#parseCase()];
+    const value = this.parse();
+    const rest = this.#parseCase();
     return (...scope) => (isTrue(condition(...scope)) ? value : rest)(...scope);
   }
 
   #parseCall(name: string): Expression {
-    const [arity, operation] = FUNCTIONS.get(name) ?? [];
+    const [min = 0, max = 0, operation] = FUNCTIONS.get(name) ?? [];
     if (operation === undefined)
-      throw new Error(
-        `the function ${name} is not supported; use ${[...FUNCTIONS.keys()].join(', ')}`,
-      );
-    const operands = [this.parse()];
+      throw new Error(`unknown function ${name}; use ${[...FUNCTIONS.keys()].join(', ')}`);
+    const operands = this.#tokens[0] === ')' ? [] : [this.parse()];
     while (this.#accept(',')) operands.push(this.parse());
     this.expect(')');
-    if (arity !== 0 && operands.length !== arity)
-      throw new Error(`${name} takes ${arity} arguments`);
-    return apply(operation, operands);
+    if (operands.length < min || operands.length > max)
+      throw new Error(`${name} has the wrong number of arguments`);
+    return name === 'debug' ? (operands[0] as Expression) : apply(operation, operands);
   }
-}
-
-export function getVariable(variables: Variables, name: string): SqlValue {
-  const value = variables.get(name);
-  if (value === undefined) throw new Error(`the variable :${name} is not set`);
-  return value;
-}
-
-/** Zero, NULL and the spellings of false are false. */
-export function isTrue(value: SqlValue): boolean {
-  if (typeof value !== 'string') return Boolean(value);
-  if (/^(?:t|true|yes|on)$/i.test(value)) return true;
-  return !/^(?:f|false|no|off)$/i.test(value) && toNumber(value) !== 0;
-}
-
-export function isNumeric(value: SqlValue): boolean {
-  return typeof value === 'number' || /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(String(value));
-}
-
-function toNumber(value: SqlValue): number {
-  if (isNumeric(value)) return Number(value);
-  throw new Error(`expected a number, but found ${JSON.stringify(value)}`);
-}
-
-function requireDivisor(value: number): number {
-  if (value === 0) throw new Error('division by zero');
-  return value;
-}
-
-function drawInteger(random: Random, low: number, high: number): number {
-  if (!(Number.isInteger(low) && Number.isInteger(high) && low <= high))
-    throw new Error(`random(${low}, ${high}) needs two integers in ascending order`);
-  return low + Math.floor((random.below(2 ** 30) / 2 ** 30) * (high - low + 1));
 }
 
 function negate(operand: Expression): Expression {
   return (...scope) => {
-    const value = operand(...scope);
+    const value = inferType(operand(...scope));
     return value === null ? null : !isTrue(value);
   };
 }
 
 function apply(operation: Operation, operands: readonly Expression[]): Expression {
   return (variables, random) => {
-    const values = operands.map((operand) => operand(variables, random));
+    const values = operands.map((operand) => inferType(operand(variables, random)));
     return values.includes(null) ? null : operation(values.map(toNumber), random);
   };
 }
 
 function combine(name: string, left: Expression, right: Expression): Expression {
-  const operation = ARITHMETIC[name];
+  const operation = OPERATORS[name];
   if (operation !== undefined) return apply(operation, [left, right]);
   return (...scope) => {
     const a = left(...scope);
-    if (a === null) return null;
+    if (inferType(a) === null) return null;
     const isLogical = name === 'and' || name === 'or';
     if (isLogical && isTrue(a) === (name === 'or')) return isTrue(a);
     const b = right(...scope);
-    if (b === null) return null;
-    if (isLogical) return isTrue(b);
-    const order = compare(a, b);
-    return order === 0
-      ? /^[<>]?=$/.test(name)
-      : name === '!=' || name.includes(order < 0 ? '<' : '>');
+    if (inferType(b) === null) return null;
+    return isLogical ? isTrue(b) : compare(name, toComparable(a, b));
   };
 }
 
-function compare(a: SqlValue, b: SqlValue): number {
+function compare(name: string, [a, b]: [Numeric, Numeric] | [string, string]): boolean {
+  if (name === '<>' || name === '!=') return a !== b;
+  return (
+    (name.includes('=') && a === b) ||
+    (name.includes('<') && a < b) ||
+    (name.includes('>') && a > b)
+  );
+}
+
+function toComparable(a: SqlValue, b: SqlValue): [Numeric, Numeric] | [string, string] {
   if (typeof a === 'boolean' || typeof b === 'boolean')
-    return Number(isTrue(a)) - Number(isTrue(b));
-  if (isNumeric(a) && isNumeric(b)) return Number(a) - Number(b);
-  return String(a) < String(b) ? -1 : Number(a !== b);
+    return [Number(isTrue(a)), Number(isTrue(b))];
+  const x = inferType(a);
+  const y = inferType(b);
+  if (!isNumber(x) || !isNumber(y)) return [toText(a), toText(b)];
+  return typeof x === typeof y ? [x, y] : [Number(x), Number(y)];
 }

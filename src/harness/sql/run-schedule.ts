@@ -1,9 +1,10 @@
 /** Runs transactions on their own sessions, one step at a time in a given order, as a person with several terminals would. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plural } from '../../base/format.ts';
-import { formatVariables, type Invocation } from './interpreter.ts';
+import type { Invocation } from './interpreter.ts';
 import type { ScriptSession } from './script-session.ts';
 import type { SqlRows } from './sql-access.ts';
+import { formatVariables } from './value.ts';
 
 export interface ScheduleStep {
   readonly session: number;

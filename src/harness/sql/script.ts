@@ -2,17 +2,17 @@
 import { WorkloadError } from '../../base/client-error.ts';
 import { INVARIANTS } from '../../checkers/properties/invariants.ts';
 import { compileExpression, type Expression } from './expression.ts';
-
-export interface Statement {
-  readonly type: 'sql';
-  readonly line: number;
-  /** The text around the variables, so there is one part more than there are variables. */
-  readonly parts: readonly string[];
-  /** A quoted variable, `:'name'`, is sent as text even if it looks like a number. */
-  readonly variables: readonly { readonly name: string; readonly isQuoted: boolean }[];
-  /** The prefix of `\gset`, if it follows the statement. */
-  readonly prefix?: string;
-}
+import { type MetaCommand, scan } from './scanner.ts';
+import { EXAMPLE, type Section, splitSections } from './sections.ts';
+import type { Dialect } from './sql-access.ts';
+import {
+  atLine,
+  formatReference,
+  mentionsKey,
+  type Reference,
+  scriptError,
+  type Statement,
+} from './statement.ts';
 
 export type Command =
   | Statement
@@ -23,10 +23,12 @@ export type Command =
       readonly value: Expression;
     }
   | { readonly type: 'if' | 'elif'; readonly line: number; readonly value: Expression }
-  | { readonly type: 'else' | 'endif'; readonly line: number };
+  | { readonly type: (typeof PLAIN_COMMANDS)[number]; readonly line: number };
 
 export interface Script {
   readonly file: string;
+  readonly text: string;
+  readonly dialect: Dialect;
   /** The set-up statements that run once, and those that mention `:key` and run once for each key. */
   readonly setup: readonly Statement[];
   readonly keySetup: readonly Statement[];
@@ -34,40 +36,19 @@ export interface Script {
   readonly invariants: ReadonlyMap<string, Statement>;
   /** Whether every transaction mentions `:key`, so that a fresh key is as good as a fresh schema. */
   readonly isKeyed: boolean;
+  /** Whether any part of the file mentions `:key`. */
+  readonly hasKey: boolean;
 }
 
-interface Section {
-  readonly kind: string;
-  readonly name: string;
-  readonly line: number;
-  readonly commands: Command[];
-  mentionsKey: boolean;
-}
-
-const HEADER = /^--+ *(?:(set-?up)|(transaction|invariant):? +([\w-]+)):? *$/i;
-/** Comments, quoted text, variables, meta-commands, and then any other text. A lone quote is not terminated. */
-const TOKEN =
-  /--.*|\/\*[^]*?\*\/|\b[eE]'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|`[^`]*`|(\$\w*\$)[^]*?\1|(?<![\w:]):(?:[a-zA-Z_]\w*|'\w+')|\\(?:\\\n|.)*|\w+|[^]/g;
+const PLAIN_COMMANDS = ['else', 'endif', 'startpipeline', 'syncpipeline', 'endpipeline'] as const;
+/** pg_dump writes these commands of psql. Only `\connect` matters, because it selects a database. */
+const DUMP_COMMANDS = /^(?:restrict|unrestrict|encoding|connect|c)$/;
 /** The harness gives these operations a meaning of its own. */
 const RESERVED = ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', INVARIANTS];
-const EXAMPLE = 'hermes new workload example.sql writes an example.';
-
-export function scriptError(
-  file: string,
-  line: number,
-  message: string,
-  hint?: string,
-): WorkloadError {
-  return new WorkloadError(`${file}:${line}: ${message.replace(/\.?$/, '.')}`, hint);
-}
-
-export function mentionsKey({ variables }: Statement): boolean {
-  return variables.some(({ name }) => name === 'key');
-}
 
 /** Throws a `WorkloadError` that names the line of the first mistake. */
-export function parseScript(file: string, text: string): Script {
-  const sections = splitSections(file, text.replaceAll(/\r\n?/g, '\n'));
+export function parseScript(file: string, text: string, dialect: Dialect): Script {
+  const sections = splitSections(file, scan(file, text.replaceAll(/\r\n?/g, '\n'), dialect));
   const ofKind = (kind: string): Section[] => sections.filter((section) => section.kind === kind);
   for (const kind of ['transaction', 'invariant'])
     if (ofKind(kind).length === 0)
@@ -76,118 +57,118 @@ export function parseScript(file: string, text: string): Script {
     const problem = findProblem(section, sections);
     if (problem !== undefined) throw scriptError(file, ...problem);
   }
-  const setup = ofKind('setup').flatMap(({ commands }) => commands as Statement[]);
+  const setup = parseSetup(ofKind('setup'), ofKind('transaction'));
   return {
     file,
+    text,
+    dialect,
     setup: setup.filter((statement) => !mentionsKey(statement)),
     keySetup: setup.filter(mentionsKey),
-    transactions: new Map(ofKind('transaction').map(({ name, commands }) => [name, commands])),
+    transactions: new Map(ofKind('transaction').map((each) => [each.name, compile(file, each)])),
     invariants: new Map(
-      ofKind('invariant').map(({ name, commands }) => [name, commands[0] as Statement]),
+      ofKind('invariant').map(({ name, items }) => [name, items[0] as Statement]),
     ),
-    isKeyed: ofKind('transaction').every((section) => section.mentionsKey),
+    isKeyed: ofKind('transaction').every(usesKey),
+    hasKey:
+      setup.some(mentionsKey) || sections.some((each) => each.kind !== 'setup' && usesKey(each)),
   };
+}
+
+export function listStatements({ transactions }: Script): Statement[] {
+  return [...transactions.values()].flat().filter((command) => command.type === 'sql');
+}
+
+export function listAllStatements(script: Script): Statement[] {
+  const { setup, keySetup, invariants } = script;
+  return [...setup, ...keySetup, ...listStatements(script), ...invariants.values()];
+}
+
+/** A script that first sets `:key` has its own variable of that name. */
+function usesKey({ items }: Section): boolean {
+  const first = items.find((item) =>
+    item.type === 'sql' ? mentionsKey(item) : /(?:^|:)key\b/.test(item.argument),
+  );
+  return first !== undefined && (first.type === 'sql' || /:key\b/.test(first.argument));
+}
+
+/** The data of a dump may contain `:key`, so in quotes it is a variable only if the transactions use it like that. */
+function parseSetup(sections: readonly Section[], transactions: readonly Section[]): Statement[] {
+  const isQuotedKey = (part: string | Reference): boolean =>
+    typeof part !== 'string' && part.name === 'key' && part.quote !== '';
+  const quotesKey = transactions.some(({ items }) =>
+    items.some((item) => item.type === 'sql' && item.parts.some(isQuotedKey)),
+  );
+  const resolve = (part: string | Reference): string | Reference =>
+    typeof part === 'string' || (part.name === 'key' && (quotesKey || part.quote === ''))
+      ? part
+      : formatReference(part);
+  return sections
+    .flatMap(({ items }) => items)
+    .flatMap((item): Statement[] => {
+      if (item.type === 'sql') return [{ ...item, parts: item.parts.map(resolve) }];
+      const connect: Statement = { type: 'sql', line: item.line, parts: [], code: '\\connect' };
+      return item.name.startsWith('c') ? [connect] : [];
+    });
 }
 
 function findProblem(
   section: Section,
   all: readonly Section[],
 ): [line: number, string] | undefined {
-  const { kind, name, line, commands } = section;
-  const meta = commands.find((command) => command.type !== 'sql' || command.prefix !== undefined);
+  const { kind, name, line, items } = section;
+  const meta = items.find((item) =>
+    item.type === 'sql'
+      ? item.assignment !== undefined
+      : kind !== 'setup' || !DUMP_COMMANDS.test(item.name),
+  );
   if (kind !== 'transaction' && meta !== undefined)
     return [meta.line, 'only transactions can have backslash commands'];
   if (kind === 'setup') return undefined;
   if (all.find((other) => other.kind === kind && other.name === name) !== section)
     return [line, `the ${kind} ${name} is defined twice`];
   if (kind === 'invariant')
-    return commands.length === 1 ? undefined : [line, `the invariant ${name} must be one query`];
+    return items.length === 1 ? undefined : [line, `the invariant ${name} must be one query`];
   if (RESERVED.includes(name))
     return [line, `hermes reserves the name ${name}; choose another, such as ${name}_row`];
-  if (!commands.some(({ type }) => type === 'sql'))
+  if (!items.some(({ type }) => type === 'sql'))
     return [line, `the transaction ${name} has no statement`];
-  const open: Command[] = [];
-  for (const command of commands) {
-    if (command.type === 'sql' || command.type === 'set') continue;
-    const previous = command.type === 'if' ? command : open.pop();
-    if (previous === undefined || (previous.type === 'else' && command.type !== 'endif'))
-      return [command.line, `\\${command.type} has no matching \\if`];
-    if (command.type !== 'endif') open.push(command);
-  }
-  return open[0] && [open[0].line, `\\${open[0].type} has no \\endif`];
+  return findUnmatchedBranch(items.filter((item) => item.type === 'meta'));
 }
 
-function splitSections(file: string, text: string): Section[] {
-  const sections: Section[] = [];
-  let tokens: string[] = [];
-  let [line, startLine] = [1, 1];
-  const add = (command: Command): void => {
-    const section = sections.at(-1);
-    if (section === undefined)
-      throw scriptError(
-        file,
-        command.line,
-        'expected "-- setup", "-- transaction NAME" or "-- invariant NAME" before this line',
-        EXAMPLE,
-      );
-    section.commands.push(command);
-  };
-  const endStatement = (prefix?: string): void => {
-    if (tokens.length > 0)
-      add({ ...toStatement(tokens, startLine), ...(prefix !== undefined && { prefix }) });
-    else if (prefix !== undefined)
-      throw scriptError(file, line, '\\gset must follow a query in place of its semicolon');
-    tokens = [];
-  };
-  for (const [token] of text.matchAll(TOKEN)) {
-    const [header, , kind = 'setup', name = ''] = HEADER.exec(token.trimEnd()) ?? [];
-    const [, prefix] = /^\\gset\b *(\w*)/.exec(token) ?? [];
-    if (header !== undefined || token === ';' || token.startsWith('\\')) endStatement(prefix);
-    if (header !== undefined)
-      sections.push({ kind: kind.toLowerCase(), name, line, commands: [], mentionsKey: false });
-    else if (/^\\(?!gset\b|sleep\b)/.test(token)) add(parseMetaCommand(file, token, line));
-    else if (/^['"`]$/.test(token))
-      throw scriptError(file, line, `the quote ${token} is not closed`);
-    else if (!/^(?:--|\\|;)/.test(token) && (tokens.length > 0 || !/^(?:\s|\/\*)/.test(token))) {
-      if (tokens.length === 0) startLine = line;
-      tokens.push(token);
-    }
-    if (/^(?:\\.*)?:'?key\b/.test(token))
-      Object.assign(sections.at(-1) ?? {}, { mentionsKey: true });
-    line += token.split('\n').length - 1;
+function findUnmatchedBranch(commands: readonly MetaCommand[]): [line: number, string] | undefined {
+  const open: MetaCommand[] = [];
+  for (const command of commands.filter(({ name }) => /^(?:if|elif|else|endif)$/.test(name))) {
+    const previous = command.name === 'if' ? command : open.pop();
+    if (previous === undefined || (previous.name === 'else' && command.name !== 'endif'))
+      return [command.line, `\\${command.name} has no matching \\if`];
+    if (command.name !== 'endif') open.push(command);
   }
-  endStatement();
-  return sections;
+  return open[0] && [open[0].line, `\\${open[0].name} has no \\endif`];
 }
 
-function toStatement(tokens: readonly string[], line: number): Statement {
-  const parts = [''];
-  const variables = [];
-  for (const token of tokens) {
-    const [, quote, name] = /^:('?)(\w+)/.exec(token) ?? [];
-    if (name === undefined) parts.push(`${parts.pop()}${token}`);
-    else {
-      variables.push({ name, isQuoted: quote !== '' });
-      parts.push('');
-    }
-  }
-  return { type: 'sql', line, parts: parts.with(-1, parts.at(-1)?.trimEnd() ?? ''), variables };
+function compile(file: string, { items }: Section): Command[] {
+  return items
+    .filter((item) => item.type === 'sql' || item.name !== 'sleep')
+    .map((item) => (item.type === 'sql' ? item : atLine(file, item.line, () => compileMeta(item))));
 }
 
-function parseMetaCommand(file: string, token: string, line: number): Command {
-  const text = token.replaceAll('\\\n', ' ').replace(/\s--\s[^']*$/, '');
-  const [, type = '', rest = ''] = /^\\(\w*)(.*)$/.exec(text) ?? [];
+function compileMeta({ line, name: type, argument }: MetaCommand): Command {
+  const plain = PLAIN_COMMANDS.find((each) => each === type);
+  if (plain !== undefined && !/^(?:--|$)/.test(argument))
+    throw new Error(`\\${type} takes no argument`);
+  if (plain !== undefined) return { type: plain, line };
+  if (type === 'if' || type === 'elif') return { type, line, value: compileLine(argument) };
+  if (type !== 'set') throw new Error(`\\${type} is not supported`);
+  const [, name, value = ''] = /^([\w\u0080-\uffff]+)\s(.*)$/.exec(argument) ?? [];
+  if (name === undefined) throw new Error('expected \\set NAME EXPRESSION');
+  return { type, line, name, value: compileLine(value) };
+}
+
+/** pgbench reads `--` as two signs, so it starts a comment only if the line is not an expression otherwise. */
+function compileLine(text: string): Expression {
   try {
-    if (type === 'else' || type === 'endif') return { type, line };
-    if (type === 'if' || type === 'elif') return { type, line, value: compileExpression(rest) };
-    if (type !== 'set')
-      throw new Error(
-        `\\${type} is not supported; use \\set, \\gset, \\if, \\elif, \\else or \\endif`,
-      );
-    const [, name, value = ''] = /^\s+(\w+)\s(.*)$/.exec(rest) ?? [];
-    if (name === undefined) throw new Error('expected \\set NAME EXPRESSION');
-    return { type, line, name, value: compileExpression(value) };
-  } catch (error) {
-    throw scriptError(file, line, (error as Error).message);
+    return compileExpression(text);
+  } catch {
+    return compileExpression(text.replace(/\s--\s[^']*$/, ''));
   }
 }

@@ -1,11 +1,13 @@
 /** Searches the interleavings of a few transactions on the real database for the shortest one that violates an invariant. */
 import type { Call } from '../../checkers/calls.ts';
 import type { Violation } from '../../checkers/properties/invariants.ts';
-import { bind, type Invocation, withLiterals } from './interpreter.ts';
+import type { Invocation } from './interpreter.ts';
 import { runSchedule, type ScheduleStep } from './run-schedule.ts';
-import type { Script } from './script.ts';
-import type { ScriptSession } from './script-session.ts';
+import type { Connect } from './sandbox/sandbox.ts';
+import { ScriptSession } from './script-session.ts';
+import { bindKey, withLiterals } from './statement.ts';
 import { combineSuspects, interleave, type Suspects } from './suspects.ts';
+import type { Workspace } from './workspace.ts';
 
 export interface Schedule {
   /** The transactions of the history that the sessions repeat. */
@@ -16,7 +18,16 @@ export interface Schedule {
   readonly violation: Violation;
 }
 
-export const MAX_SESSIONS = 3;
+export interface SearchOptions {
+  readonly workspace: Workspace;
+  readonly connect: Connect;
+  /** The name of the violated invariant. */
+  readonly invariant: string;
+  readonly toInvocation: (call: Call) => Invocation;
+  readonly signal: AbortSignal;
+}
+
+const MAX_SESSIONS = 3;
 const MAX_SWITCHES = 5;
 /** The time for the schedules of each number of transactions. */
 const BUDGET_MS = 15_000;
@@ -27,20 +38,18 @@ const CONFIRMATIONS = 2;
 export class ScheduleSearch {
   /** The number of schedules that were run. */
   tried = 0;
-  readonly #script: Script;
-  readonly #sessions: readonly ScriptSession[];
-  readonly #invariant: string;
-  /** The next unused key, or undefined if the schema must be created again. */
+  readonly #options: SearchOptions;
+  readonly #sessions: ScriptSession[] = [];
+  /** The next unused key, or undefined if the set-up must be repeated. */
   #freshKey: number | undefined;
 
-  constructor(script: Script, sessions: readonly ScriptSession[], invariant: string) {
-    this.#script = script;
-    this.#sessions = sessions;
-    this.#invariant = invariant;
+  constructor(options: SearchOptions) {
+    this.#options = options;
   }
 
   /** Tries fewer transactions before more, and fewer changes of session before more. */
-  async find(suspects: Suspects, signal: AbortSignal): Promise<Schedule | undefined> {
+  async find(suspects: Suspects): Promise<Schedule | undefined> {
+    const { signal } = this.#options;
     for (let size = 1; size <= MAX_SESSIONS; size++) {
       const deadline = performance.now() + BUDGET_MS;
       for (const [calls, order] of this.#candidates(suspects, size)) {
@@ -55,7 +64,7 @@ export class ScheduleSearch {
   }
 
   *#candidates(suspects: Suspects, size: number): Generator<[Call[], number[]]> {
-    const { isKeyed, transactions } = this.#script;
+    const { isKeyed, transactions } = this.#options.workspace.context.script;
     const sets = combineSuspects(suspects, size, isKeyed);
     // Transactions that set the same variables behave alike.
     const distinct = Map.groupBy(sets, (set) =>
@@ -84,28 +93,30 @@ export class ScheduleSearch {
     order: readonly number[],
     waitMs: number,
   ): Promise<Schedule | undefined> {
-    const { file, keySetup, isKeyed } = this.#script;
-    const admin = this.#sessions[0] as ScriptSession;
-    if (this.#freshKey === undefined) {
-      await admin.dropSchema();
-      for (const session of this.#sessions) session.forgetSchema();
-      await admin.createSchema();
-    }
+    const { workspace, invariant, toInvocation, signal } = this.#options;
+    const { file, keySetup, isKeyed } = workspace.context.script;
+    if (this.#freshKey === undefined) await workspace.setUp(signal);
     const key = this.#freshKey ?? 1;
-    await admin.prepareKey(key);
-    const invocations = calls.map(({ invoke }): Invocation => ({
-      name: invoke.f,
-      key,
-      seed: Number(invoke.value),
-    }));
-    const steps = await runSchedule(this.#sessions, invocations, order, waitMs);
-    const violations = await admin.findViolations(key);
+    await (await this.#getSession(0)).prepareKey(key);
+    const sessions = await Promise.all(calls.map((_, i) => this.#getSession(i)));
+    const invocations = calls.map((call) => ({ ...toInvocation(call), key }));
+    const steps = await runSchedule(sessions, invocations, order, waitMs);
+    const violations = await (await this.#getSession(0)).findViolations(key);
     this.tried++;
     this.#freshKey = isKeyed && violations.length === 0 ? key + 1 : undefined;
-    const violation = violations.find(([name]) => name === this.#invariant);
-    const setup = keySetup.map((statement) =>
-      withLiterals(bind(file, statement, new Map([['key', key]]))),
-    );
+    const violation = violations.find(([name]) => name === invariant);
+    const setup = keySetup.map((statement) => withLiterals(bindKey(file, statement, key)));
     return violation && { calls, setup, steps, violation };
+  }
+
+  /** An unexpected error closes a session, which would make every later schedule fail. */
+  async #getSession(index: number): Promise<ScriptSession> {
+    const { workspace, connect } = this.#options;
+    const session = this.#sessions[index];
+    if (session?.isClosed === false) return session;
+    return (this.#sessions[index] = new ScriptSession(
+      workspace,
+      await connect(workspace.sandbox.login),
+    ));
   }
 }

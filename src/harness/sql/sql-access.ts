@@ -1,20 +1,38 @@
 /** What a target provides so that it can run a user's SQL workload. */
 export interface SqlAccess<Node> {
-  readonly dialect: 'postgres' | 'mysql';
+  readonly dialect: Dialect;
   /** The isolation level of the target's mode, such as `read committed`. */
   readonly isolation: string;
-  /** Opens a session on a node that accepts writes. */
-  open(node: Node, signal: AbortSignal): Promise<SqlClient>;
+  /** Replaces the target's `setup` and `teardown`, whose tables a SQL workload does not need. */
+  setup?(nodes: readonly Node[], signal: AbortSignal): Promise<void>;
+  /** Throws if writing to this new table would harm the deployment. */
+  checkTable?(client: SqlClient, table: string, node: Node): Promise<void>;
+  /** Opens a session on a node that accepts writes. `login` overrides the target's own settings. */
+  open(node: Node, signal: AbortSignal, login?: SqlLogin): Promise<SqlClient>;
   /**
-   * Classifies an error of a statement. After a `conflict` or a `rejection` by a constraint, the transaction certainly
-   * did not commit. A `mistake` is an error in the statement itself.
+   * Classifies an error of a statement. A `mistake` is an error in the statement itself, and a `rejection` comes from a
+   * constraint. After any of them except `other`, the transaction certainly did not commit.
    */
-  classify(error: unknown): 'conflict' | 'rejection' | 'mistake' | 'other';
+  classify(
+    error: unknown,
+  ): 'conflict' | 'deadlock' | 'lock-timeout' | 'rejection' | 'mistake' | 'other';
+}
+
+export type Dialect = 'postgres' | 'mysql';
+
+export interface SqlLogin {
+  readonly user?: string;
+  readonly password?: string;
+  readonly database?: string;
+  /** Identifies the sessions of a run in PostgreSQL's `application_name`. */
+  readonly application?: string;
 }
 
 export interface SqlClient {
   /** Executes one statement, with the dialect's placeholders for the parameters. */
   query(statement: string, parameters?: readonly SqlParameter[]): Promise<SqlRows>;
+  /** Executes PostgreSQL's `COPY … FROM stdin` with this input. */
+  copy?(statement: string, data: string): Promise<SqlRows>;
   close(): void;
   readonly closed: Promise<void>;
 }

@@ -1,171 +1,222 @@
-/** Connects a SQL workload to the target of one run: its schema, its clients and the explanation of a violation. */
-import { randomBytes } from 'node:crypto';
-import { WorkloadError } from '../../base/client-error.ts';
-import { Definite, type Op, type Outcome } from '../../base/operation.ts';
+/** Connects a SQL workload to the target of one run: its data, its clients and the explanation of a violation. */
+import { plural } from '../../base/format.ts';
+import type { Op, Outcome } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Call } from '../../checkers/calls.ts';
-import { toCalls } from '../../checkers/properties/check-property.ts';
-import { INVARIANTS, invariants } from '../../checkers/properties/invariants.ts';
-import type { Anomaly } from '../../checkers/verdict.ts';
+import { INVARIANTS } from '../../checkers/properties/invariants.ts';
+import { describeChanges } from '../../checkers/properties/invariants-changes.ts';
 import type { History } from '../../history/event.ts';
-import type { NodeInfo, System, Target } from '../target.ts';
+import { waitAtMost } from '../cluster/with-timeout.ts';
+import type { Client, NodeInfo, Session, System, SystemEvent, Target } from '../target.ts';
 import { getSpec, withSpec } from '../target/target-spec.ts';
-import { type Script, scriptError } from './script.ts';
-import { type ScriptContext, ScriptSession } from './script-session.ts';
-import { MAX_SESSIONS, ScheduleSearch } from './search.ts';
-import { findSuspects } from './suspects.ts';
+import { explainViolation } from './explain-violation.ts';
+import type { Invocation } from './interpreter.ts';
+import { rejectUnsupported } from './scope.ts';
+import type { Script } from './script.ts';
+import { ScriptSession } from './script-session.ts';
+import { SetupGate } from './setup-gate.ts';
+import type { SqlAccess } from './sql-access.ts';
+import { adoptDialect } from './sql-workload.ts';
+import { scriptError } from './statement.ts';
+import { formatVariables } from './value.ts';
+import { Workspace } from './workspace.ts';
 
-const CONNECT_TIMEOUT_MS = 10_000;
-/** Without a schedule, this many of the transactions before the violation are listed. */
-const MAX_LISTED = 8;
+/** The `setup` hook can be interrupted, but is limited to a minute. A longer set-up continues after it. */
+const HOOK_MS = 45_000;
+const DROP_TIMEOUT_MS = 25_000;
 
-/** Returns the target's access to SQL. Throws a `UserError` if it has none. */
-function requireSql({ sql, name }: Target, { file }: Script): NonNullable<Target['sql']> {
-  if (sql !== undefined) return sql;
-  throw new UserError(
-    `${file} needs a SQL database, in a mode that runs every transaction on a writable node, which ${name} is not.`,
-    'Use a postgres:// or mysql:// URL in --address, or --target postgres, mariadb or galera.',
-  );
-}
-
-/** Opens a system whose clients run the script, and creates the script's schema in it. */
+/** Opens a system whose clients run the script, and sets up the script's data in it. */
 export async function openWithScript(
   script: Script,
   target: Target,
   open: (target: Target) => Promise<System>,
 ): Promise<System> {
-  const run = new SqlRun(script, target);
-  const system = await open(run.target);
+  if (target.sql === undefined)
+    throw new UserError(
+      `${script.file} needs a SQL database, in a mode that runs every transaction on a writable node, which ${target.name} is not.`,
+      'Use a postgres:// or mysql:// URL in --address, or --target postgres, mariadb or galera.',
+    );
+  adoptDialect(script, target.sql.dialect);
+  rejectUnsupported(script);
+  const run = new SqlRun(script, target.sql);
+  const system = run.wrapSystem(await open(run.wrapTarget(target)));
   await run.setUp(system.infos?.[0] as NodeInfo).catch(async (error: unknown) => {
     await system.stop();
     throw error;
   });
-  return Object.assign(system, { explain: run.explain.bind(run) });
+  return system;
 }
 
 class SqlRun {
-  /** The target whose clients run the workload's transactions. */
-  readonly target: Target;
-  readonly #context: ScriptContext;
-  /** The node that the schema was created through, once that has been attempted. */
-  #node: NodeInfo | undefined;
+  readonly #script: Script;
+  readonly #access: SqlAccess<NodeInfo>;
+  readonly #ending = new AbortController();
+  /** The client of each transaction, which the history does not record. */
+  readonly #clients = new Map<string, number>();
+  /** How often each writing line has run, as long as it has not changed a row. */
+  readonly #idleRuns = new Map<number, number>();
+  #workspace: Workspace | undefined;
+  #gate: SetupGate | undefined;
+  #setup: Promise<void> | undefined;
 
-  constructor(script: Script, base: Target) {
-    this.#context = {
-      script,
-      access: requireSql(base, script),
-      schema: `hermes_sql_${randomBytes(6).toString('hex')}`,
-    };
+  constructor(script: Script, access: SqlAccess<NodeInfo>) {
+    this.#script = script;
+    this.#access = access;
+  }
+
+  wrapTarget(base: Target): Target {
     // The replicas are compared only by the keys of the built-in workloads.
     const { peek: _, ...rest } = base;
-    const hooks: Pick<Target, 'connect' | 'teardown'> = {
-      connect: async (node, signal) => {
-        const session = await this.#open(node, signal);
-        const { client } = session;
-        return {
-          invoke: (op) => invoke(session, op),
-          close: async () => client.close(),
-          closed: client.closed,
-        };
+    const own = this.#access.setup === undefined ? base : this.#access;
+    const hooks: Pick<Target, 'setup' | 'connect' | 'teardown'> = {
+      setup: async (nodes, signal) => {
+        await own.setup?.(nodes, signal);
+        if (this.#ending.signal.aborted) return;
+        await waitAtMost(HOOK_MS, this.setUp(nodes[0] as NodeInfo));
       },
+      connect: (node, signal) => this.#connect(node, signal),
       teardown: async (nodes, signal) => {
-        await base.teardown?.(nodes, signal);
-        if (this.#node !== undefined)
-          await this.#withSessions(1, ([session]) => session.dropSchema());
+        await this.#drop().finally(() => own === base && base.teardown?.(nodes, signal));
       },
     };
-    this.target = withSpec({ ...rest, ...hooks }, getSpec(base));
+    return withSpec({ ...rest, ...hooks }, getSpec(base));
   }
 
-  /** Creates the schema. Throws a `UserError` if the set-up fails, or violates an invariant by itself. */
-  async setUp(node: NodeInfo): Promise<void> {
-    const { file, invariants: queries } = this.#context.script;
-    this.#node = node;
-    await this.#withSessions(1, async ([session]) => {
-      await session.createSchema().catch((error: unknown) => {
-        if (!(error instanceof WorkloadError || error instanceof Definite)) this.#node = undefined;
-        throw error;
-      });
+  wrapSystem(system: System): System {
+    const openSession = system.session.bind(system);
+    const onEvent = system.onEvent.bind(system);
+    const stop = system.stop.bind(system);
+    // A running cluster of hermes calls neither hook, but it outlives the run.
+    const isAttached = this.#setup === undefined;
+    const listeners: ((event: SystemEvent) => void)[] = [];
+    const report = (): void => {
+      for (const text of this.#takeNotes()) for (const fn of listeners) fn({ type: 'note', text });
+    };
+    let sessions = 0;
+    return Object.assign(system, {
+      // The clients open their sessions first and in order, and close them when the load ends.
+      session: (node: string) => this.#wrapSession(openSession(node), sessions++, report),
+      onEvent(fn: (event: SystemEvent) => void): void {
+        listeners.push(fn);
+        onEvent(fn);
+      },
+      stop: async () => {
+        const left = isAttached
+          ? await this.#drop().catch((error: Error) => error.message)
+          : undefined;
+        this.#ending.abort();
+        return { left: [...(left === undefined ? [] : [left]), ...(await stop()).left] };
+      },
+      explain: async (history: History, signal: AbortSignal) => {
+        await this.#gate?.admit();
+        const workspace = this.#workspace as Workspace;
+        return explainViolation(workspace, history, (op) => this.#toInvocation(op), signal);
+      },
+    });
+  }
+
+  /** Runs the first set-up, once. Throws a `UserError` if it fails, or violates an invariant by itself. */
+  setUp(node: NodeInfo): Promise<void> {
+    const { file } = this.#script;
+    this.#setup ??= this.#createData(node).catch((error: Error & { line?: number }) => {
+      if (error instanceof UserError) throw error;
+      if (error.line !== undefined) throw scriptError(file, error.line, error.message);
+      throw new UserError(`the set-up of ${file} failed: ${error.message}`);
+    });
+    return this.#setup;
+  }
+
+  async #createData(node: NodeInfo): Promise<void> {
+    const { signal } = this.#ending;
+    const { file, invariants } = this.#script;
+    const workspace = (this.#workspace = new Workspace(this.#script, this.#access, node));
+    await workspace.create();
+    const startMs = performance.now();
+    await workspace.setUp(signal);
+    this.#gate = new SetupGate(workspace, performance.now() - startMs, signal);
+    const [[name] = []] = await workspace.withSessions(signal, async (connect) => {
+      const session = new ScriptSession(workspace, await connect(workspace.sandbox.login));
       await session.prepareKey(0);
-      const [[name] = []] = await session.findViolations(0);
-      if (name !== undefined)
-        throw scriptError(
-          file,
-          queries.get(name)?.line ?? 0,
-          `the invariant ${name} returns rows before any transaction has run`,
-          'An invariant must select the rows that violate it.',
-        );
-    }).catch((error: Error) => {
-      throw error instanceof UserError
-        ? error
-        : new UserError(`the set-up of ${file} failed: ${error.message}`);
+      return session.findViolations(0);
+    });
+    if (name !== undefined)
+      throw scriptError(
+        file,
+        invariants.get(name)?.line ?? 0,
+        `the invariant ${name} returns rows before any transaction has run`,
+        'An invariant must select the rows that violate it.',
+      );
+  }
+
+  async #drop(): Promise<undefined> {
+    this.#ending.abort();
+    await Promise.allSettled([this.#setup, this.#gate?.admit()]);
+    const workspace = this.#workspace;
+    this.#workspace = undefined;
+    await workspace?.drop(AbortSignal.timeout(DROP_TIMEOUT_MS)).catch((error: Error) => {
+      throw new Error(`${workspace.context.name} was not dropped: ${error.message}`);
     });
   }
 
-  /** Searches for a schedule, and returns the details to add to the first violation in the history, if it has one. */
-  async explain(history: History, signal: AbortSignal): Promise<Anomaly | undefined> {
-    const { script } = this.#context;
-    const calls = toCalls(history);
-    const [anomaly] = invariants.check(calls).anomalies;
-    const violated = calls.all.find(({ invoke: { index } }) => index === anomaly?.operations[0]);
-    if (anomaly === undefined || violated === undefined) return undefined;
-    const suspects = findSuspects(script, calls.all, violated);
-    return this.#withSessions(MAX_SESSIONS, async (sessions) => {
-      const search = new ScheduleSearch(script, sessions, anomaly.form ?? '');
-      const schedule = await search.find(suspects, signal);
-      const cited = schedule?.calls ?? suspects.recent.slice(-MAX_LISTED);
-      const [, , columns, rows] = schedule?.violation ?? [];
-      const detail = {
-        ...anomaly.detail,
-        suspects: cited.map(describeTransaction),
-        schedulesTried: search.tried,
-        ...(schedule && {
-          schedule: { setup: schedule.setup, steps: schedule.steps, columns, rows },
-        }),
-      };
-      return {
-        ...anomaly,
-        operations: [...cited.map((call) => call.invoke.index), ...anomaly.operations],
-        detail,
-      };
-    });
+  async #connect(node: NodeInfo, signal: AbortSignal): Promise<Client> {
+    const workspace = this.#workspace as Workspace;
+    const client = await this.#access.open(node, signal, workspace.sandbox.login);
+    const session = new ScriptSession(workspace, client);
+    return {
+      invoke: (op) => (this.#gate as SetupGate).run(session, op, () => this.#invoke(session, op)),
+      close: async () => session.close(),
+      closed: client.closed,
+    };
   }
 
-  async #open(node: NodeInfo, signal: AbortSignal): Promise<ScriptSession> {
-    return new ScriptSession(this.#context, await this.#context.access.open(node, signal));
+  #wrapSession(session: Session, client: number, onClose: () => void): Session {
+    let isClosed = false;
+    return {
+      onUp: (fn) => session.onUp(fn),
+      submit: (op, done) => {
+        const submit = (): void => {
+          this.#clients.set(identify(op), client);
+          if (!isClosed) session.submit(op, done);
+        };
+        const repetition = this.#gate?.admit(op.key);
+        if (repetition === undefined) submit();
+        else void repetition.then(submit);
+      },
+      close: () => {
+        isClosed = true;
+        session.close();
+        onClose();
+      },
+    };
   }
 
-  async #withSessions<T>(
-    count: number,
-    use: (sessions: [ScriptSession, ...ScriptSession[]]) => Promise<T>,
-  ): Promise<T> {
-    const sessions: ScriptSession[] = [];
-    try {
-      while (sessions.length < count)
-        sessions.push(
-          await this.#open(this.#node as NodeInfo, AbortSignal.timeout(CONNECT_TIMEOUT_MS)),
-        );
-      return await use(sessions as [ScriptSession]);
-    } finally {
-      for (const { client } of sessions) client.close();
-    }
+  #toInvocation(op: Op): Invocation {
+    const client = this.#clients.get(identify(op)) ?? 0;
+    return { name: op.f, key: op.key, seed: Number(op.value), client };
+  }
+
+  async #invoke(session: ScriptSession, op: Op): Promise<Outcome> {
+    const { f, key, value } = op;
+    const invocation = this.#toInvocation(op);
+    await session.prepareKey(key);
+    if (f === INVARIANTS) return { type: 'ok', value, result: await session.findViolations(key) };
+    const [variables, { attemptedLines, changedLines }] = await session.transact(invocation);
+    for (const line of attemptedLines)
+      this.#idleRuns.set(line, (this.#idleRuns.get(line) ?? 0) + 1);
+    for (const line of changedLines) this.#idleRuns.set(line, -Infinity);
+    const result = describeChanges(formatVariables(variables), [...changedLines]);
+    return { type: 'ok', value, result };
+  }
+
+  #takeNotes(): string[] {
+    const idle = [...this.#idleRuns].filter(([, runs]) => runs > 0);
+    this.#idleRuns.clear();
+    return idle.map(
+      ([line, runs]) =>
+        `${this.#script.file}:${line} ran ${plural(runs, 'time')} but never changed a row, so its effect was not tested`,
+    );
   }
 }
 
-async function invoke(session: ScriptSession, { f, key, value }: Op): Promise<Outcome> {
-  await session.prepareKey(key);
-  const result =
-    f === INVARIANTS
-      ? await session.findViolations(key)
-      : await session.transact({ name: f, key, seed: Number(value) });
-  return { type: 'ok', value, result };
-}
-
-function describeTransaction({ invoke: { f, key, index }, end }: Call): object {
-  return {
-    name: f,
-    key,
-    event: index,
-    variables: end?.type === 'ok' ? end.result : 'indeterminate',
-  };
+function identify({ f, key, value }: Op): string {
+  return `${f} ${key} ${Number(value)}`;
 }

@@ -1,7 +1,9 @@
 /** Finds the transactions in a history that may have caused a violation, and combines them for the search. */
 import { type Call, isFailed, isOk } from '../../checkers/calls.ts';
 import { INVARIANTS, listViolations } from '../../checkers/properties/invariants.ts';
-import { mentionsKey, type Script } from './script.ts';
+import { endsRound } from '../../checkers/properties/invariants-changes.ts';
+import type { Script } from './script.ts';
+import { mentionsKey } from './statement.ts';
 
 /** The search considers at most this many transactions. */
 const MAX_SUSPECTS = 24;
@@ -16,8 +18,9 @@ export interface Suspects {
 export function findSuspects(script: Script, calls: readonly Call[], violated: Call): Suspects {
   const isPerKey = [...script.invariants.values()].every(mentionsKey);
   const isGlobal = ![...script.invariants.values()].some(mentionsKey);
+  const sharesKey = isPerKey || calls.some(({ invoke }) => endsRound(invoke));
   const before = calls.filter(
-    ({ call, invoke }) => call < violated.ret && (!isPerKey || invoke.key === violated.invoke.key),
+    ({ call, invoke }) => call < violated.ret && (!sharesKey || invoke.key === violated.invoke.key),
   );
   const passed = before.findLast(
     (call) =>

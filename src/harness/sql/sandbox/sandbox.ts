@@ -1,0 +1,95 @@
+/** The interface of the place on a server in which a SQL workload runs, and what its implementations share. */
+import type { WorkloadError } from '../../../base/client-error.ts';
+import type { NodeInfo } from '../../target.ts';
+import type { Script } from '../script.ts';
+import type { SqlAccess, SqlClient, SqlLogin, SqlRows } from '../sql-access.ts';
+import { type BoundStatement, scriptError, type Statement, toQuery } from '../statement.ts';
+
+/** Opens a session, which is closed when the current task ends or is aborted. */
+export type Connect = (login?: SqlLogin) => Promise<SqlClient>;
+export type Execute = (statement: BoundStatement) => Promise<SqlRows>;
+
+export interface SandboxContext {
+  readonly script: Script;
+  readonly access: SqlAccess<NodeInfo>;
+  readonly node: NodeInfo;
+  /** The name of the run's schema, and of its database or login if it has one. */
+  readonly name: string;
+}
+
+export interface Sandbox {
+  /** How the workload's sessions log in. */
+  readonly login: SqlLogin;
+  /** The statement that makes unqualified names refer to the sandbox. In PostgreSQL, it lasts for one transaction. */
+  readonly selection: string;
+  /** Creates what lasts for the whole run. Throws a `UserError` if the user lacks a privilege. */
+  create(connect: Connect): Promise<void>;
+  /** Removes everything that the file has created, and returns a session on the run's empty schema. */
+  clear(connect: Connect): Promise<SqlClient>;
+  /** Runs the statements of the set-up on that session. */
+  load(client: SqlClient, statements: readonly BoundStatement[], connect: Connect): Promise<void>;
+  /** Sends a statement of the file. */
+  send(client: SqlClient, statement: BoundStatement): Promise<SqlRows>;
+  /** Ends the run's sessions, which may hold locks, and drops whatever exists of the sandbox. */
+  drop(connect: Connect): Promise<void>;
+}
+
+export function sendAsWritten(
+  client: SqlClient,
+  statement: BoundStatement,
+  { dialect }: Script,
+): Promise<SqlRows> {
+  const [text, values] = toQuery(statement, dialect);
+  if (statement.data === undefined) return client.query(text, values);
+  if (client.copy === undefined) throw new Error('the target does not support COPY');
+  return client.copy(text, statement.data);
+}
+
+/** Adds the line to an error of the set-up, in which a violated constraint is a mistake too. */
+export function toSetupError(
+  { script, access }: SandboxContext,
+  { line }: BoundStatement,
+  error: Error,
+): Error {
+  const kind = access.classify(error);
+  const isMistake = kind === 'mistake' || kind === 'rejection';
+  return isMistake ? toMistake(script, line, error) : Object.assign(error, { line });
+}
+
+export function toMistake({ file }: Script, line: number, { message }: Error): WorkloadError {
+  // `postgres-schema.ts` hides the user's tables behind composite types.
+  const hint = /is a composite type|is not a table/.test(message)
+    ? 'The set-up does not create that table. To use one of your own, qualify its name.'
+    : undefined;
+  return scriptError(file, line, message, hint);
+}
+
+/** Returns the error for a file that needs a stronger sandbox than the user may create. */
+export function cannotIsolate(
+  { file }: Script,
+  { line }: Statement,
+  sandbox: string,
+  cause: string,
+  remedy: string,
+): WorkloadError {
+  return scriptError(
+    file,
+    line,
+    `the statement reaches beyond the run's schema, so the file must run ${sandbox}, which is not possible: ${cause}`,
+    `${remedy} Nothing in the file was executed.`,
+  );
+}
+
+export async function queryColumn(
+  client: SqlClient,
+  query: string,
+  parameters?: readonly string[],
+): Promise<string[]> {
+  return (await client.query(query, parameters)).rows.map(([value]) => value ?? '');
+}
+
+/** Returns the SQLSTATE of a server's error, or MySQL's number, which is more specific. */
+export function getErrorCode(error: unknown): string | number | undefined {
+  const { state, number } = error as { readonly state?: string; readonly number?: number };
+  return number === 0 ? state : number;
+}

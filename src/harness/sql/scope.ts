@@ -1,0 +1,104 @@
+/** Decides how far the statements of a file reach: the run's schema, other schemas, or the whole server. */
+import { listAllStatements, type Script } from './script.ts';
+import type { Dialect } from './sql-access.ts';
+import { scriptError, type Statement } from './statement.ts';
+import {
+  DATABASE_STATEMENT,
+  listClauses,
+  listQualifiers,
+  listTargets,
+  SETS_LEVEL,
+  SETS_SEARCH_PATH,
+  WRITE,
+} from './statement-kinds.ts';
+
+const anyOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})\\b`, 'i');
+
+/** Dumps contain these statements. They do not affect the test, and need privileges or act beyond the database. */
+const SKIPPED: Readonly<Record<Dialect, RegExp>> = {
+  postgres: anyOf(
+    '\\\\connect',
+    '(?:CREATE|ALTER|DROP) (?:DATABASE|PUBLICATION|SUBSCRIPTION|USER MAPPING)',
+    'UPDATE pg_catalog.pg_database',
+    '(?:GRANT|REVOKE) .* ON DATABASE',
+    'ALTER [^(,]*(?:\\(.*\\))? OWNER TO',
+    'ALTER DEFAULT PRIVILEGES|COMMENT ON|SECURITY LABEL',
+    '(?:RE)?SET SESSION AUTHORIZATION|SET (?:client_encoding|default_tablespace|transaction_timeout)',
+  ),
+  mysql: anyOf('SET (?:@@)?(?:GLOBAL.GTID_PURGED|GLOBAL.gtid_slave_pos|(?:SESSION.)?SQL_LOG_BIN)'),
+};
+
+/** No schema or database confines these statements, and dropping one does not undo them. */
+const SERVER_WIDE: Readonly<Record<Dialect, RegExp>> = {
+  postgres: anyOf(
+    '(?:CREATE|ALTER|DROP) (?:ROLE|USER|GROUP|TABLESPACE|SYSTEM|DATABASE|PUBLICATION|SUBSCRIPTION)',
+    '(?:REASSIGN|DROP) OWNED|ALTER DEFAULT PRIVILEGES|PREPARE TRANSACTION',
+    '(?:GRANT|REVOKE) (?!.* ON ).* (?:TO|FROM)|(?:GRANT|REVOKE) .* ON (?:DATABASE|TABLESPACE|PARAMETER)',
+    '(?:SELECT|PERFORM) .*\\bpg_(?:terminate_backend|\\w+_replication_slot|reload_conf)',
+    "COPY .* TO(?= '| PROGRAM)|COPY .* FROM PROGRAM",
+  ),
+  mysql: anyOf(
+    '(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE|SERVER|TABLESPACE|INSTANCE)',
+    'SET (?:(?:.*, ?)?(?:@@)?(?:GLOBAL|PERSIST|PERSIST_ONLY)(?=[ .]\\S+ ?:?=| TRANSACTION)|PASSWORD)',
+    '(?:CHANGE|START|STOP|RESET|PURGE) (?:ALL )?(?:MASTER|SLAVES?|REPLICA\\w*|BINARY|GROUP_REPLICATION)',
+    'GRANT|REVOKE|FLUSH|KILL|SHUTDOWN|INSTALL|UNINSTALL|XA|SELECT .* INTO (?:OUT|DUMP)FILE',
+    'CREATE .*\\) ENGINE ?=? ?(?:FEDERATED|CONNECT|SPIDER)',
+  ),
+};
+const CHANGES_QUOTING =
+  /^SET\b.*(?:NO_BACKSLASH_ESCAPES|standard_conforming_strings(?: ?= ?| TO )'?off)/i;
+
+export function isSkipped({ code }: Statement, dialect: Dialect): boolean {
+  return SKIPPED[dialect].test(code);
+}
+
+/** Throws a `WorkloadError` for the first statement that cannot be confined, or that would silently have no effect. */
+export function rejectUnsupported(script: Script): void {
+  const { file, dialect, setup } = script;
+  const inSetup = new Set(setup);
+  for (const statement of listAllStatements(script)) {
+    const { code, line } = statement;
+    const reject = (message: string, hint: string): never => {
+      throw scriptError(file, line, message, hint);
+    };
+    if (inSetup.has(statement) && SETS_LEVEL.test(code))
+      reject(
+        'an isolation level in the set-up does not apply to the transactions',
+        'Use --mode, or name the level in each transaction.',
+      );
+    if (inSetup.has(statement) && isSkipped(statement, dialect)) continue;
+    if (CHANGES_QUOTING.test(code))
+      reject('hermes supports only the default meaning of backslashes', 'Remove the setting.');
+    const executed = /^(?:DO|PREPARE|EXECUTE|BEGIN)\b/i.test(code) ? listClauses(code) : [code];
+    if (executed.some((clause) => SERVER_WIDE[dialect].test(clause)))
+      reject(
+        'the statement acts on the whole server, where hermes could not undo it',
+        'Remove it from the file. If the test needs it, run it yourself beforehand.',
+      );
+  }
+}
+
+/** Returns the first statement that selects a schema, or that defines an extension or an object in another schema. */
+export function findEscape(script: Script): Statement | undefined {
+  const isEscape = ({ code }: Statement): boolean =>
+    /^(?:\\connect|RESET ALL|DISCARD ALL)/i.test(code) ||
+    DATABASE_STATEMENT.test(code) ||
+    (script.dialect === 'postgres' && !WRITE.test(code) && SETS_SEARCH_PATH.test(code)) ||
+    listTargets(code).some(
+      (target) =>
+        /^\w+ (?:EXTENSION|DATABASE|SCHEMA)\b| (?:ON|IN) SCHEMA\b/i.test(target) ||
+        listQualifiers(target).some((name) => name !== 'pg_temp'),
+    );
+  return listAllStatements(script).find(isEscape);
+}
+
+/** Returns whether running the set-up again restores the data, and writes to none of the user's own tables. */
+export function isRepeatable(script: Script): boolean {
+  const writesElsewhere = ({ code }: Statement): boolean =>
+    WRITE.test(code) &&
+    listQualifiers(code.split(/\(| (?:SET|VALUES|SELECT|WHERE)\b/i)[0] ?? '').length > 0;
+  return (
+    script.setup.length > 0 &&
+    (findEscape(script) !== undefined || !listAllStatements(script).some(writesElsewhere))
+  );
+}

@@ -1,0 +1,260 @@
+/** Runs SQL workloads on real servers: against the vendors' own programs, beside a user's data, and for their verdicts. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import { loadUrl } from '../../../targets/url/url-client.case.ts';
+import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { start } from '../../cli/start.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
+import type { NodeInfo } from '../target.ts';
+import { FILES, VERDICTS } from './files.case.ts';
+import {
+  generateMysqlScript,
+  generatePgbenchScript,
+  generatePipelineScript,
+} from './generate-script.case.ts';
+import { rejectUnsupported } from './scope.ts';
+import { parseScript } from './script.ts';
+import { ScriptSession } from './script-session.ts';
+import { PROGRAMS, type Server, type User, useServer } from './servers.case.ts';
+import type { Dialect, SqlAccess } from './sql-access.ts';
+import { Workspace } from './workspace.ts';
+
+const dir = testDirectory();
+const { signal } = new AbortController();
+const DIALECTS = (['postgres', 'mysql'] as const).filter((each) => PROGRAMS[each] !== undefined);
+const INVOCATION = { name: 't', key: 1, seed: 1, client: 0 };
+
+/** The columns record the context of each statement. */
+const EFFECTS: Readonly<Record<Dialect, { create: string; select: string }>> = {
+  postgres: {
+    create: `CREATE TABLE effects (id serial, value text, xid bigint DEFAULT txid_current(),
+      level text DEFAULT current_setting('transaction_isolation') || current_setting('transaction_deferrable'));`,
+    select: 'SELECT value, level, dense_rank() OVER (ORDER BY xid) FROM effects ORDER BY id',
+  },
+  mysql: {
+    create: `CREATE TABLE effects (id serial, value text CHARACTER SET utf8mb4, context text);
+      CREATE TRIGGER context BEFORE INSERT ON effects FOR EACH ROW SET NEW.context = concat(@@tx_isolation, @@autocommit);`,
+    select: 'SELECT hex(value), context FROM effects ORDER BY id',
+  },
+};
+
+/** Sets a file up twice, as rounds and the search do, and passes a session to `use`. */
+async function withFile<T>(
+  { dialect, url }: Server,
+  user: User,
+  text: string,
+  use: (session: ScriptSession, workspace: Workspace) => Promise<T>,
+): Promise<T> {
+  const { target, nodes } = await loadUrl({ address: url(user) });
+  const access = target.inMode?.('repeatable-read').sql as SqlAccess<NodeInfo>;
+  const script = parseScript('f.sql', text, dialect);
+  rejectUnsupported(script);
+  const workspace = new Workspace(script, access, nodes[0]);
+  try {
+    await workspace.create();
+    await workspace.setUp(signal);
+    await workspace.setUp(signal);
+    return await workspace.withSessions(signal, async (connect) =>
+      use(new ScriptSession(workspace, await connect(workspace.sandbox.login)), workspace),
+    );
+  } finally {
+    await workspace.drop(AbortSignal.timeout(10_000));
+  }
+}
+
+function fuzz(
+  server: Server,
+  user: User,
+  text: string,
+  ...flags: string[]
+): ReturnType<typeof start> {
+  const file = join(dir, `${server.dialect}.sql`);
+  writeFileSync(file, text);
+  const common = `--mode read-committed --seed 1 --ops 300 --store ${dir}`.split(' ');
+  const argv = ['fuzz', '--address', server.url(user), '--workload', file, ...flags];
+  for (let i = 0; i < common.length; i += 2)
+    if (!flags.includes(common[i] as string)) argv.push(...common.slice(i, i + 2));
+  return start(argv);
+}
+
+describe.each(DIALECTS)('%s', (dialect) => {
+  const server = useServer(dialect);
+  const { create, select } = EFFECTS[dialect];
+  // CI counts a skipped test as a failure, so a test for the other server has no cases instead.
+  const only = (wanted: Dialect): Dialect[] => (wanted === dialect ? [dialect] : []);
+
+  /** Returns the effects in the vendor's program, or its error. */
+  async function runReference(body: string, protocol: string): Promise<string | Error> {
+    const file = join(dir, 'reference.sql');
+    writeFileSync(file, `${body}\n`);
+    const level = 'REPEATABLE READ';
+    if (dialect === 'mysql')
+      return server.query(
+        `DROP DATABASE IF EXISTS reference; CREATE DATABASE reference; USE reference; ${create}
+        SET SESSION TRANSACTION ISOLATION LEVEL ${level};\n${body}\n${select}; DROP DATABASE reference`,
+      );
+    await server.query(`DROP TABLE IF EXISTS effects; ${create}`);
+    const database = `dbname=shop options='-c default_transaction_isolation=repeatable\\\\ read'`;
+    const error = await server.run('pgbench', ['-nt1', '-M', protocol, '-f', file, database]).then(
+      () => undefined,
+      (thrown: Error) => thrown,
+    );
+    const effects = await server.query(`${select}; DROP TABLE effects`);
+    return error ?? effects;
+  }
+
+  const generators: [string, (source: Random) => string, string, number][] =
+    dialect === 'postgres'
+      ? [
+          ['pgbench', generatePgbenchScript, 'simple', 10],
+          ['a pipeline of pgbench', generatePipelineScript, 'extended', 2],
+        ]
+      : [['the mysql client', generateMysqlScript, '', 6]];
+
+  test.each(generators)(
+    'a script has the effects that it has in %s',
+    { timeout: 1_800_000 },
+    async (name, generate, protocol, count) => {
+      const total = cases(IS_THOROUGH ? 30 * count : count);
+      let compared = 0;
+      for (let i = 0; i < total; i++) {
+        const body = generate(random(TEST_SEED).split(`${name} ${i}`));
+        const text = `-- setup\n${create}\n-- transaction t\n${body}\n-- invariant i\n${select}`;
+        const [expected, actual] = await Promise.all([
+          runReference(body, protocol),
+          withFile(server, 'app', text, async (session, { context }) => {
+            await session.transact(INVOCATION);
+            const { rows } = await session.client.query(
+              select.replace('effects', `${context.name}.effects`),
+            );
+            const separator = dialect === 'mysql' ? '\t' : '|';
+            return rows.map((row) => `${row.join(separator)}\n`).join('');
+          }).catch((error: Error) => error),
+        ]);
+        if (typeof expected === 'string') compared++;
+        // hermes accepts some operands that pgbench rejects, but none that have no numeric result.
+        if (typeof expected === 'string') expect(actual, body).toBe(expected);
+        else if (/int overflow|bigint \w+ out of range|by zero/.test(expected.message))
+          expect(String(actual), body).toMatch(/f\.sql:\d+: /);
+      }
+      expect(compared).toBeGreaterThan(total / 2);
+    },
+  );
+
+  describe.each<User>(['admin', 'maker', 'app'])('as %s', (user) => {
+    // CI tries every file as the administrator, whom the server does not stop, and a few as the other users.
+    const files = FILES[dialect].filter((_, i) => IS_THOROUGH || user === 'admin' || i < 2);
+    let before: Promise<string> | undefined;
+
+    test.each(files)('$name changes nothing else on the server', async (file) => {
+      before ??= server.dump();
+      await before;
+      const setup = file.dump
+        ? await server.run(file.dump[0] ?? '', file.dump.slice(1))
+        : file.setup;
+      const body = file.transaction ?? 'INSERT INTO orders (slot) VALUES (:key);';
+      const text = `-- setup\n${setup}\n-- transaction t\n${body}\n-- invariant i\nSELECT slot FROM orders WHERE slot = 1`;
+      const outcome = await withFile(server, user, text, async (session) => {
+        await session.transact(INVOCATION);
+        return `${(await session.findViolations(1))[0]?.[1]} new row`;
+      }).catch((error: Error & { hint?: string }) => `${error.message} ${error.hint}`);
+      const refusal = /^f\.sql:\d+: the statement reaches beyond.*(?:CREATEDB|CREATE USER)/;
+      expect(outcome).toMatch(
+        file.isolated && user === 'app' ? refusal : (file.error ?? '1 new row'),
+      );
+      if (IS_THOROUGH || file === files.at(-1)) expect(await server.dump()).toBe(await before);
+    });
+  });
+
+  test.each(VERDICTS[dialect].filter(({ inCi }) => IS_THOROUGH || inCi))(
+    '$name',
+    async ({ text, flags = '', code, output, user = 'app' }) => {
+      const ended = await fuzz(server, user, text, ...flags.split(' ').filter(Boolean)).ended;
+      const printed = (ended.stdout + ended.stderr).replaceAll(/\s+/g, ' ');
+      expect(ended.code, printed).toBe(code);
+      expect(printed).toMatch(output);
+    },
+  );
+
+  test('Ctrl-C during the set-up ends its statement and leaves nothing behind', async () => {
+    const before = await server.dump();
+    const [choose, sleep, list] =
+      dialect === 'postgres'
+        ? ['SET search_path = public', 'pg_sleep', 'SELECT query FROM pg_stat_activity']
+        : ['USE shop', 'sleep', 'SHOW FULL PROCESSLIST'];
+    const text = `-- setup\n${choose};\nCREATE TABLE t (a int);\nINSERT INTO t SELECT 1 FROM (SELECT ${sleep}(600)) AS s;
+      -- transaction t\nDELETE FROM t;\n-- invariant i\nSELECT * FROM t`;
+    const { child, ended } = fuzz(server, 'maker', text);
+    await vi.waitFor(async () => expect(await server.query(list)).toContain('(600)'), 30_000);
+    child.kill('SIGINT');
+    expect((await ended).code).toBe(130);
+    expect(await server.query(list)).not.toContain('(600)');
+    expect(await server.dump()).toBe(before);
+  });
+
+  test.each<[string, string, number[]]>([
+    [
+      'a statement that matches no row',
+      'SELECT * FROM t FOR UPDATE;\nUPDATE t SET a = 2 WHERE a = 5;',
+      [],
+    ],
+    ['an update', 'SELECT 1;\nUPDATE t SET a = 2;', [2]],
+    ['a rollback', 'BEGIN;\nDELETE FROM t;\nROLLBACK;\nINSERT INTO t VALUES (3);', [4]],
+    ['a function', 'SELECT bump(1);', [1]],
+    ['a function that only locks', 'SELECT bump(5);', []],
+    dialect === 'postgres'
+      ? ['a CTE', 'WITH gone AS (DELETE FROM t RETURNING a) SELECT count(*) FROM gone;', [1]]
+      : ['RETURNING', 'DELETE FROM t RETURNING a;', [1]],
+  ])('reports the lines that changed rows: %s', async (_, body, lines) => {
+    const statements =
+      'SELECT max(a) INTO n FROM t WHERE a IN (SELECT a FROM t FOR UPDATE); UPDATE t SET a = a + 1 WHERE a = x; RETURN n;';
+    const routine =
+      dialect === 'postgres'
+        ? `LANGUAGE plpgsql AS $$ DECLARE n int; BEGIN ${statements} END $$`
+        : `BEGIN DECLARE n int; ${statements} END`;
+    const delimiter = dialect === 'postgres' ? '' : 'DELIMITER //';
+    const text = `-- transaction t\n${body}\n-- invariant i\nSELECT 1;\n-- setup
+      CREATE TABLE t (a int); INSERT INTO t VALUES (1);\n${delimiter}\nCREATE FUNCTION bump(x int) RETURNS int ${routine}`;
+    const [, { changedLines }] = await withFile(server, 'app', text, (session) =>
+      session.transact(INVOCATION),
+    );
+    expect([...changedLines].map((line) => line - 1)).toEqual(lines);
+  });
+
+  test('a session notices that a node lacks the end of the set-up', async () => {
+    const text =
+      '-- setup\nCREATE TABLE t (a int);\n-- transaction t\nSELECT 1;\n-- invariant i\nSELECT 1';
+    await withFile(server, 'app', text, async (session, { keysTable }) => {
+      expect(await session.hasSetup()).toBe(true);
+      await server.query(`DELETE FROM ${keysTable}`);
+      expect(await session.hasSetup()).toBe(false);
+      await server.query(`DROP TABLE ${keysTable}`);
+      expect(await session.hasSetup()).toBe(false);
+    });
+  });
+
+  test.each(only('postgres'))('writes no row if a publication includes new tables', async () => {
+    await server.query('CREATE PUBLICATION everything FOR ALL TABLES');
+    const text = '-- transaction t\nSELECT 1;\n-- invariant i\nSELECT 1';
+    await expect(withFile(server, 'app', text, async () => {})).rejects.toThrow(
+      'publication everything',
+    );
+    await server.query('DROP PUBLICATION everything');
+  });
+
+  test.each(only('mysql'))(
+    'evaluates invariants on a server that rejects READ ONLY, as TiDB does',
+    async () => {
+      const text = '-- transaction t\nSELECT 1;\n-- invariant i\nSELECT 1';
+      const violations = await withFile(server, 'app', text, ({ client }, workspace) => {
+        const rejection = "SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1235";
+        const query: typeof client.query = (statement) =>
+          client.query(statement.includes('READ ONLY') ? rejection : statement);
+        return new ScriptSession(workspace, { ...client, query }).findViolations(0);
+      });
+      expect(violations).toHaveLength(1);
+    },
+  );
+});
