@@ -1,4 +1,5 @@
 /** Generates the tables of `checkers.md` and `workloads.md`, which are between `<!-- table: NAME -->` and `<!-- /table -->`. */
+import { toHeaderName } from '../src/checkers/check-names.ts';
 import { MODEL_NAMES as CONSISTENCY_MODELS } from '../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../src/checkers/models/models.ts';
 import { PROPERTIES } from '../src/checkers/properties/properties.ts';
@@ -63,7 +64,7 @@ function propertyRows(): string[][] {
 function workloadRow({ name, about = '', needs, checks }: Workload): string[] {
   // The description ends with what the workload checks, which the last column and `checkers.md` state.
   const description = about.replace(/; checks .*|, checked as .*/, '');
-  return [`\`${name}\``, description, needs.join(', '), checks.join(', ')];
+  return [`\`${name}\``, description, needs.join(', '), checks.map(toHeaderName).join(', ')];
 }
 
 /** Returns the lines of a Markdown table. */

@@ -432,6 +432,10 @@ signature, signatures, known
 The name under which hermes hunt groups failures: the type of the anomaly, and sometimes a few words about its form. A signature contains no keys, nodes or times, so the runs of one bug usually share it. A hunt does not fail on the signatures that the file in --known lists.
 lost-event: at the start of a watch
 
+skipped-check
+This reason for an unknown verdict means that the run used a custom checker or model that hermes check did not have. hermes never loads code that a history or a run directory names, so pass the file yourself. It may be the file of the workload.
+hermes check --checker ./mine.ts
+
 snapshot-isolation, parallel-snapshot-isolation, prefix, causal-cerone, update-atomic
 A consistency model in which each transaction reads from one consistent snapshot, and two concurrent transactions cannot both write the same key. It allows write skew. Parallel snapshot isolation is weaker, because transactions may observe independent writes in different orders.
 hermes check txns.edn --consistency-models snapshot-isolation

@@ -15,6 +15,32 @@ export const CHECKER_NAMES: readonly string[] = [
   ...PROPERTIES.map(({ name }) => name),
 ];
 
+/** Marks the name of a user's checker or model in a header. It only identifies the code, which is never loaded by name. */
+const CUSTOM_PREFIX = 'custom:';
+
+/** Returns the name under which a header lists a checker or a model. */
+export function toHeaderName(check: string | { readonly name: string }): string {
+  return typeof check === 'string' ? check : CUSTOM_PREFIX + check.name;
+}
+
+export function isCustomName(name: unknown): boolean {
+  return typeof name === 'string' && name.startsWith(CUSTOM_PREFIX);
+}
+
+export function toDisplayName(name: string): string {
+  return isCustomName(name) ? name.slice(CUSTOM_PREFIX.length) : name;
+}
+
+/** Returns whether a checker applies a sequential model. */
+export function usesModel(name: unknown): boolean {
+  return name === 'linearizable' || name === LINEARIZABLE_UPDATES;
+}
+
+/** Returns whether the run that wrote this header used a custom checker or model. */
+export function hasCustomChecks(header: HistoryHeader): boolean {
+  return [header.model, ...(requestedCheckers(header) ?? [])].some(isCustomName);
+}
+
 /**
  * Returns the checkers that the header requests, plus the replica divergence check. Returns undefined if the header
  * names no property checker, in which case the defaults apply.

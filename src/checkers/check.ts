@@ -4,15 +4,20 @@
  * All applicable checkers run, and the worst verdict wins. An exception in a checker yields `unknown`, never a pass.
  */
 import { given } from '../base/given.ts';
-import type { History } from '../history/event.ts';
+import type { History, HistoryHeader } from '../history/event.ts';
 import { MalformedHistory } from './calls.ts';
 import {
   CHECKER_NAMES,
   DEFAULT_CHECKERS,
+  hasCustomChecks,
+  isCustomName,
   LINEARIZABLE_UPDATES,
   requestedCheckers,
+  usesModel,
 } from './check-names.ts';
-import { type LocateException, describeCrash } from './custom-code.ts';
+import type { Checker } from './checker.ts';
+import { reportSkipped } from './custom-checks.ts';
+import { type LocateException, describeCrash, runCustomChecker } from './custom-code.ts';
 import { checkDivergence } from './divergence.ts';
 import { type TransactionsRequest, checkTxnHistory } from './elle/check-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
@@ -27,6 +32,11 @@ import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
   /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
   readonly checkers?: readonly string[] | undefined;
+  /**
+   * The custom checkers, which run after the built-in ones. If `checkers` is given without this, the custom checks that
+   * the header lists are not required.
+   */
+  readonly customCheckers?: readonly Checker[] | undefined;
   /** For `bank`, the sum of all balances. Defaults to the header's `total`, or else to the total of the first read. */
   readonly totalAmount?: number | undefined;
   /** For `bank`, whether a balance may be negative. */
@@ -46,16 +56,55 @@ export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequ
  * clock.
  */
 export function checkHistory(history: History, request: CheckRequest = {}): Verdict {
-  const checkers = request.checkers ?? requestedCheckers(history.header) ?? DEFAULT_CHECKERS;
+  const { header } = history;
+  const { customCheckers = [], model, limits, locateException } = request;
+  const checkers = selectCheckers(header, request);
   const unknownName = checkers.find((name) => !CHECKER_NAMES.includes(name));
   if (unknownName !== undefined)
     return unknownVerdict('not-applicable', `Unknown checker "${unknownName}".`);
+  // In a run, a custom model describes each key.
+  const independent = request.independent ?? (isCustomName(header.model) ? true : undefined);
+  const checks = listBuiltInChecks(history, { ...request, independent }, checkers);
+  const verdicts = [
+    ...checks.flatMap((check) => runChecker(check, locateException) ?? []),
+    ...customCheckers.map((checker) => runCustomChecker(checker, history, limits, locateException)),
+  ];
+  const appliedModel = typeof model === 'object' && checkers.some(usesModel) ? model : undefined;
+  const skipped =
+    request.checkers === undefined || request.customCheckers !== undefined
+      ? reportSkipped(header, { customCheckers, model: appliedModel })
+      : undefined;
+  if (skipped !== undefined) verdicts.push(skipped);
+  return verdicts.length === 0
+    ? unknownVerdict('nothing-to-check', 'No final samples of the replicas were recorded.')
+    : joinVerdicts(verdicts);
+}
+
+/** Returns the built-in checkers that can run. Custom checkers alone do not replace those of a run that used them. */
+function selectCheckers(header: HistoryHeader, { checkers, model }: CheckRequest): string[] {
+  const named = checkers?.length === 0 && hasCustomChecks(header) ? undefined : checkers;
+  const lacksModel = isCustomName(model ?? header.model);
+  return (named ?? requestedCheckers(header) ?? DEFAULT_CHECKERS).filter(
+    (name) => !isCustomName(name) && !(lacksModel && usesModel(name)),
+  );
+}
+
+type Check = () => Verdict | undefined;
+
+function listBuiltInChecks(
+  history: History,
+  request: CheckRequest,
+  checkers: readonly string[],
+): Check[] {
   const model = request.model ?? history.header.model;
-  const checks: (() => Verdict | undefined)[] = [];
+  const checks: Check[] = [];
   // A transactional history is checked with Elle's rules instead of for linearizability. Any other history is checked
   // with Elle's rules only on request.
   const isTransactional = isTxnKind(model);
-  if (checkers.includes('elle') && (isTransactional || request.checkers !== undefined))
+  const isRequested =
+    request.checkers?.includes('elle') === true ||
+    (hasCustomChecks(history.header) && history.header.checks?.includes('elle') === true);
+  if (checkers.includes('elle') && (isTransactional || isRequested))
     checks.push(() =>
       checkTxnHistory(history, { ...request, ...(isTransactional && { kind: model }) }),
     );
@@ -68,17 +117,11 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
-  const verdicts = checks.flatMap((check) => runChecker(check, request.locateException) ?? []);
-  return verdicts.length === 0
-    ? unknownVerdict('nothing-to-check', 'No final samples of the replicas were recorded.')
-    : joinVerdicts(verdicts);
+  return checks;
 }
 
 /** Converts an exception to an unknown verdict, so that one checker cannot hide the anomalies that another finds. */
-function runChecker(
-  check: () => Verdict | undefined,
-  locate: LocateException | undefined,
-): Verdict | undefined {
+function runChecker(check: Check, locate: LocateException | undefined): Verdict | undefined {
   try {
     return check();
   } catch (error) {

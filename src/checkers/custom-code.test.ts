@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { checkHistory } from './check.ts';
 import { checkLinearizable } from './user-checks.ts';
 import type { Checker, Model } from './checker.ts';
 import { parseTestHistory } from './history.case.ts';
@@ -123,4 +124,11 @@ describe('a custom model', () => {
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'crashed-check' });
     expect(verdict.valid === 'unknown' && verdict.why).toContain(why);
   });
+});
+
+test('elle runs beside a custom checker even if the header names no model', () => {
+  const { events } = parseTestHistory('0 invoke txn [["r",1,null]]\n0 ok txn [["r",1,[7]]]');
+  const header = { hermes: 1, checks: ['elle', 'custom:mine'] } as const;
+  const customCheckers: Checker[] = [{ name: 'mine', check: () => ({ valid: true }) }];
+  expect(checkHistory({ header, events, nemesis: [] }, { customCheckers }).valid).toBe(false);
 });

@@ -37,6 +37,7 @@ export type UnknownReason =
   | 'lost'
   | 'holder-gone'
   | 'livelock'
+  | 'skipped-check'
   | 'crashed-check';
 
 /** The consistency models that a transactional history violates. */

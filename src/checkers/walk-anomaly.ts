@@ -6,6 +6,7 @@
 import { truncate } from '../base/truncate.ts';
 import type { Value } from '../base/operation.ts';
 import { type Call, isIndeterminate, toOp } from './calls.ts';
+import { isCustomName } from './check-names.ts';
 import type { Model } from './checker.ts';
 import { containsAdd } from './columns.ts';
 import { findUnsoundReduction } from './linearizability/confirm.ts';
@@ -46,8 +47,8 @@ export function walkAnomaly(
   recorded: readonly Call[],
   settings: CheckSettings,
 ): AnomalyWalk | undefined {
-  if (anomaly.type !== 'nonlinearizable') return undefined;
   const { model } = settings;
+  if (anomaly.type !== 'nonlinearizable' || isCustomName(model)) return undefined;
   const partitionOf = (call: Call): unknown =>
     typeof model === 'object' ? model.partition?.(toOp(call)) : call.invoke.key;
   const keyCalls = recorded.filter((call) => partitionOf(call) === anomaly.key);

@@ -43,7 +43,7 @@ export function validateMembers(
   source: string,
   kind: string,
 ): string[] {
-  const required = Object.keys(members).filter((name) => members[name]?.endsWith('?') === false);
+  const required = listRequired(members);
   const misspelled = findMisspelled(value, Object.keys(members));
   for (const [name, spec] of Object.entries(members)) {
     const member = (value as Record<string, unknown>)[name];
@@ -66,6 +66,10 @@ export function validateMembers(
     misspelled,
     ([name, typed]) => `${source}: "${typed}" of the ${kind} is ignored; did you mean "${name}"?`,
   );
+}
+
+export function listRequired(members: Members): string[] {
+  return Object.keys(members).filter((name) => members[name]?.endsWith('?') === false);
 }
 
 /** Maps each absent member to the unknown one that resembles it. */

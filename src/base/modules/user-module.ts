@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { UserError } from '../user-error.ts';
 import { importFile } from './import-file.ts';
-import { type Members, validateMembers } from './members.ts';
+import { isObject, listRequired, type Members, validateMembers } from './members.ts';
 import { locateException } from './user-exception.ts';
 
 export interface Loaded<T> {
@@ -41,6 +41,22 @@ export async function loadFile<T>(
     module: { path: absolute, sha256: createHash('sha256').update(source).digest('hex') },
     warnings,
   };
+}
+
+/** Validates an object that a user supplied in place of a file. `source` says where it was supplied. */
+export function validateObject<T>(
+  value: unknown,
+  source: string,
+  kind: string,
+  members: Members,
+): Loaded<T> {
+  if (!isObject(value))
+    throw new UserError(
+      `${source}: a ${kind} must be a name, a path or an object, but this is ${typeof value === 'function' ? 'a function' : JSON.stringify(value)}.`,
+      `A ${kind} has at least: ${listRequired(members).join(', ')}.`,
+    );
+  const warnings = validateMembers(value, members, source, kind);
+  return { value: value as T, module: undefined, warnings };
 }
 
 async function importDefault(absolute: string, path: string, kind: string): Promise<object> {

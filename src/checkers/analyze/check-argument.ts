@@ -1,6 +1,6 @@
 /** Implements `hermes check`: locates the given histories and checks each one in a worker thread. */
 import { availableParallelism } from 'node:os';
-import { basename, relative, resolve } from 'node:path';
+import { basename, relative } from 'node:path';
 import { mapConcurrently } from '../../base/in-order.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -59,7 +59,7 @@ export async function checkArgument(
   const ofHistory = await (checker === undefined ? checkFile(job, limits) : checker.check(job));
   const { verdict } = ofHistory;
   rejectInapplicableFlags(job, ofHistory, displayPath(path));
-  const isHistoryNamed = argument !== undefined && resolve(argument) === path;
+  const isHistoryNamed = argument !== undefined && basename(argument) === basename(path);
   const result = await addRunFindings(ofHistory, location.run, isHistoryNamed);
   const file = location.pipe ?? path;
   const command = `hermes check ${file === '/dev/stdin' ? '-' : shellQuote(file)}`;

@@ -2,12 +2,11 @@
  * The general pipeline for checking a file. It represents events as objects and supports all checkers and models,
  * including custom ones.
  */
-import { needsRawValues, requestedCheckers } from '../check-names.ts';
+import { isCustomName, needsRawValues, requestedCheckers } from '../check-names.ts';
 import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import { inferModel } from '../models/infer.ts';
 import { OPERATIONS } from '../models/models.ts';
-import { runCustomChecker } from '../custom-code.ts';
 import type { Verdict } from '../verdict.ts';
 import type { CheckSettings } from '../walk-anomaly.ts';
 import { didYouMean } from '../../base/nearest.ts';
@@ -26,10 +25,9 @@ import { addPossibleStates } from './possible-states.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
 import { chooseCheck, chooseZero, forModel } from './plausible-checks.ts';
 import { type Reading, checkReadings } from './reading.ts';
-import { determinize } from '../models/nondeterministic.ts';
 import { describeReading, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
-import { isPath, loadChecker, loadModel, locateException } from './user-modules.ts';
+import { isPath, loadCustomChecks, locateException } from './user-modules.ts';
 import { surveyEvents } from '../../history/survey.ts';
 
 /** Checks every plausible reading of the history. Throws a `UserError` for invalid input. */
@@ -53,7 +51,9 @@ async function checkReading(
   // An anomaly under one of several readings must not become the verdict if the check then reaches its time limit.
   const onProgress: OnProgress = ({ found, ...progress }) =>
     report({ ...progress, ...(found && reading.choices.size === 0 && { found }) });
-  const custom = await Promise.all((job.customCheckers ?? []).map(loadChecker));
+  const custom = await Promise.all(
+    (job.customCheckers ?? []).map((path) => loadCustomChecks(path, 'checker')),
+  );
   const logVerdicts =
     request.logPatterns === undefined
       ? []
@@ -66,15 +66,10 @@ async function checkReading(
     verdictOnly,
     onProgress,
     locateException,
+    customCheckers: custom.flatMap(({ customCheckers }) => customCheckers),
     independent: { yes: true, no: false, auto: undefined }[job.independent ?? 'auto'],
   };
-  const builtInVerdicts =
-    request.checkers?.length === 0 ? [] : [checkHistory(history, checkRequest)];
-  const combinedVerdict = joinVerdicts([
-    ...builtInVerdicts,
-    ...custom.map(({ value }) => runCustomChecker(value, history, request.limits, locateException)),
-    ...logVerdicts,
-  ]);
+  const combinedVerdict = joinVerdicts([checkHistory(history, checkRequest), ...logVerdicts]);
   const checkMs = performance.now() - startTime;
   const verdict =
     verdictOnly === true
@@ -82,7 +77,7 @@ async function checkReading(
       : addPossibleStates(combinedVerdict, history, checkSettings);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
-    notes: [...notes, ...custom.flatMap(({ warnings = [] }) => warnings)],
+    notes: [...notes, ...custom.flatMap(({ warnings }) => warnings)],
     reading: summary,
     shown: selectEvidence(history, verdict),
   };
@@ -311,10 +306,11 @@ async function chooseModel(
   checkers: readonly string[] = MODEL_BASED_CHECKERS,
 ): Promise<{ model?: CheckRequest['model']; notes: readonly string[] }> {
   if (flag !== undefined && isPath(flag)) {
-    const { value, warnings = [] } = await loadModel(flag);
-    return { model: determinize(value), notes: warnings };
+    const { model, warnings } = await loadCustomChecks(flag, 'model');
+    return { model, notes: warnings };
   }
-  if (history.events.length === 0) return { notes: [] };
+  if (history.events.length === 0 || (flag === undefined && isCustomName(history.header.model)))
+    return { notes: [] };
   if (flag === undefined && !checkers.some((name) => MODEL_BASED_CHECKERS.includes(name)))
     return { notes: [] };
   const inference = inferModel(history.events, flag ?? history.header.model);

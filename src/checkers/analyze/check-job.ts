@@ -3,7 +3,7 @@
  * other models are loaded lazily.
  */
 import { basename } from 'node:path';
-import { DEFAULT_CHECKERS } from '../check-names.ts';
+import { DEFAULT_CHECKERS, hasCustomChecks } from '../check-names.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readEvents, readColumnar } from '../../history/columnar/read-columnar.ts';
@@ -77,6 +77,7 @@ async function checkFast(
     onRead: (read, of) => onProgress({ done: 0, of: 0, read: read / of }),
   });
   if (history === undefined) decline(reason);
+  if (hasCustomChecks(history.header)) decline('the run used a custom checker or model');
   const { txns } = history;
   return txns === undefined ? registerCheck.finish(history) : checkTransactions(job, history, txns);
 }

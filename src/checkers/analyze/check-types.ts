@@ -13,7 +13,10 @@ export type Assumptions = Readonly<Record<string, string>>;
 export interface CheckJob {
   readonly path: string;
   /** The options of the check. They must not contain functions, because they are cloned into a worker thread. */
-  readonly request: Omit<CheckRequest, 'model' | 'onProgress' | 'locateException'> & {
+  readonly request: Omit<
+    CheckRequest,
+    'model' | 'customCheckers' | 'onProgress' | 'locateException'
+  > & {
     /** Regular expressions that must not match any line of the node logs stored with the history. */
     readonly logPatterns?: readonly string[] | undefined;
   };

@@ -2,11 +2,16 @@
 import { readFile } from 'node:fs/promises';
 import { given } from '../../base/given.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { hasCustomChecks } from '../check-names.ts';
+import { isSkipped } from '../custom-checks.ts';
 import type { UnknownReason, Verdict } from '../verdict.ts';
 import type { CheckResult } from './check-types.ts';
 import type { VerdictDocument } from './verdict-document.ts';
 
-type StoredVerdict = Partial<Pick<VerdictDocument, 'anomalies' | 'reason' | 'why'>>;
+type StoredVerdict = Partial<
+  Pick<VerdictDocument, 'anomalies' | 'evidence' | 'properties' | 'reason' | 'why'>
+>;
 
 /** No check of the history can find these anomalies again. */
 const RUN_ANOMALIES: ReadonlySet<string> = new Set([
@@ -41,28 +46,45 @@ export async function addRunFindings(
   isHistoryNamed: boolean,
 ): Promise<CheckResult> {
   if (run === undefined) return result;
-  const verdict = combine(result.verdict, await readStoredVerdict(run.results));
+  const stored = await readStoredVerdict(run.results);
+  // The user may have fixed a custom check since it crashed.
+  if (stored.reason === 'crashed-check' && hasCustomChecks(result.shown.header)) return result;
+  const verdict = combine(result.verdict, stored);
   if (verdict === result.verdict) return result;
   const note = isHistoryNamed
-    ? `the run was ${verdict.valid === false ? 'invalid' : 'unknown'} for a reason outside its history; check its directory to see it`
+    ? `the run was ${verdict.valid === false ? 'invalid' : 'unknown'} for a reason that this check cannot find; check its directory to see it`
     : `this verdict includes the findings in results.json; name history.jsonl to check only the history`;
-  return { ...result, ...(!isHistoryNamed && { verdict }), notes: [...result.notes, note] };
+  const notes = [...result.notes, note];
+  if (isHistoryNamed) return { ...result, notes };
+  const events = [...result.shown.events, ...(stored.evidence ?? [])];
+  return { ...result, verdict, notes, shown: { ...result.shown, events: sortUnique(events) } };
+}
+
+function sortUnique(events: readonly HistoryEvent[]): HistoryEvent[] {
+  const byIndex = new Map(events.map((event) => [event.index, event]));
+  return [...byIndex.values()].toSorted((a, b) => a.index - b.index);
 }
 
 /** Returns `verdict` itself if the stored one adds nothing to it. */
-function combine(verdict: Verdict, { anomalies = [], reason, why = '' }: StoredVerdict): Verdict {
-  const { checker, operations, keys, checkMs, workers, consistency, properties } = verdict;
+function combine(verdict: Verdict, stored: StoredVerdict): Verdict {
+  const { anomalies = [], reason, why = '' } = stored;
+  const { checker, operations, keys, checkMs, workers, consistency } = verdict;
+  const properties = verdict.properties?.flatMap((each) =>
+    isSkipped(each) ? (stored.properties?.find(({ name }) => name === each.name) ?? []) : each,
+  );
   const base = {
     checker,
     operations,
     keys,
     ...given({ checkMs, workers, consistency, properties }),
   };
-  const ofRun = anomalies.filter(({ type }) => RUN_ANOMALIES.has(type));
-  if (ofRun.length > 0) {
-    const ofHistory = verdict.valid === false ? verdict.anomalies : [];
-    return { ...base, valid: false, anomalies: [...ofHistory, ...ofRun] };
-  }
+  const ofHistory = verdict.valid === false ? verdict.anomalies : [];
+  const hasSkipped = verdict.properties?.some(isSkipped) === true;
+  const ofRun = anomalies.filter(
+    ({ type }) =>
+      RUN_ANOMALIES.has(type) || (hasSkipped && !ofHistory.some((found) => found.type === type)),
+  );
+  if (ofRun.length > 0) return { ...base, valid: false, anomalies: [...ofHistory, ...ofRun] };
   if (reason === undefined || CHECK_REASONS.has(reason)) return verdict;
   if (verdict.valid === false && !EXCUSES.has(reason)) return verdict;
   return { ...base, valid: 'unknown', reason, why };

@@ -10,7 +10,13 @@ import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { isTxnKind } from '../../history/columnar/txns.ts';
-import { DEFAULT_CHECKERS, LINEARIZABLE_UPDATES, requestedCheckers } from '../check-names.ts';
+import {
+  DEFAULT_CHECKERS,
+  isCustomName,
+  LINEARIZABLE_UPDATES,
+  toDisplayName,
+  requestedCheckers,
+} from '../check-names.ts';
 import { requestedModels } from '../elle/models.ts';
 import { isModelName, kindOfModel } from '../models/models.ts';
 import { OnlineKeys } from './online-keys.ts';
@@ -37,7 +43,8 @@ export class OnlineChecker {
     const checkers: readonly string[] = requestedCheckers(header) ?? DEFAULT_CHECKERS;
     this.#checks = checkers.flatMap((check) => {
       const onlineCheck = createOnlineCheck(check, header);
-      if (typeof onlineCheck === 'string') this.#deferred.push({ what: check, why: onlineCheck });
+      if (typeof onlineCheck === 'string')
+        this.#deferred.push({ what: toDisplayName(check), why: onlineCheck });
       return onlineCheck === undefined || typeof onlineCheck === 'string' ? [] : [onlineCheck];
     });
   }
@@ -112,6 +119,7 @@ function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | 
     return 'checking requires the whole history';
   if (isTransactional) return undefined;
   const Keys = check === 'linearizable' ? OnlineKeys : OnlineUpdates;
+  if (isCustomName(model)) return 'a custom model is checked only on the whole history';
   if (model === undefined) return new Keys('register', initial);
   return isModelName(model) ? new Keys(kindOfModel(model), initial) : `unknown model "${model}"`;
 }

@@ -4,6 +4,7 @@
  */
 import type { NodeName, Op, OpName, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
+import type { Checker, Model, NondeterministicModel } from '../../checkers/checker.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Adapter } from './adapter.ts';
 
@@ -37,9 +38,10 @@ export interface Workload<S = unknown> {
   /** The version of the generator. Plans store it, so that a changed workload can replay older plans unchanged. */
   readonly revision?: number;
   readonly needs: readonly OpName[];
-  readonly checks: readonly CheckName[];
-  /** The model of a single key, as accepted by `--model`. */
-  readonly model?: string;
+  /** The checkers: built-in names, objects, or paths that are relative to the workload's file. */
+  readonly checks: readonly (CheckName | Checker)[];
+  /** The model, in the same three forms. It describes a single key unless it has a `partition`. */
+  readonly model?: string | Model | NondeterministicModel;
   readonly initial?: Value;
   /** The width in bytes of each element appended to a key. */
   readonly elementBytes?: number;

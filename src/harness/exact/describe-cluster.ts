@@ -30,7 +30,8 @@ export async function describeCluster(plan: Plan, setup: TestSetup): Promise<Des
   const root = realpathSync(await packageRoot());
   const programs = listPrograms(plan, setup);
   const own = [plan.target?.path, plan.workload.module, plan.client, plan.build?.path];
-  const inferred = [...own, ...needs.map(findProgram), ...programs.flatMap(listPaths)]
+  const checks = plan.checkFiles?.map(({ path }) => path) ?? [];
+  const inferred = [...own, ...checks, ...needs.map(findProgram), ...programs.flatMap(listPaths)]
     .flatMap((path) => (path && isAbsolute(path) && isFile(path) ? path : []))
     .filter((path) => path !== process.execPath && !path.startsWith(`${root}/dist/`));
   const { paths, variables } = collectUserFiles([...inferred, ...(plan.exact?.files ?? [])], root);

@@ -117,7 +117,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ revision: subject.revision }),
     ...expectations,
     checks: listChecks(expectations, workload),
-    ...given({ caveat: planCaveat(request, context, faults) }),
+    ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),

@@ -2,22 +2,19 @@
 import type { Members } from '../../base/modules/members.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
-import { CHECKER_NAMES } from '../../checkers/check-names.ts';
-import { MODEL_NAMES } from '../../checkers/models/models.ts';
-import { TXN_KINDS } from '../../history/columnar/txns.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Target } from '../target.ts';
 
 export const WORKLOAD_MEMBERS: Members<Workload> = {
   name: 'string',
   needs: 'strings',
-  checks: 'strings',
+  checks: 'list',
   mix: 'numbers',
   init: 'function',
   next: 'function',
   about: 'string?',
   revision: 'number?',
-  model: 'string?',
+  model: 'value?',
   initial: 'value?',
   elementBytes: 'number?',
   numbered: 'boolean?',
@@ -71,12 +68,6 @@ export const TARGET_MEMBERS: Members<Target> = {
   survives: 'object?',
   knobs: 'function?',
 };
-
-/** Throws a `UserError` if a workload names an unknown checker or model. */
-export function validateChecks({ checks, model }: Workload, source: string): void {
-  for (const name of checks) requireName('checker', name, CHECKER_NAMES, source);
-  if (model !== undefined) requireName('model', model, [...MODEL_NAMES, ...TXN_KINDS], source);
-}
 
 export function requireName(
   what: string,

@@ -45,6 +45,7 @@ export interface PlanContext {
   readonly workload: Workload;
   /** The file that defines a user's workload. */
   readonly module?: { readonly path: string; readonly sha256: string };
+  readonly checkFiles?: NonNullable<Plan['checkFiles']>;
   /** The user's nemeses, keyed by their `--nemesis` argument. */
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   /** The services of a Compose project. */

@@ -75,6 +75,7 @@ export function shardInfo(
     runtime: plan.runtime.split(' ')[0],
     hosts: plan.hosts !== undefined,
     target: plan.target?.sha256,
+    checkFiles: plan.checkFiles?.map(({ sha256 }) => sha256),
     build: plan.build?.sha256,
     upgrade: plan.upgrade?.sha256,
     client: plan.client !== undefined,

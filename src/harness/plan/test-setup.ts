@@ -197,6 +197,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
       usualNodes,
       failoverMs,
       module: workload.module,
+      checkFiles: workload.checkFiles,
       nodes: deployment.nodes,
       services: deployment.services,
       exact: deployment.exact,

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { loadNemesis, loadTarget, loadWorkload, WORKLOADS } from './user-modules.ts';
-import { loadChecker, loadModel } from '../../checkers/analyze/user-modules.ts';
+import { loadCustomChecks } from '../../checkers/analyze/user-modules.ts';
 
 const dir = testDirectory();
 
@@ -41,15 +41,19 @@ describe("a user's file", () => {
 
   test('reports the missing members of a model or checker', async () => {
     const model = (name: string, parts: string) =>
-      loadModel(file(`${name}.ts`, `export default { name: 'mine', ${parts} };`));
+      loadCustomChecks(file(`${name}.ts`, `export default { name: 'mine', ${parts} };`), 'model');
     const rest = 'step: () => undefined, key: String';
     await expect(model('start', rest)).rejects.toThrow(/start\.ts: the model has no "init"/);
     await expect(model('key', 'init: 0, step: () => 1')).rejects.toThrow(/no function key\(\)/);
-    expect((await model('nil', `init: null, ${rest}`)).value.init).toBeNull();
+    expect((await model('nil', `init: null, ${rest}`)).model?.init).toBeNull();
     const checker = file('named.ts', `export const checker = { name: 'x', check: () => 1 };`);
-    await expect(loadChecker(checker)).rejects.toThrow(/no default export that is a checker/);
+    await expect(loadCustomChecks(checker, 'checker')).rejects.toThrow(
+      /no default export that is a checker/,
+    );
     const empty = file('empty.ts', `export default { name: 'x' };`);
-    await expect(loadChecker(empty)).rejects.toThrow(/the checker has no function check\(\)/);
+    await expect(loadCustomChecks(empty, 'checker')).rejects.toThrow(
+      /the checker has no function check\(\)/,
+    );
   });
 
   test('reports a missing file', async () => {

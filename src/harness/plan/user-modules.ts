@@ -1,5 +1,5 @@
 /** Loads workloads, nemeses and targets by name or from a user's file. */
-import { extname, resolve } from 'node:path';
+import { dirname, extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -9,7 +9,8 @@ import type { Script } from '../sql/script.ts';
 import type { Target } from '../target.ts';
 import { isPath, type Loaded, loadFile } from '../../base/modules/user-module.ts';
 import { guardNemesis } from './guard-nemesis.ts';
-import { TARGET_MEMBERS, validateChecks, WORKLOAD_MEMBERS } from './module-members.ts';
+import { type CheckFiles, withLoadedChecks } from './workload-checks.ts';
+import { TARGET_MEMBERS, WORKLOAD_MEMBERS } from './module-members.ts';
 
 /** The built-in workloads, with the default first. */
 export const WORKLOADS: readonly string[] = [
@@ -48,7 +49,7 @@ export const TARGETS: readonly string[] = [
 ];
 
 /** `script` is the parsed file of a SQL workload. */
-export type LoadedWorkload = Loaded<Workload> & { readonly script?: Script };
+export type LoadedWorkload = Loaded<Workload> & CheckFiles & { readonly script?: Script };
 
 export async function loadWorkload(name: string): Promise<LoadedWorkload> {
   if (/\.sql$/i.test(name)) return (await import('../sql/sql-workload.ts')).loadSqlWorkload(name);
@@ -64,8 +65,7 @@ export async function loadWorkload(name: string): Promise<LoadedWorkload> {
     );
   }
   const loaded = await loadFile<Workload>(name, 'workload', WORKLOAD_MEMBERS);
-  validateChecks(loaded.value, name);
-  return loaded;
+  return withLoadedChecks(loaded, name, dirname(name));
 }
 
 /** Loads a target by name or path. The link proxy loads the same file in its own process to get the frame format. */

@@ -3,14 +3,15 @@
  * `results.json` and stops the system.
  */
 import { aborted } from '../../base/aborted.ts';
-import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
-import type { Anomaly, Limits, Verdict } from '../../checkers/verdict.ts';
+import { joinVerdicts } from '../../checkers/check.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { History } from '../../history/event.ts';
 import type { System } from '../target.ts';
 import type { BestEffort } from './best-effort.ts';
-import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
+import type { CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
+import { checkRecording } from './check-recording.ts';
 import type { RunnerOptions } from './runner.ts';
 import type { RunRecord } from './run-record.ts';
 import {
@@ -198,7 +199,7 @@ async function conclude(
       () => options.shared?.release().then(() => undefined) ?? system?.stop(),
     );
   const earlyStop = options.keep === 'never' ? stop() : undefined;
-  const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
+  const checked = await Promise.race([checkRecording(recorded, run), aborted(options.abort)]);
   const historyVerdict =
     checked.valid === false && explained !== undefined
       ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
@@ -320,23 +321,6 @@ async function writeRun(
   await write('results', () => `${JSON.stringify(results(), null, 2)}\n`);
   return results();
 }
-
-/** Checks the history on disk, or the one in memory if the file is incomplete. */
-async function check({ history, complete, attempts }: Recording, run: Run): Promise<Verdict> {
-  const { directory, options } = run;
-  const result = complete
-    ? await attempts.try('reading the history back', () =>
-        (options.shared?.checkFile ?? checkFile)(
-          { path: directory.history, request: {} },
-          options.check,
-        ),
-      )
-    : undefined;
-  return result?.verdict ?? checkHistory(history, { limits: IN_MEMORY });
-}
-
-/** The limits for an in-process check, which has no worker that could be terminated. */
-const IN_MEMORY: Limits = { steps: 5_000_000 };
 
 async function keep(system: System): Promise<void> {
   if ('keep' in system && typeof system.keep === 'function')

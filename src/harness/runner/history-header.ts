@@ -1,5 +1,10 @@
 /** Builds the first line of a history, which lets a checker work without the plan. */
-import { LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
+import {
+  isCustomName,
+  LINEARIZABLE_UPDATES,
+  toDisplayName,
+  toHeaderName,
+} from '../../checkers/check-names.ts';
 import { implies, isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -19,8 +24,9 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
  */
 function selectChecks(
   { mode, expect }: Pick<Plan, 'mode' | 'expect'>,
-  { checks, needs, model }: Workload,
+  { checks: declared, needs, model }: Workload,
 ): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
+  const checks = declared.map(toHeaderName);
   const expected = expect ?? mode?.promises;
   if (expected === undefined) return { checks };
   const models = expected.filter(isConsistencyModel);
@@ -30,6 +36,8 @@ function selectChecks(
   const remaining = checks.filter((name) => !STALE_READ_CHECKERS.has(name));
   const promised = expected.filter((name) => !isConsistencyModel(name));
   if (expect !== undefined) return { checks: [...new Set([...promised, ...remaining])] };
+  // Only the workload's own checkers know what its reads mean.
+  if (checks.some(isCustomName) && remaining.length === checks.length) return { checks };
   const hasReads = needs.includes('read');
   // Stale reads cannot affect a workload without reads, so it keeps its only check.
   if (!hasReads && remaining.every((name) => name === 'stats')) return { checks };
@@ -47,7 +55,7 @@ export function listChecks(plan: Pick<Plan, 'mode' | 'expect'>, workload: Worklo
   const { checks = [], consistencyModels = ['strict-serializable'] } = selectChecks(plan, workload);
   return checks
     .filter((name) => name !== 'stats')
-    .flatMap((name) => (name === 'elle' ? consistencyModels : name));
+    .flatMap((name) => (name === 'elle' ? consistencyModels : toDisplayName(name)));
 }
 
 /** Whether the workload checks something under these guarantees, and nothing beyond them. */
@@ -89,7 +97,7 @@ export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader,
     ...checks,
     // Only the final reads wait for replication. A workload with its own final operations may not mark them.
     ...(needsReplicationWait(checks) && workload.final === undefined && { finalReads: true }),
-    ...given({ model, initial, elementBytes }),
+    ...given({ model: model && toHeaderName(model), initial, elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),
     seed: plan.seed,

@@ -135,7 +135,8 @@ function passes(exchanges: readonly Exchange[], node: NodeName, header: HistoryH
     recorder.complete(recorder.invoke(0, { f, key, value }, node), outcome);
   }
   const verdict = checkHistory(recorder.history, { verdictOnly: true });
-  return verdict.valid === 'unknown' ? verdict.reason === 'nothing-to-check' : verdict.valid;
+  if (verdict.valid !== 'unknown') return verdict.valid;
+  return verdict.reason === 'nothing-to-check' || verdict.reason === 'skipped-check';
 }
 
 function getReturnValue({ f }: Op, outcome: Extract<Outcome, { type: 'ok' }>): Value | undefined {

@@ -14,6 +14,7 @@ import type { WorldConfig } from '../sim/world-config.ts';
 import type { System } from '../../harness/target.ts';
 import { Runner } from '../../harness/runner/runner.ts';
 import type { RunRecord } from '../../harness/runner/run-record.ts';
+import { getCustomChecks } from '../../checkers/custom-checks.ts';
 import { buildHeader } from '../../harness/runner/history-header.ts';
 import { decideRunVerdict, mustServe } from '../../harness/runner/run-verdict.ts';
 import { logVerdicts, compilePatterns } from '../../checkers/analyze/log-patterns.ts';
@@ -94,7 +95,7 @@ export async function simulatePlan(
     runRecord,
     history,
     verdict: decideRunVerdict(
-      joinVerdicts([checkIfEnabled(history, options), ...logs]),
+      joinVerdicts([checkIfEnabled(history, workload, options), ...logs]),
       runRecord,
       {
         allowMissingFaults: options.allowMissingFaults ?? true,
@@ -139,8 +140,10 @@ async function runUntilAborted(
 
 function checkIfEnabled(
   history: History,
+  workload: Workload,
   { check = true, limits = LIMITS }: SimulateOptions,
 ): Verdict {
-  if (check) return checkHistory(history, { limits, verdictOnly: true });
+  if (check)
+    return checkHistory(history, { ...getCustomChecks(workload), limits, verdictOnly: true });
   return { valid: true, checker: 'none', operations: 0, keys: 0 };
 }

@@ -5,14 +5,12 @@ export function isPath(word: string): boolean {
   return /\.[cm]?[jt]s$/.test(word);
 }
 
-export async function loadModel(path: string): Promise<never> {
+export async function loadCustomChecks(path: string): Promise<never> {
   throw new UserError(
     `Cannot load ${path}: this page does not run user code.`,
     'Use hermes check to load models and checkers from files.',
   );
 }
-
-export { loadModel as loadChecker };
 
 /** The playground runs no code of a user. */
 export function locateException(): undefined {}
