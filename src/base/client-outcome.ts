@@ -8,12 +8,18 @@ import { Definite, type Op, type Outcome, type Value } from './operation.ts';
 /** The operations whose response carries no information. */
 const NO_RESULT_OPERATIONS: ReadonlySet<string> = new Set(['write', 'cas']);
 
+const OUTCOME_MEMBERS: ReadonlySet<string> = new Set(['value', 'result', 'error', 'observed']);
+
 /**
  * Converts a client's response to an outcome. An outcome is returned unchanged, and a bare value means `ok`. The value
  * becomes `value` for a read or transaction, and `result` otherwise (for example, the sum for `add`).
  */
 export function outcomeFromResponse(op: Op, response: Outcome | Value | void): Outcome {
-  if (isOutcome(response)) return response;
+  return isOutcome(response) ? response : outcomeFromValue(op, response);
+}
+
+/** Returns the outcome of an operation that succeeded with this return value. */
+export function outcomeFromValue(op: Op, response: Value | void): Outcome {
   if (op.f === 'read' || op.f === 'txn') return { type: 'ok', value: response ?? null };
   if (response === undefined || NO_RESULT_OPERATIONS.has(op.f))
     return { type: 'ok', value: op.value };
@@ -37,5 +43,8 @@ export function outcomeFromError(op: Op, thrown: unknown): Outcome {
 function isOutcome(response: Outcome | Value | void): response is Outcome {
   // Check the value of `type`, because other objects, such as the `Response` of `fetch`, also have that property.
   const type = (response as { readonly type?: unknown } | null | undefined)?.type;
-  return type === 'ok' || type === 'fail' || type === 'info';
+  if (type !== 'ok' && type !== 'fail' && type !== 'info') return false;
+  // A user's document may have such a type too, as in `{ type: 'info', text }`.
+  const others = Object.keys(response as object).filter((name) => name !== 'type');
+  return others.length === 0 || others.some((name) => OUTCOME_MEMBERS.has(name));
 }

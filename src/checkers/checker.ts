@@ -1,4 +1,4 @@
-import type { Op, Outcome } from '../base/operation.ts';
+import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { History } from '../history/event.ts';
 import type { Anomaly, Limits } from './verdict.ts';
 
@@ -12,33 +12,33 @@ export type CheckerResult =
  * A checker must be pure and must return a result for any history, even a malformed one. Its limits are in steps and
  * bytes, never in seconds.
  */
-export interface Checker {
+export interface Checker<V = Value> {
   readonly name: string;
-  check(history: History, limits?: Limits): CheckerResult;
+  check(history: History<V>, limits?: Limits): CheckerResult;
 }
 
 /** A sequential specification, either built in or loaded from a module with `--model ./mine.ts`. */
-export interface Model<S = unknown> {
+export interface Model<S = unknown, V = Value> {
   readonly name: string;
   readonly init: S;
   /** Returns the state after `op`, or undefined if the operation cannot produce `result` in this state. */
-  step(s: S, op: Op, result: Outcome): S | undefined;
+  step(s: S, op: Op<V>, result: Outcome<V>): S | undefined;
   /** Returns a key that identifies the state. States with equal keys must behave identically. */
   key(s: S): string | number;
   /**
    * Returns the name of the independent partition that the operation belongs to, or undefined to disable partitioning.
    */
-  partition?(op: Op): string | undefined;
+  partition?(op: Op<V>): string | undefined;
   /**
    * Returns the properties of an operation and its result that hold in every state, such as being read-only.
    * Implementing it only speeds up the search.
    */
-  traits?(op: Op, result: Outcome): Traits;
+  traits?(op: Op<V>, result: Outcome<V>): Traits;
   /**
    * Returns false only if the operation cannot be legal in this state or any later one. Implementing it only speeds up
    * the search.
    */
-  viable?(s: S, op: Op, result: Outcome): boolean;
+  viable?(s: S, op: Op<V>, result: Outcome<V>): boolean;
   /**
    * Use `late` if the order of concurrent operations only becomes visible much later, as in a stack or priority queue.
    * Such a model is searched depth-first. This is only an optimization, and defaults to `early`.
@@ -52,13 +52,13 @@ export interface Model<S = unknown> {
 }
 
 /** A specification in which an operation can lead to several states, such as a write that may or may not persist. */
-export interface NondeterministicModel<S = unknown> extends Pick<
-  Model<S>,
+export interface NondeterministicModel<S = unknown, V = Value> extends Pick<
+  Model<S, V>,
   'name' | 'init' | 'key' | 'partition'
 > {
   readonly nondeterministic: true;
   /** Returns the possible states after `op`, or none if the operation cannot produce `result` in this state. */
-  step(s: S, op: Op, result: Outcome): readonly S[];
+  step(s: S, op: Op<V>, result: Outcome<V>): readonly S[];
 }
 
 export interface Foresight<S> {

@@ -1,6 +1,8 @@
 /** The public functions for checking a history from a test. */
-import type { Value } from '../base/operation.ts';
-import type { History } from '../history/event.ts';
+import { given } from '../base/given.ts';
+import { copySorted } from '../base/json.ts';
+import type { Json, Value } from '../base/operation.ts';
+import type { History, HistoryEvent } from '../history/event.ts';
 import { checkHistory } from './check.ts';
 import type { Model, NondeterministicModel } from './checker.ts';
 import type { TransactionsRequest } from './elle/check-transactions.ts';
@@ -17,7 +19,7 @@ export interface CheckLinearizableOptions extends Limits, Interpretation {
    * The initial value of every key for a built-in model. Defaults to the one in the history's header, or else to
    * absent.
    */
-  readonly init?: Value;
+  readonly init?: Value | Json;
   /**
    * For a custom model without `partition`, whether it describes each key (true) or all keys together (false). By
    * default it describes all keys, but the verdict is unknown if only that makes the history invalid and the model never
@@ -30,21 +32,21 @@ export interface CheckLinearizableOptions extends Limits, Interpretation {
  * Checks a history for linearizability. A built-in model is checked per key with the fastest applicable algorithm, and
  * a custom model is split by its `partition`. Never throws: a check that crashes yields `unknown`.
  */
-export function checkLinearizable(
-  history: History,
-  model: ModelName | Model | NondeterministicModel,
+export function checkLinearizable<V = Value>(
+  history: History<V> | History,
+  model: ModelName | Model<unknown, V> | NondeterministicModel<unknown, V>,
   options: CheckLinearizableOptions = {},
 ): Verdict {
   const { init: initial, nilRead, failedCas, independent, ...limits } = options;
   const request = {
-    model: typeof model === 'object' ? determinize(model) : model,
-    initial,
+    model: typeof model === 'object' ? determinize(model as Model) : model,
+    initial: copySorted(initial) as Value | undefined,
     nilRead,
     failedCas,
     independent,
     limits,
   };
-  return checkHistory(history, { checkers: ['linearizable'], ...request });
+  return checkHistory(withSortedValues(history), { checkers: ['linearizable'], ...request });
 }
 
 export interface CheckTransactionsOptions
@@ -60,9 +62,12 @@ export interface CheckTransactionsOptions
  * that proves or refutes each model. An unsupported model yields `unknown`. `steps` limits that search, and the
  * check never throws.
  */
-export function checkTransactions(history: History, options: CheckTransactionsOptions): Verdict {
+export function checkTransactions(
+  history: History<unknown>,
+  options: CheckTransactionsOptions,
+): Verdict {
   const { models, kind, keyAssumptions, ...limits } = options;
-  return checkHistory(history, {
+  return checkHistory(withSortedValues(history), {
     checkers: ['elle'],
     consistencyModels: models,
     ...(kind !== undefined && { model: kind }),
@@ -76,9 +81,26 @@ export function checkTransactions(history: History, options: CheckTransactionsOp
  * `long-fork` and `session-guarantees`. The worst verdict wins, and an unrecognized name yields `unknown`. It makes one
  * pass per property and never throws.
  */
-export function checkProperties(history: History, names: readonly string[]): Verdict {
+export function checkProperties(history: History<unknown>, names: readonly string[]): Verdict {
   const unknownName = names.find((name) => findProperty(name) === undefined);
   return unknownName === undefined
-    ? checkHistory(history, { checkers: names })
+    ? checkHistory(withSortedValues(history), { checkers: names })
     : unknownVerdict('not-applicable', `Unknown property "${unknownName}".`);
+}
+
+/** A history that was built by hand has not passed through the recorder, which sorts the members of objects. */
+function withSortedValues(history: History<unknown>): History {
+  const { header, events } = history as History;
+  const sort = (event: HistoryEvent): HistoryEvent => {
+    const { value, result, observed } = event;
+    if (![value, result, observed].some(containsObject)) return event;
+    return { ...event, ...copySorted(given({ value, result, observed })) };
+  };
+  return { ...history, header: copySorted(header), events: events.map(sort) };
+}
+
+function containsObject(value: unknown): boolean {
+  return Array.isArray(value)
+    ? value.some(containsObject)
+    : typeof value === 'object' && value !== null;
 }

@@ -146,13 +146,13 @@ export interface Responses {
 }
 
 /** A connection to one node. hermes invokes one operation on it at a time. */
-export interface Client {
+export interface Client<V = Value> {
   /**
    * Performs one operation, without retrying it. Returning means that it took effect; `Responses` lists what to
    * return for each operation. Throw `Definite` if it certainly did not take effect. Any other error leaves it
    * indeterminate, and hermes then replaces the client.
    */
-  invoke(op: Op, signal: AbortSignal): Promise<Outcome | Value | void>;
+  invoke(op: Op<V>, signal: AbortSignal): Promise<Outcome<V> | V | void>;
   close(): Promise<void>;
   /** Resolves when the connection is lost. Without it, hermes notices the loss only at the next operation. */
   readonly closed?: Promise<void>;
@@ -175,7 +175,7 @@ export interface NeededProgram {
  * Describes a system under test: how to start its nodes, connect to them and run operations. A file passed to
  * `--target` must export one as its default.
  */
-export interface Target {
+export interface Target<V = Value> {
   readonly name: string;
   readonly operations: readonly OpName[];
   /** The executables that the target needs. The first is the system's server, which `--bin` overrides. */
@@ -193,9 +193,9 @@ export interface Target {
    */
   readonly modes?: readonly Mode[];
   /** Returns the target configured for a mode. Omit it if the target is the same in every mode. */
-  inMode?(name: string): Target;
+  inMode?(name: string): Target<V>;
   /** Returns the target for a run that invokes only these operations, so that `setup` requires no more than they do. */
-  forOperations?(operations: readonly OpName[]): Target;
+  forOperations?(operations: readonly OpName[]): Target<V>;
   /**
    * Returns the command that starts a node. Omit it for a system that is already running at `--address`, in which case
    * no faults can be injected.
@@ -224,7 +224,7 @@ export interface Target {
   readonly isolatesRuns?: boolean;
   /** Patterns of log lines that indicate a panic. They replace the default patterns for Go, Rust, the JVM and C. */
   readonly panicPatterns?: readonly RegExp[];
-  connect(node: NodeInfo, signal: AbortSignal): Promise<Client>;
+  connect(node: NodeInfo, signal: AbortSignal): Promise<Client<V>>;
   status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
   leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;
   /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
@@ -245,7 +245,11 @@ export interface Target {
    * Reads the node's own copy of a key without consulting other nodes. The value is `null` for an absent key. At the
    * end of a run, hermes waits until every node shows the final write and then compares their copies.
    */
-  peek?(node: NodeInfo, key: number, signal: AbortSignal): Promise<Peek | Pick<Peek, 'value'>>;
+  peek?(
+    node: NodeInfo,
+    key: number,
+    signal: AbortSignal,
+  ): Promise<Peek<V> | Pick<Peek<V>, 'value'>>;
   /** Lets the target run a user's SQL file as its workload. */
   readonly sql?: SqlAccess<NodeInfo> | undefined;
   /** The operations that change the membership at run time. Omit it if the membership is fixed. */
@@ -313,8 +317,8 @@ export interface ProgramFaults {
 }
 
 /** One replica's local copy of a key. hermes compares the copies at the end of a run. */
-export interface Peek {
-  readonly value: Value;
+export interface Peek<V = Value> {
+  readonly value: V;
   /** The timestamp of the value in the replica's own notation, or null if the system has no timestamps. */
   readonly ts: string | null;
   /** The protocol state of the key, such as `V` (valid) or `I` (invalid) in Hermes. */

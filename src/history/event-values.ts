@@ -1,15 +1,16 @@
 /** Defines which values the fields of an event may have. */
+import { VALUE_DEPTH_MAX } from '../base/json.ts';
 import type { Value } from '../base/operation.ts';
 import { isObject } from './formats/flatten.ts';
 
 /** The values that `isValue` accepts, for error messages. */
 export const VALUE_TYPES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';
 
-/** The maximum nesting depth of a value, which protects recursive code from stack overflows. */
-const VALUE_DEPTH_MAX = 32;
+/** The values that `isJson` accepts. */
+export const JSON_TYPES = `JSON with numbers up to 2^53 and at most ${VALUE_DEPTH_MAX} levels`;
 
 /**
- * Returns whether `x` can be the value of an event: null, a number up to 2^53, a string, base64 bytes, or a list of
+ * Returns whether `x` can be the value of an event without a header or on the fast path: null, a number up to 2^53, a string, base64 bytes, or a list of
  * these.
  */
 export function isValue(x: unknown, depth = 0): x is Value {
@@ -21,6 +22,12 @@ export function isValue(x: unknown, depth = 0): x is Value {
     return true;
   }
   return isObject(x) && typeof x['b64'] === 'string' && Object.keys(x).length === 1;
+}
+
+/** Returns whether a parsed field can be the value of an event in a history with a header. */
+export function isJson(x: unknown, depth = 0): boolean {
+  if (typeof x !== 'object' || x === null) return typeof x === 'boolean' || isValue(x);
+  return depth < VALUE_DEPTH_MAX && Object.values(x).every((item) => isJson(item, depth + 1));
 }
 
 /** Describes the content of a field for an error message. */

@@ -10,24 +10,24 @@ import type { NodeName, OpName, Value } from '../base/operation.ts';
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 /** The invocation or completion of one client operation. */
-export interface HistoryEvent {
+export interface HistoryEvent<V = Value> {
   /** The zero-based event index. Events appear in the file in index order. */
   readonly index: number;
   readonly process: number | string;
   readonly type: EventType;
   readonly f: OpName;
   readonly key?: number | string;
-  readonly value: Value;
+  readonly value: V;
   /**
    * In an `ok` event, what the operation returned in addition to `value`, such as the sum for `add` or the new length
    * for `append`.
    */
-  readonly result?: Value;
+  readonly result?: V;
   /**
    * In a failed cas, the value that the key held instead of the expected one. The failed cas then counts as a read of
    * that value.
    */
-  readonly observed?: Value;
+  readonly observed?: V;
   /** Marks a failed conditional update whose condition did not hold, as opposed to one that failed for any reason. */
   readonly mismatch?: true;
   /** In a history from another tool, the fields that are neither standard nor metadata, by their names in the file. */
@@ -109,10 +109,10 @@ export interface FinalSample {
   readonly time: number;
 }
 
-export interface History {
+export interface History<V = Value> {
   readonly header: HistoryHeader;
   /** The invocations and completions of client operations, in index order. */
-  readonly events: readonly HistoryEvent[];
+  readonly events: readonly HistoryEvent<V>[];
   readonly nemesis: readonly NemesisEvent[];
   /**
    * The final value of each key on each replica. This field is absent if the run was interrupted or another tool

@@ -2,6 +2,7 @@
  * Parses numbers without loss in every history format. Integers beyond 2^53 are kept as digit strings, so that 64-bit
  * IDs and timestamps stay exact.
  */
+import { withStringConversion } from '../base/json.ts';
 import { isTooDeep } from './bracket-scanner.ts';
 import { TOO_DEEP } from './limits.ts';
 
@@ -36,12 +37,6 @@ export function parseJson(text: string): unknown {
   if (isTooDeep(text)) throw new SyntaxError(TOO_DEEP);
   const mayHaveToString = text.includes('String"') || text.includes('\\u00');
   return LONG_NUMBER.test(text) || mayHaveToString ? JSON.parse(text, revive) : JSON.parse(text);
-}
-
-/** Ensures that `String` does not throw on a parsed object that has a field named `toString`. */
-export function withStringConversion<T extends object>(parsed: T): T {
-  if (!Object.hasOwn(parsed, 'toString')) return parsed;
-  return Object.defineProperty(parsed, Symbol.toPrimitive, { value: () => '[object Object]' });
 }
 
 function revive(_: string, value: unknown, context?: { readonly source?: string }): unknown {

@@ -2,6 +2,7 @@
  * Builds a history from one record per event, for every input format. The parser validates the fields and reports
  * errors with their line.
  */
+import { copySorted } from '../base/json.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
@@ -11,7 +12,7 @@ import type { LocatedRecord } from './normalize/untimed.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
 import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
-import { VALUE_TYPES, describeValue, isValue } from './event-values.ts';
+import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent } from './nemesis-records.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
@@ -282,9 +283,8 @@ export class HistoryParser implements RecordSink {
       this.#reject(
         `unsupported format version ${describeValue(json['hermes'])}; expected version 1.`,
       );
-    if ('initial' in json && !isValue(json['initial']))
-      this.#reject(`"initial" is ${describeValue(json['initial'])}; expected ${VALUE_TYPES}.`);
     this.#header = json as unknown as HistoryHeader;
+    this.#value(json, 'initial');
     this.#pairer.hasHeader = true;
   }
 
@@ -339,18 +339,23 @@ export class HistoryParser implements RecordSink {
 
   #values(json: Json): void {
     json['value'] ??= null;
-    this.#validate('value', json['value']);
-    this.#validate('result', json['result']);
-    this.#validate('observed', json['observed']);
+    this.#value(json, 'value');
+    this.#value(json, 'result');
+    this.#value(json, 'observed');
     if (json['key'] === null) delete json['key'];
     const { key } = json;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key))
       this.#reject(`"key" is ${describeValue(key)}; expected an integer or a string.`);
   }
 
-  #validate(field: string, value: unknown): void {
-    if (value !== undefined && !isValue(value))
-      this.#reject(`"${field}" is ${describeValue(value)}; expected ${VALUE_TYPES}.`);
+  /** Validates a field that holds a value. Without a header, objects and booleans have already been converted. */
+  #value(json: Json, field: string): void {
+    const value = json[field];
+    if (value === undefined || isValue(value)) return;
+    const expected = this.hasHeader ? JSON_TYPES : VALUE_TYPES;
+    if (!this.hasHeader || !isJson(value))
+      this.#reject(`"${field}" is ${describeValue(value)}; expected ${expected}.`);
+    json[field] = copySorted(value);
   }
 
   #sample(json: Json): FinalSample {

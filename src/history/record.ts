@@ -1,25 +1,26 @@
 /** Implements `record()`, which records a history from operations that a user's own test performs. */
-import { outcomeFromResponse, outcomeFromError } from '../base/client-outcome.ts';
+import { outcomeFromError, outcomeFromValue } from '../base/client-outcome.ts';
+import { findNonJson } from '../base/json.ts';
 import type { Op, Value } from '../base/operation.ts';
 import { getOrCreate } from '../base/get-or-create.ts';
 import type { History } from './event.ts';
 import { recordInMemory } from './recorder.ts';
 
-export interface Recording {
+export interface Recording<V = Value> {
   /**
    * Runs `f` as one operation of a client and records it. The return value of `f` becomes the value of a read, or the
    * result of any other operation. If `f` throws a `Definite`, the operation is recorded as failed. Any other error
    * makes it indeterminate, except that a read is recorded as failed. In both cases the error is rethrown. A client can
    * have only one pending operation; starting a second one throws a `TypeError`. After an indeterminate operation, the
-   * client continues with an unused process id.
+   * client continues with an unused process id. A value that is not JSON, such as a `Map`, throws a `TypeError`.
    */
-  run<T extends Value | void>(client: number, op: Op, f: () => Promise<T>): Promise<T>;
+  run<T>(client: number, op: Op<unknown>, f: () => Promise<T>): Promise<T>;
   /** The history so far, which grows as operations are recorded. */
-  readonly history: History;
+  readonly history: History<V>;
 }
 
 /** Creates an empty recording. Times are measured from this call with the monotonic clock of the process. */
-export function record(): Recording {
+export function record<V = Value>(): Recording<V> {
   const startedAt = process.hrtime.bigint();
   const recorder = recordInMemory({ nowNs: () => Number(process.hrtime.bigint() - startedAt) });
   /** Maps each client to its current process ID, which changes after an indeterminate operation. */
@@ -39,8 +40,9 @@ export function record(): Recording {
   };
 
   return {
-    history: recorder.history,
-    async run<T extends Value | void>(client: number, op: Op, f: () => Promise<T>): Promise<T> {
+    history: recorder.history as History<V>,
+    async run<T>(client: number, op: Op, f: () => Promise<T>): Promise<T> {
+      requireJson(op.value, `the value of ${op.f}`);
       if (busyClients.has(client))
         throw new TypeError(`client ${client} already has a pending operation`);
       busyClients.add(client);
@@ -48,7 +50,9 @@ export function record(): Recording {
       const invocation = recorder.invoke(processId, op);
       try {
         const response = await f();
-        recorder.complete(invocation, outcomeFromResponse(op, response as Value | undefined));
+        const outcome = outcomeFromValue(op, response as Value | undefined);
+        requireJson(outcome, `the result of ${op.f}`);
+        recorder.complete(invocation, outcome);
         return response;
       } catch (thrown) {
         const outcome = outcomeFromError(op, thrown);
@@ -60,4 +64,11 @@ export function record(): Recording {
       }
     },
   };
+}
+
+/** Such values would all have the same JSON text, so a wrong one could pass the check. */
+function requireJson(value: unknown, subject: string): void {
+  const nonJson = findNonJson(value);
+  if (nonJson !== undefined)
+    throw new TypeError(`${subject} must be JSON, but contains ${nonJson}`);
 }

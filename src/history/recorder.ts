@@ -4,8 +4,9 @@
  * Events receive an index and a timestamp when they are recorded, and are kept in memory for the check after the run.
  * They are serialized and written in batches, off the critical path of the operations. Batches are written
  * sequentially, so after a crash the file contains a prefix of the run. Every prefix is a well-formed history, in which
- * the pending operations are indeterminate.
+ * the pending operations are indeterminate. Values are copied, because their owner may change them afterwards.
  */
+import { copySorted } from '../base/json.ts';
 import type { NodeName, Op, Outcome, Value } from '../base/operation.ts';
 import type { UserError } from '../base/user-error.ts';
 import { type BatchWriter, openWriter } from './batch-writer.ts';
@@ -77,7 +78,7 @@ export class Recorder {
         type: 'invoke',
         f: op.f,
         key: op.key,
-        value: op.value,
+        value: copySorted(op.value),
         ...(op.final === true && { final: true }),
         time: this.#now(),
       },
@@ -91,7 +92,7 @@ export class Recorder {
    */
   complete(invocation: HistoryEvent, outcome: Outcome): HistoryEvent {
     const { process, f, key, node } = invocation;
-    const value: Value = outcome.type === 'ok' ? outcome.value : invocation.value;
+    const value: Value = outcome.type === 'ok' ? copySorted(outcome.value) : invocation.value;
     const event: Mutable<HistoryEvent> = {
       index: this.#nextIndex(),
       process,
@@ -102,11 +103,11 @@ export class Recorder {
       time: this.#now(),
     };
     if (outcome.type === 'ok') {
-      if (outcome.result !== undefined) event.result = outcome.result;
+      if (outcome.result !== undefined) event.result = copySorted(outcome.result);
     } else {
       event.error = outcome.error;
       if (outcome.type === 'fail' && outcome.observed !== undefined)
-        event.observed = outcome.observed;
+        event.observed = copySorted(outcome.observed);
     }
     return this.#client(event, node);
   }
@@ -136,6 +137,7 @@ export class Recorder {
       process: 'final',
       f: 'peek',
       ...report,
+      value: copySorted(report.value),
       time: this.#now(),
     };
     this.#final.push(sample);

@@ -1,4 +1,5 @@
 /** Explains a conflict in prose, saying why no order of the operations is consistent with what the clients observed. */
+import { truncate } from '../../base/truncate.ts';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { quoteUnlessInteger } from '../../history/exact-numbers.ts';
@@ -254,6 +255,8 @@ export function describeOutcome(call: Call): string {
   return 'was acknowledged';
 }
 
+const MAX_OBJECT_LENGTH = 120;
+
 /** Formats a value, abbreviating it if it is long. */
 export function formatValue(value: Value): string {
   if (value === null) return 'nil';
@@ -263,7 +266,9 @@ export function formatValue(value: Value): string {
     if (value.length <= 12) return `[${format(value)}]`;
     return `[… ${format(value.slice(-11))}] (${value.length} elements)`;
   }
-  const text = typeof value === 'string' ? quoteUnlessInteger(value) : JSON.stringify(value);
+  // Two objects may differ only in their last member, so they get more space than a string.
+  if (typeof value !== 'string') return truncate(JSON.stringify(value), MAX_OBJECT_LENGTH);
+  const text = quoteUnlessInteger(value);
   return text.length <= 24 ? text : `${text.slice(0, 20)}…"`;
 }
 

@@ -1,13 +1,13 @@
 /** Translates between the operations that a history records and those that a target implements. */
-import type { Op, Outcome } from '../../base/operation.ts';
+import type { Op, Outcome, Value } from '../../base/operation.ts';
 import type { System } from '../target.ts';
 
 /** Translates the operations of one client. It may keep state, such as a consumer's position in a log. */
-export interface Adapter {
+export interface Adapter<V = Value> {
   /** Returns the operation to send to the target in place of `op`. */
-  request(op: Op): Op;
+  request(op: Op<V>): Op<V>;
   /** Returns the outcome to record for `op`, given the outcome of its request. It must not throw. */
-  complete(op: Op, outcome: Outcome): Outcome;
+  complete(op: Op<V>, outcome: Outcome<V>): Outcome<V>;
 }
 
 export type ClientSystem = Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;

@@ -3,6 +3,7 @@
  * look like a bug in it.
  */
 import { WorkloadError } from '../../base/client-error.ts';
+import { findNonJson } from '../../base/json.ts';
 import { isObject } from '../../base/modules/members.ts';
 import { toUserError } from '../../base/modules/user-exception.ts';
 import type { Op } from '../../base/operation.ts';
@@ -73,7 +74,14 @@ function requireOptional(name: string, step: Step | undefined): Step | undefined
 
 function requireOperation<T extends Step>(name: string, step: T): T {
   const op: unknown = step;
-  if (op === 'wait' || op === 'done' || (isObject(op) && typeof op['f'] === 'string')) return step;
+  if (op === 'wait' || op === 'done') return step;
+  const nonJson = isObject(op) ? findNonJson(op['value']) : undefined;
+  if (nonJson !== undefined)
+    throw new WorkloadError(
+      `the workload's ${name}() returned a value that contains ${nonJson}.`,
+      'Values must be JSON.',
+    );
+  if (isObject(op) && typeof op['f'] === 'string') return step;
   throw new WorkloadError(
     `the workload's ${name}() returned ${op instanceof Promise ? 'a promise' : JSON.stringify(op)}.`,
     "It must return an operation such as { f: 'read', key, value: null }, 'wait' or 'done'.",

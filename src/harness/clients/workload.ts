@@ -31,7 +31,7 @@ export interface WorkloadOptions {
   readonly revision?: number | undefined;
 }
 
-export interface Workload<S = unknown> {
+export interface Workload<S = unknown, V = Value> {
   readonly name: string;
   /** A one-line description for `--help`. */
   readonly about?: string;
@@ -39,10 +39,10 @@ export interface Workload<S = unknown> {
   readonly revision?: number;
   readonly needs: readonly OpName[];
   /** The checkers: built-in names, objects, or paths that are relative to the workload's file. */
-  readonly checks: readonly (CheckName | Checker)[];
+  readonly checks: readonly (CheckName | Checker<V>)[];
   /** The model, in the same three forms. It describes a single key unless it has a `partition`. */
-  readonly model?: string | Model | NondeterministicModel;
-  readonly initial?: Value;
+  readonly model?: string | Model<unknown, V> | NondeterministicModel<unknown, V>;
+  readonly initial?: V;
   /** The width in bytes of each element appended to a key. */
   readonly elementBytes?: number;
   /** Whether the elements appended to a key are numbers, zero-padded to `elementBytes`. */
@@ -52,7 +52,7 @@ export interface Workload<S = unknown> {
   /** Whether simulated hunts run it only if it is named, so that their seeds stay unchanged. */
   readonly optIn?: boolean;
   /** Additional fields for the history's header, which configure the checkers. */
-  readonly header?: Readonly<Record<string, Value | boolean>>;
+  readonly header?: Readonly<Record<string, Value | V | boolean>>;
   /** The default operation weights, which `--mix` overrides. */
   readonly mix: Readonly<Record<string, number>>;
   /** Replaces the defaults of the flags with these names. */
@@ -67,32 +67,32 @@ export interface Workload<S = unknown> {
       readonly key: number;
       readonly random: Random;
       /** The last value that this client observed for the key. */
-      readonly seen: Value | undefined;
+      readonly seen: V | undefined;
     },
-  ): Op | 'wait' | 'done';
+  ): Op<V> | 'wait' | 'done';
   /**
    * With `--races`, returns a client's conditional update of the key. All contenders get the same `seen`, which is the
    * last value that any client observed. If it is omitted or returns undefined, `next` supplies the operation.
    */
-  race?(s: S, at: Parameters<Workload['next']>[1]): Op | 'wait' | 'done' | undefined;
-  update?(s: S, event: HistoryEvent): void;
+  race?(s: S, at: Parameters<Workload<S, V>['next']>[1]): Op<V> | 'wait' | 'done' | undefined;
+  update?(s: S, event: HistoryEvent<V>): void;
   /**
    * Returns whether a successful operation changed any data. By default, every operation other than a read did. A run
    * in which none did is `unknown`.
    */
-  isUpdate?(completion: HistoryEvent): boolean;
+  isUpdate?(completion: HistoryEvent<V>): boolean;
   /** Whether the checks look only for races, so that a run is `unknown` unless updates of one key overlapped. */
   readonly needsContention?: boolean;
   /**
    * Creates the adapter of one client. Without it, the target receives the operations as they are recorded. With it, the
    * target must support only the operations in `needs`.
    */
-  adapter?(options: WorkloadOptions): Adapter;
+  adapter?(options: WorkloadOptions): Adapter<V>;
   /**
    * Returns the operations that new processes run on every node after all faults are healed. The default is a read of
    * every key. `keys` lists the keys that the run used.
    */
-  final?(s: S, keys: readonly number[]): readonly Op[] | undefined;
+  final?(s: S, keys: readonly number[]): readonly Op<V>[] | undefined;
   /** Returns whether a final operation that completed with this value must be repeated, as a drain's dequeues are. */
-  hasMore?(value: Value): boolean;
+  hasMore?(value: V): boolean;
 }

@@ -4,6 +4,7 @@
  */
 import { aborted } from '../../base/aborted.ts';
 import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
+import { copySorted } from '../../base/json.ts';
 import { isProgrammingError, WorkloadError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
@@ -170,7 +171,9 @@ export function withQueuedConnects(target: Target): Target {
 
 /** Invokes an operation. Any error that the client throws, even synchronously, becomes a rejection. */
 async function invoke(client: Client, op: Op, signal: AbortSignal): Promise<Outcome> {
-  const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
+  // A client may compare values as JSON text, so it receives them in the same form as the checkers.
+  const request = typeof op.value === 'object' ? { ...op, value: copySorted(op.value) } : op;
+  const outcome = outcomeFromResponse(op, await client.invoke(request, signal));
   return outcome.type === 'ok' ? outcome : { ...outcome, error: redact(String(outcome.error)) };
 }
 

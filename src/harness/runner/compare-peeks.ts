@@ -3,6 +3,7 @@
  * differ are read again until they agree or the deadline passes. The last reading is recorded, and the checker decides
  * whether it shows divergence.
  */
+import { copySorted } from '../../base/json.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Peek, System } from '../target.ts';
@@ -92,7 +93,7 @@ function peekAll(
 /** Whether the replicas hold different values, or one could not be read. */
 function differ(readings: readonly Reading[]): boolean {
   const values = readings.map((reading) =>
-    'error' in reading ? undefined : JSON.stringify([reading.value, reading.ts]),
+    'error' in reading ? undefined : JSON.stringify([copySorted(reading.value), reading.ts]),
   );
   return values.some((text) => text === undefined || text !== values[0]);
 }

@@ -9,6 +9,7 @@ import { implies, isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
+import { copySorted } from '../../base/json.ts';
 import type { Plan } from '../plan/plan.ts';
 
 /** The checkers that fail on stale reads, and that therefore run only if the consistency mode promises them. */
@@ -97,7 +98,7 @@ export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader,
     ...checks,
     // Only the final reads wait for replication. A workload with its own final operations may not mark them.
     ...(needsReplicationWait(checks) && workload.final === undefined && { finalReads: true }),
-    ...given({ model: model && toHeaderName(model), initial, elementBytes }),
+    ...given({ model: model && toHeaderName(model), initial: copySorted(initial), elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),
     seed: plan.seed,

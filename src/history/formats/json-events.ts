@@ -2,6 +2,7 @@
  * Converts a JSON object to an event record. Strings may keep the leading colon of the EDN keywords that they were
  * converted from.
  */
+import { isValue } from '../event-values.ts';
 import { parseJson } from '../exact-numbers.ts';
 import { sortPairs } from './edn.ts';
 import { isObject, flattenEvent, unwrapTyped } from './flatten.ts';
@@ -42,7 +43,7 @@ function normalizeJson(raw: unknown, inside = false): unknown {
   if (typeof x === 'string') return x.startsWith(':') ? x.slice(1) : x;
   if (typeof x === 'boolean') return String(x);
   if (Array.isArray(x)) return x.map((item) => normalizeJson(item, true));
-  if (typeof x !== 'object' || x === null || (inside && 'b64' in x)) return x;
+  if (typeof x !== 'object' || x === null || (inside && isValue(x))) return x;
   const pairs = Object.entries(x).map(
     ([k, v]) => [normalizeJson(k), normalizeJson(v, true)] as const,
   );

@@ -4,7 +4,8 @@
  * `{:client=>1}`, and the data classes of Python, Kotlin and Java, such as `Op(client=1, f='write')` and `Op[client=1,
  * f=write]`.
  */
-import { exactNumber, withStringConversion } from '../exact-numbers.ts';
+import { withStringConversion } from '../../base/json.ts';
+import { exactNumber } from '../exact-numbers.ts';
 import { NESTING_MAX, TOO_DEEP } from '../limits.ts';
 
 const LITERALS: Readonly<Record<string, unknown>> = {

@@ -5,7 +5,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { FinalSample, History, HistoryEvent, NemesisEvent } from '../event.ts';
-import { edn, keyword } from './write-edn.ts';
+import { edn, fromJson, keyword } from './write-edn.ts';
 
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 export type OutputFormat = (typeof FORMATS)[number];
@@ -119,24 +119,18 @@ function ednLine(event: HistoryEvent | NemesisEvent, hasKeys: boolean): string {
     process: typeof process === 'number' ? process : keyword(process),
     type: keyword(type),
     f: keyword(f),
-    value: f === 'txn' && Array.isArray(value) ? value.map(microOperation) : ednValue(value),
-    result: ednValue(result),
-    observed: ednValue(observed),
+    value: f === 'txn' && Array.isArray(value) ? value.map(microOperation) : fromJson(value),
+    result: fromJson(result),
+    observed: fromJson(observed),
     ...rest,
   });
 }
 
 /** Converts a micro-operation for EDN output, in which its function is a keyword such as `:append`. */
 function microOperation(value: Value): unknown {
-  if (!Array.isArray(value)) return ednValue(value);
+  if (!Array.isArray(value)) return fromJson(value);
   const [f = null, ...rest] = value as readonly Value[];
-  return [typeof f === 'string' ? keyword(f) : ednValue(f), ...rest.map(ednValue)];
-}
-
-/** Replaces binary values with their base64 text. */
-function ednValue(value: Value | undefined): unknown {
-  if (Array.isArray(value)) return value.map(ednValue);
-  return typeof value === 'object' && value !== null ? (value as { b64: string }).b64 : value;
+  return [typeof f === 'string' ? keyword(f) : fromJson(f), ...rest.map(fromJson)];
 }
 
 /** Turns the `process` and `type` of a nemesis event, and of the final sample inside it, into keywords. */

@@ -51,8 +51,16 @@ describe('value encoding', () => {
     expect(decodeValue(b('0010'), lists)).toBe('0010');
   });
 
-  test('rejects a list as a value', () => {
-    expect(() => encodeValue([1], 0)).toThrow(TypeError);
+  test.each<unknown>([
+    [[1]],
+    true,
+    { a: 1.5 },
+    { b64: 'aGk=' },
+    { b64: '?' },
+    { b64: '/w==', n: 1 },
+  ])('round-trips the JSON value %j, with and without padding', (json) => {
+    expect(decodeValue(encodeValue(json as Value, 0), plain)).toEqual(json);
+    expect(decodeValue(encodeValue(json as Value, 32), filled)).toEqual(json);
   });
 });
 

@@ -16,6 +16,7 @@ import type {
   StringCommand,
   Value,
 } from '../../base/operation.ts';
+import { copySorted } from '../../base/json.ts';
 import { outcomeOfError } from '../../base/outcomes.ts';
 
 export interface ValueEncoding {
@@ -96,17 +97,36 @@ export function toOutcome(op: Op, result: Result, encoding: ValueEncoding): Outc
 
 export function encodeValue(value: Value, valueBytes: number): Bytes {
   const text = typeof value === 'number' || typeof value === 'string' ? String(value) : undefined;
-  if (text === undefined) {
-    if (value !== null && typeof value === 'object' && 'b64' in value)
-      return base64Bytes(value.b64);
-    throw new TypeError(`Unsupported value for a replica: ${JSON.stringify(value)}`);
-  }
+  if (value === null) throw new TypeError('Unsupported value for a replica: null');
+  if (text === undefined) return asRawBytes(value) ?? encodeJson(value, valueBytes);
   const bytes = utf8Bytes(text);
   if (bytes.length >= valueBytes) return bytes;
   const padded = allocate(valueBytes).fill(FILLER);
   padded.set(bytes);
   padded[bytes.length] = DOT;
   return padded;
+}
+
+/** Returns the bytes that `decodeScalar` reports as exactly this value. Any other `{b64}` is an ordinary object. */
+function asRawBytes(value: Value): Bytes | undefined {
+  const { b64 } = value as { readonly b64?: unknown };
+  if (typeof b64 !== 'string' || !BASE64.test(b64)) return undefined;
+  const bytes = base64Bytes(b64);
+  return JSON.stringify(decodeScalar(bytes)) === JSON.stringify(value) ? bytes : undefined;
+}
+
+/** Equal values have equal bytes, which a cas compares. The padding is white space, which JSON permits. */
+function encodeJson(value: Value, valueBytes: number): Bytes {
+  return utf8Bytes(`${JSON_MARK}${JSON.stringify(copySorted(value))}`.padEnd(valueBytes));
+}
+
+function decodeJson(bytes: Bytes): Value | undefined {
+  if (bytes[0] !== JSON_MARK.charCodeAt(0)) return undefined;
+  try {
+    return JSON.parse(exactText(bytes.subarray(1)) ?? '') as Value;
+  } catch {
+    return undefined;
+  }
 }
 
 function encodeElement(value: Value, { numbered, elementBytes }: ValueEncoding): Bytes {
@@ -120,6 +140,8 @@ export function decodeValue(bytes: Bytes | null, encoding: ValueEncoding, op?: O
     encoding.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
   if (bytes === null) return isList ? [] : null;
   if (isList) return decodeElements(bytes, encoding);
+  const json = decodeJson(bytes);
+  if (json !== undefined) return json;
   const paddingStart =
     encoding.valueBytes > 0 && bytes.length === encoding.valueBytes ? bytes.indexOf(DOT) : -1;
   return decodeScalar(paddingStart < 0 ? bytes : bytes.subarray(0, paddingStart));
@@ -127,6 +149,9 @@ export function decodeValue(bytes: Bytes | null, encoding: ValueEncoding, op?: O
 
 const DOT = 0x2e;
 const FILLER = 0x78;
+/** Distinguishes an object, a list or a boolean from a string with the same text. It is the separator of RFC 7464. */
+const JSON_MARK = '\u001e';
+const BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
 
 function decodeElements(bytes: Bytes, { elementBytes: width, numbered }: ValueEncoding): Value {
   if (bytes.length % width !== 0) return decodeScalar(bytes);
