@@ -1,11 +1,17 @@
 /** A user's checkers and models decide the verdict wherever a workload runs, and `hermes check` never loads them. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { fuzz, type FuzzOptions } from '../src/api.ts';
 import { checkArgument } from '../src/checkers/analyze/check-argument.ts';
 import { start } from '../src/cli/start.case.ts';
+import { surveySystem } from '../src/harness/hunt/search-space.ts';
+import { makePlan } from '../src/harness/plan/make-plan.ts';
+import { prepareTest } from '../src/harness/plan/test-setup.ts';
+import { readRun } from '../src/harness/runner/read-run.ts';
+import { restoreSetup } from '../src/harness/runner/restore-setup.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
+import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
 import { type CheckFlags, toCheckJob } from '../src/report/check-flags.ts';
 
 const store = testDirectory();
@@ -156,4 +162,66 @@ test.each(
   ].map((row, i) => [...row, i] as [string, RegExp, number]),
 )('rejects %s', async (members, message, i) => {
   await expect(simulate({ workload: workload(`bad${i}`, members) })).rejects.toThrow(message);
+});
+
+describe('--checker and --model', () => {
+  const never = relative('.', join(store, 'code', 'never.mjs'));
+
+  test('are stored in the plan with hashes, and apply to a shrunk plan', async () => {
+    const model = save('flag.mjs', `export default ${REGISTER}`);
+    const flags = [
+      '--workload',
+      'register',
+      '--checker',
+      `linearizable,${never}`,
+      '--model',
+      model,
+    ];
+    const { files, anomalies, again } = await hermes('fuzz', ...SIM, ...flags);
+    expect({ anomalies, again }).toMatchObject({
+      anomalies: NEVER.anomalies,
+      again: expect.stringContaining(never),
+    });
+    const { plan } = await readRun(files.dir, store);
+    const sha256 = expect.stringMatching(/^[\da-f]{64}$/);
+    expect(plan.checkFlags).toEqual({ checkers: ['linearizable', resolve(never)], model });
+    expect(plan.checkFiles).toEqual([
+      { path: resolve(never), sha256 },
+      { path: model, sha256 },
+    ]);
+    expect((await simulatePlan(plan)).verdict).toMatchObject(NEVER);
+    const { context } = await restoreSetup(plan, undefined);
+    expect(context.workload).toMatchObject({
+      checks: ['linearizable', { name: 'never' }],
+      model: { name: 'mine' },
+    });
+  });
+
+  test('restrict a hunt to one workload', async () => {
+    const { space } = await surveySystem(await prepareTest({ runtime: 'sim', checkers: [never] }));
+    expect(space.workloads.map(({ name }) => name)).toEqual(['rmw']);
+  });
+
+  test('apply even if the mode promises less, with a caveat', async () => {
+    const request = {
+      runtime: 'sim',
+      protocol: 'zab',
+      workload: 'register',
+      checkers: ['linearizable'],
+    };
+    const { context } = await prepareTest(request);
+    const mode = context.modes.find(({ promises }) => !promises.includes('linearizable'))?.name;
+    expect(makePlan({ ...request, mode }, 1, context)).toMatchObject({
+      checks: ['linearizable'],
+      caveat: expect.stringContaining('--checker asks for linearizable'),
+    });
+  });
+
+  test.each<[FuzzOptions, RegExp]>([
+    [{ checker: 'linearisable' }, /--checker: unknown checker "linearisable"/],
+    [{ checker: 'elle' }, /none of the checkers elle applies/],
+    [{ model: 'counter', checker: 'stats' }, /none of the checkers stats applies/],
+  ])('reject %j', async (options, message) => {
+    await expect(simulate(options)).rejects.toThrow(message);
+  });
 });

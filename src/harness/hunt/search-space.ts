@@ -32,7 +32,14 @@ type SurveyedMode = ModeChoice & {
 };
 
 /** Throws a `UserError` if no workload can check the system. */
-export async function surveySystem({ request, context, isolatesRuns }: TestSetup): Promise<Survey> {
+export async function surveySystem(setup: TestSetup): Promise<Survey> {
+  const { context, isolatesRuns } = setup;
+  const { checkers, model, workload: named } = setup.request;
+  // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
+  const request = {
+    ...setup.request,
+    workload: named ?? ((checkers ?? model) && context.workload.name),
+  };
   const skipped: Skipped[] = [];
   const isConfigurable = (request.address ?? request.cluster ?? request.compose) === undefined;
   const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
@@ -105,6 +112,8 @@ function selectModes(
   const explain = (mode: Mode): string | undefined => {
     if (mode !== modes[0] && request.expect !== undefined)
       return '--expect applies to the default mode';
+    if (mode !== modes[0] && (request.checkers ?? request.model) !== undefined)
+      return '--checker and --model apply to the default mode';
     if (mode !== modes[0] && !isConfigurable)
       return 'it may depend on the configuration of your cluster; select it with --mode';
     const { minVersion = '' } = mode;

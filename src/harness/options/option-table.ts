@@ -227,6 +227,20 @@ export const PLAN_OPTIONS = {
     aliases: ['consistency-models'],
     inCompose: true,
   },
+  checkers: {
+    flag: 'checker',
+    type: LIST,
+    group: 'CHECK',
+    help: "run these checkers instead of the workload's: names as in hermes check, or files such as ./mine.ts",
+    path: 'or name',
+  },
+  model: {
+    flag: 'model',
+    type: TEXT,
+    group: 'CHECK',
+    help: "check each key against this model instead of the workload's: a name as in hermes check, or a file such as ./mine.ts",
+    path: 'or name',
+  },
   bugs: {
     flag: 'bug',
     type: LIST,

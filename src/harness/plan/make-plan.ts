@@ -29,6 +29,7 @@ import {
   planTxnLength,
   usedOperations,
 } from './plan-workload.ts';
+import { planCheckFlags } from './workload-checks.ts';
 import { defaultNodeCount, regionOptions, regionTimeScale } from '../regions/regions.ts';
 import { isUrl } from '../target/address.ts';
 import { toStoredFlags } from '../target/url-target.ts';
@@ -106,6 +107,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const expectations = {
     ...planMode(request.mode ?? context.mode, context),
     ...planExpect(request.expect),
+    ...planCheckFlags(request),
   };
   const canRead = context.operations.includes('read') || workload.adapter !== undefined;
   return Object.freeze<Plan>({
@@ -296,8 +298,13 @@ function planCaveat(
   const expectCaveat =
     extraChecks.length > 0 &&
     `--expect asks for ${extraChecks.join(', ')}; in ${mode.name} mode, ${context.system} is expected to provide only ${promises.join(', ')}.`;
+  const checkerCaveat =
+    request.checkers?.includes('linearizable') === true &&
+    !promises.includes('linearizable') &&
+    `--checker asks for linearizable, which ${context.system} does not promise in ${mode.name} mode.`;
   const sentences = new Set([
     expectCaveat,
+    checkerCaveat,
     mode.caveat,
     mode.workloadCaveats?.[context.workload.name],
     ...faults.map((fault) => findFaultCaveat(mode, fault)),

@@ -26,6 +26,8 @@ export interface Plan {
   readonly expect?: readonly string[];
   /** The checkers and consistency models that apply to this workload. Older plans lack them. */
   readonly checks?: readonly string[];
+  /** The arguments of `--checker` and `--model`, with absolute paths. */
+  readonly checkFlags?: Pick<PlanRequest, 'checkers' | 'model'>;
   /** The files that define custom checkers and models. */
   readonly checkFiles?: readonly { readonly path: string; readonly sha256: string }[];
   /** A caveat that explains where the check demands more than the vendor promises. */

@@ -4,18 +4,24 @@ import type { Workload } from '../clients/workload.ts';
 import { planBugs } from './make-plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { type LoadedWorkload, loadWorkload, WORKLOADS } from './user-modules.ts';
+import { applyCheckFlags } from './workload-checks.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 import type { Subject } from '../subject.ts';
+
+/** Returns the workload of a run, with the checks that the request selects. */
+export async function resolveWorkload(
+  request: PlanRequest,
+  subject: Subject,
+): Promise<LoadedWorkload> {
+  return applyCheckFlags(await selectWorkload(request, subject), request);
+}
 
 /**
  * Loads the requested workload, or else the first supported one. If the system sets `strictWorkloads`, an unsupported
  * operation causes a `UserError` unless `--mix` is given, because silently dropping half of a workload would overstate
  * what was tested.
  */
-export async function resolveWorkload(
-  request: PlanRequest,
-  subject: Subject,
-): Promise<LoadedWorkload> {
+async function selectWorkload(request: PlanRequest, subject: Subject): Promise<LoadedWorkload> {
   const bugWorkloads = planBugs(request.bugs ?? [], subject).flatMap(
     ({ run }) => run?.workload ?? [],
   );

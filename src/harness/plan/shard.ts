@@ -3,6 +3,7 @@
  * merge` combines their output.
  */
 import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
 import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import { makePlan } from './make-plan.ts';
@@ -75,6 +76,7 @@ export function shardInfo(
     runtime: plan.runtime.split(' ')[0],
     hosts: plan.hosts !== undefined,
     target: plan.target?.sha256,
+    checkFlags: plan.checkFlags && basename(plan.checkFlags.model ?? ''),
     checkFiles: plan.checkFiles?.map(({ sha256 }) => sha256),
     build: plan.build?.sha256,
     upgrade: plan.upgrade?.sha256,

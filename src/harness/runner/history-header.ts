@@ -1,5 +1,6 @@
 /** Builds the first line of a history, which lets a checker work without the plan. */
 import {
+  CHECKER_NAMES,
   isCustomName,
   LINEARIZABLE_UPDATES,
   toDisplayName,
@@ -11,6 +12,8 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import { copySorted } from '../../base/json.ts';
 import type { Plan } from '../plan/plan.ts';
+
+type Expectations = Pick<Plan, 'mode' | 'expect' | 'checkFlags'>;
 
 /** The checkers that fail on stale reads, and that therefore run only if the consistency mode promises them. */
 const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
@@ -24,7 +27,7 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
  * consistency models for transactions, and checkers for single operations.
  */
 function selectChecks(
-  { mode, expect }: Pick<Plan, 'mode' | 'expect'>,
+  { mode, expect, checkFlags }: Expectations,
   { checks: declared, needs, model }: Workload,
 ): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
   const checks = declared.map(toHeaderName);
@@ -33,6 +36,13 @@ function selectChecks(
   const models = expected.filter(isConsistencyModel);
   if (checks.includes('elle'))
     return { checks, ...(models.length > 0 && { consistencyModels: models }) };
+  // The checkers that the user names run whatever the mode promises.
+  if (checkFlags?.checkers !== undefined)
+    return {
+      checks: [
+        ...new Set([...checks, ...(expect ?? []).filter((name) => CHECKER_NAMES.includes(name))]),
+      ],
+    };
   if (expected.includes('linearizable')) return { checks };
   const remaining = checks.filter((name) => !STALE_READ_CHECKERS.has(name));
   const promised = expected.filter((name) => !isConsistencyModel(name));
@@ -52,7 +62,7 @@ function selectChecks(
 }
 
 /** Returns the names of what a run must satisfy, for display. */
-export function listChecks(plan: Pick<Plan, 'mode' | 'expect'>, workload: Workload): string[] {
+export function listChecks(plan: Expectations, workload: Workload): string[] {
   const { checks = [], consistencyModels = ['strict-serializable'] } = selectChecks(plan, workload);
   return checks
     .filter((name) => name !== 'stats')

@@ -23,6 +23,7 @@ export type SetupPlan = Pick<
   | 'flags'
   | 'services'
   | 'exact'
+  | 'checkFlags'
 > & {
   readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module'>>;
 };
@@ -64,6 +65,7 @@ export async function restoreSetup(
       guestFiles: plan.exact.files,
     }),
     ...plan.flags,
+    ...plan.checkFlags,
     yes,
     ...(plan.services && toScope(plan.services)),
     // The plan already contains its faults.

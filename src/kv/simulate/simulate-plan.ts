@@ -22,6 +22,7 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { RunClock } from '../../harness/runner/run-clock.ts';
 import { simulatedSystem } from './simulated-system.ts';
 import { loadWorkload } from '../../harness/plan/user-modules.ts';
+import { applyCheckFlags } from '../../harness/plan/workload-checks.ts';
 
 export interface SimulateOptions {
   /** The workload. By default, the one that the plan names is loaded. */
@@ -76,8 +77,7 @@ export async function simulatePlan(
   plan: Plan,
   options: SimulateOptions = {},
 ): Promise<SimulationResult> {
-  const { module, name } = plan.workload;
-  const workload = options.workload ?? (await loadWorkload(module ?? name)).value;
+  const workload = options.workload ?? (await restoreWorkload(plan));
   const system = simulatedSystem(plan, workload, options);
   const clock = new RunClock(system);
   const recorder = recordInMemory({
@@ -113,6 +113,11 @@ export async function simulatePlan(
     world: world.config,
     steps: world.steps,
   };
+}
+
+async function restoreWorkload({ workload, checkFlags = {} }: Plan): Promise<Workload> {
+  const loaded = await loadWorkload(workload.module ?? workload.name);
+  return (await applyCheckFlags(loaded, checkFlags)).value;
 }
 
 /**

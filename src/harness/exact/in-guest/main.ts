@@ -75,7 +75,7 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     throw new Error('the run did not end');
   }, plan.timeLimitMs + OVERTIME_MS);
   const workload = plan.workload.module ?? plan.workload.name;
-  const setup = await first.derive({ ...first.request, workload });
+  const setup = await first.derive({ ...first.request, ...plan.checkFlags, workload });
   // A target that does not isolate its runs was set up before the snapshot, under the cluster's name.
   const run = setup.isolatesRuns ? 'run' : CLUSTER;
   const system = await setup.open(plan, { ...opening, run, sharedWith: CLUSTER });
