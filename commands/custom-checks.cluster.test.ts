@@ -2,7 +2,8 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { fuzz, type FuzzOptions } from '../src/api.ts';
+import counter from '../examples/counter/target.ts';
+import { type Checker, type Fault, fuzz, type FuzzOptions, type Model } from '../src/api.ts';
 import { checkArgument } from '../src/checkers/analyze/check-argument.ts';
 import { start } from '../src/cli/start.case.ts';
 import { surveySystem } from '../src/harness/hunt/search-space.ts';
@@ -13,6 +14,7 @@ import { restoreSetup } from '../src/harness/runner/restore-setup.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
 import { type CheckFlags, toCheckJob } from '../src/report/check-flags.ts';
+import register from '../workloads/register.ts';
 
 const store = testDirectory();
 const marker = join(store, 'loaded');
@@ -222,6 +224,61 @@ describe('--checker and --model', () => {
     [{ checker: 'elle' }, /none of the checkers elle applies/],
     [{ model: 'counter', checker: 'stats' }, /none of the checkers stats applies/],
   ])('reject %j', async (options, message) => {
+    await expect(simulate(options)).rejects.toThrow(message);
+  });
+});
+
+describe('fuzz() with objects', () => {
+  const never: Checker = { name: 'never', check: () => ({ valid: false, anomalies: [] }) };
+
+  test('runs them, and says that the run cannot be replayed', async () => {
+    const pause = { kind: 'pause', atNs: 0, forNs: 1e8, nodes: ['n2'] } as Partial<Fault> as Fault;
+    const model: Model<number> = { name: 'any', init: 0, step: () => 0, key: String };
+    const { verdict, dir } = await simulate({
+      workload: register,
+      nemesis: { name: 'once', schedule: () => [pause] },
+      checker: ['linearizable', never, { ...never, name: 'again' }],
+      model,
+    });
+    expect(verdict).toMatchObject({ anomalies: [{ type: 'never' }, { type: 'again' }] });
+    const { plan, results } = await readRun(dir, store);
+    expect(plan.faults).toMatchObject([pause]);
+    const cause = /cannot be replayed, because.*\(workload, nemesis, checker, model\)/;
+    expect(results?.again).toMatch(cause);
+    for (const command of ['replay', 'shrink']) {
+      const { stderr, code } = await start([command, dir]).ended;
+      expect(stderr.replaceAll(/\s+/g, ' ')).toMatch(cause);
+      expect(code).toBe(254);
+    }
+  });
+
+  test('starts the nodes of a target', async () => {
+    const { verdict, dir } = await simulate({
+      runtime: 'process',
+      nodes: 1,
+      ops: 30,
+      keys: 1,
+      concurrency: 1,
+      target: counter,
+    });
+    expect(verdict.valid).toBe(true);
+    expect((await readRun(dir, store)).plan).toMatchObject({
+      system: counter.name,
+      objects: ['target'],
+    });
+  });
+
+  test.each<[object, RegExp]>([
+    [{ target: { name: 'x' } }, /fuzz\(\): the target has no "operations"/],
+    [{ workload: { ...register, mix: [] } }, /"mix" of the workload must be/],
+    [
+      { workload: { ...register, next: () => JSON.parse('{') } },
+      /test\.ts:\d+: the workload's next/,
+    ],
+    [{ nemesis: [{ name: 'x' }] }, /the nemesis has no function schedule/],
+    [{ model: { name: 'x' } }, /the model has no "init"/],
+    [{ checker: never, exact: true }, /can load only files/],
+  ])('rejects mistake %#', async (options, message) => {
     await expect(simulate(options)).rejects.toThrow(message);
   });
 });

@@ -10,7 +10,7 @@ const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 
 /** Loads the built-in workloads, in the order in which they are registered. */
 export async function builtInWorkloads(): Promise<Workload[]> {
-  const loaded = await Promise.all(WORKLOADS.map(loadWorkload));
+  const loaded = await Promise.all(WORKLOADS.map((name) => loadWorkload(name)));
   return loaded.map(({ value }) => value);
 }
 

@@ -19,12 +19,21 @@ export function isPath(name: string): boolean {
   return /\.[cm]?[jt]s$/.test(name);
 }
 
-/** Loads a file's default export and validates its members. */
+/** The objects that a program gave in place of files, by the placeholders that stand for their paths. */
+export type GivenObjects = ReadonlyMap<string, object>;
+
+/** Loads a file's default export, or else the object that stands in for it, and validates its members. */
 export async function loadFile<T>(
   path: string,
   kind: string,
   members: Members,
+  objects?: GivenObjects,
 ): Promise<Loaded<T>> {
+  if (objects?.has(path) === true)
+    return {
+      ...validateObject(objects.get(path), 'fuzz()', kind, members),
+      module: { path, sha256: '' },
+    };
   const absolute = resolve(path);
   const source = await readFile(absolute).catch((error: NodeJS.ErrnoException) => {
     throw new UserError(

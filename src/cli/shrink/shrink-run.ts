@@ -16,7 +16,7 @@ import { type RunDirectory, runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../../harness/runner/best-effort.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { restoreSetup } from '../../harness/runner/restore-setup.ts';
+import { requireReplayable, restoreSetup } from '../../harness/runner/restore-setup.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import {
   canRunInParallel,
@@ -86,6 +86,7 @@ interface Found {
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   const { directory, plan: stored, results } = await readRun(request.run, request.store);
+  requireReplayable(stored, request.system);
   const anomalies =
     results?.valid === false ? selectBySignature(results.anomalies, request.signature) : [];
   const anomalyType = mainAnomaly(anomalies);

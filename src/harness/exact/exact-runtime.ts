@@ -25,7 +25,9 @@ export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<
     ...request,
     ...(/^(?:auto|netns)$/.test(runtime) && { runtime: undefined }),
   });
-  const field = Object.keys(flags).find((each): each is keyof PlanRequest => EXCLUDED.test(each));
+  const field = Object.keys(flags).find((each): each is keyof typeof PLAN_OPTIONS =>
+    EXCLUDED.test(each),
+  );
   if (field !== undefined)
     throw new UserError(
       `--exact cannot be combined with --${PLAN_OPTIONS[field].flag}: it starts one build of a target inside its own guest.`,

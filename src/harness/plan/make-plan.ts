@@ -15,6 +15,7 @@ import { separateFaults } from '../nemesis/upgrade-schedule.ts';
 import { ASSUMED_TIMEOUT_MS, scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
+import { listObjectFlags } from '../options/given-objects.ts';
 import { FITTED } from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
@@ -118,6 +119,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     protocol: subject.protocol ?? '',
     ...given({ revision: subject.revision }),
     ...expectations,
+    ...(request.objects && { objects: listObjectFlags(request.objects) }),
     checks: listChecks(expectations, workload),
     ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),

@@ -2,13 +2,18 @@
  * The flags of a run as the user gave them; omitted flags are undefined. Together with a seed, they determine the
  * command that repeats the run.
  */
+import type { GivenObjects } from '../../base/modules/user-module.ts';
 import { redact, redactAddresses, redactArguments } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { formatOptions } from '../options/format-options.ts';
+import { describeObjects, listObjectFlags } from '../options/given-objects.ts';
 import type { OptionValues } from '../options/option.ts';
 import { PLAN_OPTIONS, RUN_OPTIONS } from '../options/option-table.ts';
 
-export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {}
+export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
+  /** The objects that `fuzz()` was given. A request that has them cannot be serialized. */
+  readonly objects?: GivenObjects | undefined;
+}
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {
   return (kubernetes ?? context ?? namespace ?? selector) !== undefined;
@@ -38,12 +43,14 @@ export interface RunSettings {
   };
 }
 
-/** Builds the command that repeats a run or a batch (`1..20`). */
+/** Builds the command that repeats a run or a batch (`1..20`), or else a sentence on why there is none. */
 export function formatRepeatCommand(
   request: PlanRequest,
   seed: number | string,
   settings: RunSettings = {},
 ): string {
+  if (request.objects !== undefined)
+    return `This run cannot be replayed, because ${describeObjects(listObjectFlags(request.objects))}. Call it again with the seed ${seed}.`;
   const seedFlag = typeof seed === 'number' ? '--seed' : '--seeds';
   return [
     'hermes fuzz',

@@ -26,6 +26,8 @@ export interface Plan {
   readonly expect?: readonly string[];
   /** The checkers and consistency models that apply to this workload. Older plans lack them. */
   readonly checks?: readonly string[];
+  /** The options for which `fuzz()` was given objects, so that the plan cannot run again. */
+  readonly objects?: readonly string[];
   /** The arguments of `--checker` and `--model`, with absolute paths. */
   readonly checkFlags?: Pick<PlanRequest, 'checkers' | 'model'>;
   /** The files that define custom checkers and models. */

@@ -18,7 +18,7 @@ const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
 export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   const { system, protocol, client, address } = request;
   if (system !== undefined && !BUILT_IN_STORE.includes(system))
-    return wrapTarget(await loadTarget(system), request);
+    return wrapTarget(await loadTarget(system, request.objects), request);
   rejectServerFlags(request);
   if (isUrl(address) && (system ?? protocol) === undefined) {
     const value = await loadUrlTarget({ ...request, address });

@@ -26,10 +26,11 @@ async function selectWorkload(request: PlanRequest, subject: Subject): Promise<L
     ({ run }) => run?.workload ?? [],
   );
   const name = request.workload ?? bugWorkloads[0] ?? subject.target.usualWorkload;
-  if (subject.strictWorkloads !== true) return loadWorkload(name ?? (WORKLOADS[0] as string));
+  if (subject.strictWorkloads !== true)
+    return loadWorkload(name ?? (WORKLOADS[0] as string), request.objects);
   const isSupported = (f: string): boolean => subject.target.operations.includes(f);
   if (name === undefined) return firstSupported(isSupported);
-  const workload = await loadWorkload(name);
+  const workload = await loadWorkload(name, request.objects);
   const missing = workload.value.needs.filter((f) => !isSupported(f));
   if (missing.length === 0 || request.mix !== undefined) return workload;
   const supported = (await listSupported(isSupported)).map(({ value }) => value.name);
@@ -40,7 +41,7 @@ async function selectWorkload(request: PlanRequest, subject: Subject): Promise<L
 }
 
 async function listSupported(isSupported: (f: string) => boolean): Promise<Loaded<Workload>[]> {
-  const all = await Promise.all(WORKLOADS.map(loadWorkload));
+  const all = await Promise.all(WORKLOADS.map((name) => loadWorkload(name)));
   return all.filter(({ value }) => value.needs.every(isSupported));
 }
 

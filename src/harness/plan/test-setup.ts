@@ -169,7 +169,7 @@ interface ResolvedRequest {
 
 async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Promise<PlanContext> {
   const { build, workload, subject, deployment, clusterFlags, program, client } = resolved;
-  const nemeses = await loadNemeses(request.nemesis ?? []);
+  const nemeses = await loadNemeses(request);
   const regions = request.regions === undefined ? undefined : await loadRegions(request.regions);
   const { modes, target } = subject;
   const { name: system, operations, usualNodes, failoverMs, storeWide, panicPatterns } = target;
@@ -280,12 +280,15 @@ function rejectStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanC
   );
 }
 
-async function loadNemeses(
-  texts: readonly string[],
-): Promise<ReadonlyMap<string, Loaded<Nemesis>>> {
-  const paths = texts.flatMap((text) => text.split(',')).filter(isPath);
+async function loadNemeses({
+  nemesis = [],
+  objects,
+}: PlanRequest): Promise<ReadonlyMap<string, Loaded<Nemesis>>> {
+  const paths = nemesis
+    .flatMap((text) => text.split(','))
+    .filter((word) => isPath(word) || objects?.has(word));
   const loaded = await Promise.all(
-    paths.map(async (path) => [path, await loadNemesis(path)] as const),
+    paths.map(async (path) => [path, await loadNemesis(path, objects)] as const),
   );
   return new Map(loaded);
 }

@@ -7,7 +7,12 @@ import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { Script } from '../sql/script.ts';
 import type { Target } from '../target.ts';
-import { isPath, type Loaded, loadFile } from '../../base/modules/user-module.ts';
+import {
+  type GivenObjects,
+  isPath,
+  type Loaded,
+  loadFile,
+} from '../../base/modules/user-module.ts';
 import { guardNemesis } from './guard-nemesis.ts';
 import { type CheckFiles, withLoadedChecks } from './workload-checks.ts';
 import { TARGET_MEMBERS, WORKLOAD_MEMBERS } from './module-members.ts';
@@ -51,25 +56,30 @@ export const TARGETS: readonly string[] = [
 /** `script` is the parsed file of a SQL workload. */
 export type LoadedWorkload = Loaded<Workload> & CheckFiles & { readonly script?: Script };
 
-export async function loadWorkload(name: string): Promise<LoadedWorkload> {
+export async function loadWorkload(name: string, objects?: GivenObjects): Promise<LoadedWorkload> {
   if (/\.sql$/i.test(name)) return (await import('../sql/sql-workload.ts')).loadSqlWorkload(name);
   if (WORKLOADS.includes(name)) {
     const url = new URL(`../../../workloads/${name}${extname(import.meta.url)}`, import.meta.url);
     const { default: value } = (await import(url.href)) as { default: Workload };
     return { value, module: undefined };
   }
-  if (!isPath(name)) {
+  if (!isPath(name) && objects?.has(name) !== true) {
     throw new UserError(
       `unknown workload "${name}".`,
       `${didYouMean(name, WORKLOADS)}Choose ${WORKLOADS.join(', ')}, or give the path of a file: --workload ./mine.ts or ./mine.sql.`,
     );
   }
-  const loaded = await loadFile<Workload>(name, 'workload', WORKLOAD_MEMBERS);
+  const loaded = await loadFile<Workload>(name, 'workload', WORKLOAD_MEMBERS, objects);
   return withLoadedChecks(loaded, name, dirname(name));
 }
 
 /** Loads a target by name or path. The link proxy loads the same file in its own process to get the frame format. */
-export async function loadTarget(nameOrPath: string): Promise<Loaded<Target>> {
+export async function loadTarget(
+  nameOrPath: string,
+  objects?: GivenObjects,
+): Promise<Loaded<Target>> {
+  if (objects?.has(nameOrPath) === true)
+    return withoutFrames(await loadFile(nameOrPath, 'target', TARGET_MEMBERS, objects));
   if (!isPath(nameOrPath) && !TARGETS.includes(nameOrPath))
     throw new UserError(
       `unknown target "${nameOrPath}".`,
@@ -84,6 +94,14 @@ export async function loadTarget(nameOrPath: string): Promise<Loaded<Target>> {
   return isPath(nameOrPath) ? loaded : { ...loaded, module: undefined };
 }
 
+/** The link proxy cannot get the frame format of a target that has no file. */
+function withoutFrames(loaded: Loaded<Target>): Loaded<Target> {
+  const { frames, ...target } = loaded.value;
+  if (frames === undefined) return loaded;
+  const messages = 'the link proxy needs the file of the target, but fuzz() was given an object';
+  return { ...loaded, value: { ...target, unable: { messages, ...target.unable } } };
+}
+
 function builtInTargetPath(name: string): string {
   return fileURLToPath(
     new URL(`../../../targets/${name}${extname(import.meta.url)}`, import.meta.url),
@@ -96,7 +114,12 @@ export function toTargetArgument(target: { readonly name: string; readonly path:
   return TARGETS.includes(name) && path === builtInTargetPath(name) ? name : path;
 }
 
-export async function loadNemesis(path: string): Promise<Loaded<Nemesis>> {
-  const loaded = await loadFile<Nemesis>(path, 'nemesis', { name: 'string', schedule: 'function' });
+export async function loadNemesis(path: string, objects?: GivenObjects): Promise<Loaded<Nemesis>> {
+  const loaded = await loadFile<Nemesis>(
+    path,
+    'nemesis',
+    { name: 'string', schedule: 'function' },
+    objects,
+  );
   return { ...loaded, value: guardNemesis(loaded.value, path) };
 }

@@ -10,12 +10,14 @@ import {
   toHeaderName,
   usesModel,
 } from '../../checkers/check-names.ts';
+import type { Checker, Model } from '../../checkers/checker.ts';
 import type { DeclaredChecks } from '../../checkers/custom-checks.ts';
 import { MODEL_NAMES } from '../../checkers/models/models.ts';
 import { isTxnKind, TXN_KINDS } from '../../history/columnar/txns.ts';
 import type { Workload } from '../clients/workload.ts';
 import { requireName } from './module-members.ts';
 import type { Plan } from './plan.ts';
+import type { PlanRequest } from './plan-request.ts';
 
 type CheckFlags = NonNullable<Plan['checkFlags']>;
 
@@ -39,11 +41,16 @@ export async function withLoadedChecks(
 /** Replaces the checkers or the model of a workload with those that the flags give. */
 export async function applyCheckFlags<L extends Loaded<Workload> & CheckFiles>(
   loaded: L,
-  { checkers, model }: CheckFlags,
+  { checkers, model, objects }: CheckFlags & Pick<PlanRequest, 'objects'>,
 ): Promise<L> {
   if (checkers === undefined && model === undefined) return loaded;
   const source = [checkers && '--checker', model && '--model'].filter(Boolean).join(' and ');
-  const flags = await loadChecks({ checks: checkers ?? [], model }, source, '.');
+  const lookUp = <T>(name: string): string | T => (objects?.get(name) as T | undefined) ?? name;
+  const declared = {
+    checks: checkers?.map(lookUp<Checker>) ?? [],
+    model: model && lookUp<Model>(model),
+  };
+  const flags = await loadChecks(declared, source, '.');
   const checks = checkers === undefined ? loaded.value.checks : flags.checks;
   validateChecks({ checks, model: flags.model }, source);
   const value = withChecks(loaded.value, { checks, model: flags.model ?? loaded.value.model });

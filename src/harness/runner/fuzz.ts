@@ -1,17 +1,42 @@
 /** The library form of `hermes fuzz`. */
+import { UserError } from '../../base/user-error.ts';
+import type { Checker, Model, NondeterministicModel } from '../../checkers/checker.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { DEFAULT_STORE, checkStoreWritable } from '../../history/store.ts';
 import { freshSeed } from './fuzz-batch.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Nemesis } from '../nemesis/fault.ts';
+import { describeObjects, extractObjects, listObjectFlags } from '../options/given-objects.ts';
 import type { OptionInputs } from '../options/option.ts';
 import { PLAN_OPTIONS, RUN_OPTIONS } from '../options/option-table.ts';
 import { readOptions } from '../options/read-options.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
 import { prepareTest } from '../plan/test-setup.ts';
+import type { Target } from '../target.ts';
+
+type OneOrMore<T> = T | readonly T[];
+
+/** These options also accept an object in place of its file. Such a run cannot be replayed or shrunk. */
+interface ObjectOptions {
+  readonly target?: string | Target<unknown> | undefined;
+  readonly workload?: string | Workload<unknown, unknown> | undefined;
+  readonly nemesis?: OneOrMore<string | Nemesis> | undefined;
+  readonly checker?: OneOrMore<string | Checker<unknown>> | undefined;
+  readonly model?:
+    | string
+    | Model<unknown, unknown>
+    | NondeterministicModel<unknown, unknown>
+    | undefined;
+}
 
 /** The flags of `hermes fuzz`, in camel case. All of them are optional. */
 export interface FuzzOptions
-  extends OptionInputs<typeof PLAN_OPTIONS>, OptionInputs<typeof RUN_OPTIONS> {
+  extends
+    ObjectOptions,
+    Omit<OptionInputs<typeof PLAN_OPTIONS>, keyof ObjectOptions>,
+    OptionInputs<typeof RUN_OPTIONS> {
   /** Aborting this signal cleans up and rejects the promise with the signal's reason. */
   readonly signal?: AbortSignal;
 }
@@ -25,7 +50,7 @@ export async function fuzz(given: FuzzOptions = {}): Promise<{ verdict: Verdict;
   compilePatterns(request.logPatterns);
   const store = request.store ?? DEFAULT_STORE;
   checkStoreWritable(store);
-  const setup = await prepareTest(readOptions(PLAN_OPTIONS, { ...given }));
+  const setup = await prepareTest(readRequest(given));
   const seed = request.seed ?? freshSeed();
   const options = {
     store,
@@ -39,4 +64,15 @@ export async function fuzz(given: FuzzOptions = {}): Promise<{ verdict: Verdict;
   } as const;
   const { verdict, directory } = await fuzzRun(setup, seed, options, {});
   return { verdict, dir: directory.dir };
+}
+
+function readRequest(given: FuzzOptions): PlanRequest {
+  const { options, objects } = extractObjects({ ...given });
+  const request = readOptions(PLAN_OPTIONS, options);
+  if (objects !== undefined && request.exact === true)
+    throw new UserError(
+      `the guest of an exact run can load only files, but ${describeObjects(listObjectFlags(objects))}.`,
+      'Move each object to a file, and give its path.',
+    );
+  return { ...request, objects };
 }

@@ -2,6 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { usesImages } from '../cluster/runtimes.ts';
 import { UNKNOWN_SYSTEM } from './client-program.ts';
+import { describeObjects } from '../options/given-objects.ts';
 import type { Plan } from '../plan/plan.ts';
 import { toScope } from '../roles/scope.ts';
 import { isUrl } from '../target/address.ts';
@@ -71,6 +72,16 @@ export async function restoreSetup(
     // The plan already contains its faults.
     nemesis: ['none'],
   });
+}
+
+/** Throws a `UserError` if the plan lacks code that its run used. `system` may replace a target that was an object. */
+export function requireReplayable({ objects = [] }: Plan, system: string | undefined): void {
+  const missing = objects.filter((flag) => flag !== 'target' || system === undefined);
+  if (missing.length === 0) return;
+  throw new UserError(
+    `that run cannot be replayed, because ${describeObjects(missing)}.`,
+    'Move each object to a file, give its path to fuzz(), and record the run again.',
+  );
 }
 
 /** Returns the name of the plan's system if it is one of the built-in third-party targets. */

@@ -14,7 +14,7 @@ import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
-import { restoreSetup } from '../../harness/runner/restore-setup.ts';
+import { requireReplayable, restoreSetup } from '../../harness/runner/restore-setup.ts';
 
 export interface ReplayRequest {
   /** The run to replay, as a path or any other reference that `hermes check` accepts. */
@@ -51,6 +51,7 @@ export async function replayRun(
   observer: FuzzObserver,
 ): Promise<ReplayResult> {
   const { directory, plan, results } = await readRun(request.run, request.store);
+  requireReplayable(plan, request.system);
   const setup = await restoreSetup(plan, request.system, request.yes);
   const { store } = request;
   // The replay becomes the latest run, which `hermes diagram` draws by default.
