@@ -14,6 +14,8 @@ export interface MemberDescription {
   readonly settings: string;
   /** The members that this one depends on or names. */
   readonly references: readonly NodeName[];
+  /** Whether the member has neither a persistent volume nor a stable identity, if that is known. */
+  readonly isStateless?: boolean;
 }
 
 export interface Evidence extends MemberDescription {
@@ -30,7 +32,7 @@ export interface Evidence extends MemberDescription {
 /** Members that differ only in these words replicate the same data, and a failover swaps their roles. */
 const REPLICATION =
   /^(?:master|primary|leader|source|slave|replica|secondary|standby|follower|arbiter)s?$/;
-const GENERIC = /^(?:server|start|run|docker|entrypoint|sh|bash|bin|mysqld|node)$/;
+const GENERIC = /^(?:server|start|run|docker|entrypoint|sh|bash|bin|mysqld|node|seed|join)$/;
 
 const SHELL = /^(?:\S*\/)?(?:ba|a|da)?sh$/;
 /** These words precede the program, as do options and assignments. */
@@ -100,7 +102,9 @@ function findProgram(command: readonly string[]): string[] {
   const script = scriptAt === -1 ? command.join(' ') : (command[scriptAt + 1] ?? '');
   const bare = script
     .replaceAll(/\\\n|^\s*#.*|<<-?\s*['"]?(\w+)[^]*?^\s*\1$|\d?>&\d/gm, ' ')
-    .replaceAll(/"[^"]*"|'[^']*'/g, "''");
+    .replaceAll(/"[^"]*"|'[^']*'/g, "''")
+    // Several commands that run in the background together configure the server, which stays in the foreground.
+    .replaceAll(/\([^()]*[;\n][^()]*\)\s*&(?!&)/g, '\n');
   // A script that starts its server in the background goes on to configure it with a client.
   const [server = bare] =
     /\bexec [^;&|\n]+/.exec(bare) ?? /[^;&|\n]+(?=&(?!&)|--fork)/.exec(bare) ?? [];
@@ -116,6 +120,14 @@ function findProgram(command: readonly string[]): string[] {
   const [program = '', argument = ''] =
     programs.findLast(([word = '']) => !FILLER.test(word)) ?? programs.at(-1) ?? [];
   return [program.replace(/^.*\//, ''), argument.startsWith('-') ? '' : argument];
+}
+
+/** A script often only prepares the image's server, so its name does not set a member apart from its numbered siblings. */
+export function runSameProgram(a: Evidence, b: Evidence): boolean {
+  const wraps = (script: Evidence, server: Evidence): boolean =>
+    script.program.endsWith('.sh') && server.variant === '';
+  const areSiblings = nameStem(a.name) === nameStem(b.name);
+  return a.variant === b.variant || (areSiblings && (wraps(a, b) || wraps(b, a)));
 }
 
 /** Returns whether two members are declared to have different roles or to belong to different clusters. */

@@ -54,7 +54,8 @@ export function regroup(
   return parts.map((part) => groups.flat().filter((name) => part.includes(name)));
 }
 
-function join(
+/** Merges the parts that a link connects, where `mayJoin` allows it. */
+export function join(
   initial: readonly NodeName[][],
   links: readonly PeerLink[],
   mayJoin: (a: readonly NodeName[], b: readonly NodeName[]) => boolean,

@@ -55,6 +55,16 @@ describe('unsupported projects', () => {
     expect(() => rejectUnsupported(project({ db: service, other }), host)).toThrow(reason);
   });
 
+  test('names the services that require the one that it advises to disable', () => {
+    const requires = (required: boolean): Service => ({
+      depends_on: { agent: { condition: 'service_started', required } },
+    });
+    const services = { agent: { privileged: true }, db: requires(true), web: requires(false) };
+    expect(() => rejectUnsupported(project(services), host)).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining('Because db depends on agent') }),
+    );
+  });
+
   test('rejects an external volume', () => {
     const external = project({ db: {} }, { volumes: { data: { external: true } } });
     expect(() => rejectUnsupported(external, host)).toThrow('the volume data is external');

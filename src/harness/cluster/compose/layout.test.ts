@@ -137,6 +137,51 @@ test.each<[string, Sketch, string, string]>([
     'tidb',
     'pd | *tidb | *tikv, tidb-vision (bystander)',
   ],
+  [
+    'members that a script joins',
+    { mq1: 'broker', 'mq2 mq3': 'broker /opt/enter-cluster.sh' },
+    'mq*',
+    '*mq1 mq2 mq3',
+  ],
+  [
+    'a seed and its joiners',
+    { first: 'kv /seed.sh', 'east west': 'kv /join.sh' },
+    'first',
+    '*east first west',
+  ],
+  [
+    'scripts with different roles',
+    { n1: 'fs /meta.sh', 'n2 n3': 'fs /chunks.sh' },
+    'n1',
+    'n1 | *n2 n3',
+  ],
+  [
+    'a member that joins in the background',
+    {
+      mq1: 'rabbitmq',
+      mq2: script('rabbitmq', '(sleep 9; rabbitmqctl start_app) &\nrabbitmq-server'),
+    },
+    'mq1',
+    '*mq1 mq2',
+  ],
+  [
+    'a shell that forms the cluster',
+    { 'db1 db2': 'mysql', 'db-shell': 'shop/former', gateway: 'mysql-router' },
+    'gateway',
+    '*db1 db2, db-shell (set-up), gateway (proxy)',
+  ],
+  [
+    'an application with replicas',
+    { db: 'postgres', 'storefront1 storefront2 storefront3': 'shop' },
+    'db',
+    '*db | storefront1 storefront2 storefront3',
+  ],
+  [
+    'replicas behind an unknown server',
+    { api: 'front', 'e1 e2 e3': 'engine' },
+    'api',
+    'api | *e1 e2 e3',
+  ],
   ['a monitoring system under test', { 'loki1 loki2': 'grafana/loki' }, 'loki*', '*loki1 loki2'],
   ['only a proxy', { nginx: 'nginx' }, 'nginx', '*nginx'],
 ])('infers the roles of %s', (_, sketch, host, expected) => {

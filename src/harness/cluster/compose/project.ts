@@ -31,7 +31,9 @@ export interface Service {
   readonly sysctls?: Readonly<Record<string, string>>;
   readonly volumes?: readonly Mount[];
   readonly volumes_from?: readonly string[];
-  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
+  readonly depends_on?: Readonly<
+    Record<string, { readonly condition: string; readonly required?: boolean }>
+  >;
   readonly restart?: string;
   readonly scale?: number;
   readonly deploy?: {

@@ -23,21 +23,30 @@ export interface HostFacts {
 
 /** Throws a `UserError` for the first thing that cannot be isolated. */
 export function rejectUnsupported(project: Project, host: HostFacts): void {
-  const [reason] = [
-    ...Object.entries(project.services).flatMap(([name, service]) =>
-      findReasons(service, project, host).map((text) => `the service ${name} ${text}`),
-    ),
-    ...(['volumes', 'secrets', 'configs'] as const).flatMap((kind) =>
-      Object.entries(project[kind] ?? {})
-        .filter(([, resource]) => resource?.external === true)
-        .map(([name]) => `the ${kind.slice(0, -1)} ${name} is external`),
-    ),
-  ];
-  if (reason === undefined) return;
-  throw new UserError(
-    `cannot run an isolated copy of the project: ${reason}.`,
-    'Override that setting in a second --compose file, or disable the service there with "profiles: [off]".',
-  );
+  const reject = (reason: string, alternative = ''): never => {
+    throw new UserError(
+      `cannot run an isolated copy of the project: ${reason}.`,
+      `Override that setting in a second --compose file${alternative}.`,
+    );
+  };
+  for (const [name, service] of Object.entries(project.services))
+    for (const reason of findReasons(service, project, host))
+      reject(`the service ${name} ${reason}`, suggestDisabling(name, project));
+  for (const kind of ['volumes', 'secrets', 'configs'] as const)
+    for (const [name, resource] of Object.entries(project[kind] ?? {}))
+      if (resource?.external === true) reject(`the ${kind.slice(0, -1)} ${name} is external`);
+}
+
+/** Compose rejects a project in which an active service requires a disabled one. */
+function suggestDisabling(name: string, { services }: Project): string {
+  const advice = ', or disable the service there with "profiles: [off]"';
+  const dependents = Object.keys(services).filter((other) => {
+    const dependency = services[other]?.depends_on?.[name];
+    return dependency !== undefined && dependency.required !== false;
+  });
+  if (dependents.length === 0) return advice;
+  const verb = dependents.length === 1 ? 'depends' : 'depend';
+  return `${advice}. Because ${dependents.join(', ')} ${verb} on ${name}, also set "depends_on: { ${name}: { condition: service_started, required: false } }" for ${dependents.length === 1 ? 'it' : 'them'}`;
 }
 
 function findReasons(service: Service, project: Project, host: HostFacts): string[] {
