@@ -25,12 +25,13 @@ import {
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { isSimulated } from '../../harness/plan/deployment.ts';
+import { listWarnings } from '../../harness/plan/plan-warnings.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
 import { describeUserCluster, headline } from './headline.ts';
-import { plainView, type View } from './plain-view.ts';
+import { plainView, type View, warningLine } from './plain-view.ts';
 import { listenToSignals } from './signals.ts';
 
 export interface SessionOptions extends Pick<
@@ -71,10 +72,12 @@ export interface Batch extends RecordedBatch {
 export async function printPlan(
   options: Pick<SessionOptions, 'request' | 'seed' | 'seeds' | 'shard' | 'print'>,
 ): Promise<Plan> {
-  const setup = await prepareTest(options.request);
+  const setup = await prepareTest({ ...options.request, dryRun: true });
   const [seed = 0] = selectSeeds({ ...options, runs: 1 }).own;
   const plan = makePlan(setup.request, seed, setup.context);
   for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
+  for (const warning of listWarnings(plan, setup.context.subject))
+    options.print(warningLine(warning));
   for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
   if (plan.faults.length === 0) options.print('  no faults');
   return plan;

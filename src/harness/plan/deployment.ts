@@ -9,6 +9,7 @@ import {
   openUnmanaged,
 } from '../cluster/open-unmanaged.ts';
 import type { Layout } from '../cluster/compose/layout.ts';
+import type { DryRun } from '../cluster/dry-run.ts';
 import type { Survey } from '../cluster/kubernetes/survey.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
@@ -58,7 +59,7 @@ export interface Deployment {
 }
 
 /** The survey travels with the request, so that the workers of a hunt need neither stdin nor another confirmation. */
-type SurveyedRequest = PlanRequest & { readonly survey?: Survey };
+type SurveyedRequest = PlanRequest & DryRun & { readonly survey?: Survey };
 
 /** Adds the survey to a request for Kubernetes. It holds secrets, so such a request must never be stored. */
 export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequest> {

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Build } from '../target/find-program.ts';
+import type { DryRun } from '../cluster/dry-run.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { Runtime, RuntimeOptions, System, Target, Upgrade } from '../target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
@@ -42,7 +43,7 @@ export interface TestSetup {
 }
 
 /** Resolves the target, workload and runtime of a request. Throws a `UserError` for unknown names. */
-export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
+export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSetup> {
   rememberSecrets(process.env);
   rejectMaskedSecrets([
     isUrl(request.address) && request.system === undefined ? '' : request.address,

@@ -7,10 +7,11 @@ import type { Evidence } from '../../roles/evidence.ts';
 import type { FaultScope } from '../../roles/scope.ts';
 import type { Runtime, Upgrade } from '../../target.ts';
 import { parseAddressList } from '../../target/address.ts';
-import { createRuntime, logToStderr } from '../create-runtime.ts';
+import { createRuntime } from '../create-runtime.ts';
 import { resolveEngine } from '../docker/engine.ts';
-import { inspectBuild, requireImage } from '../docker/image/system-image.ts';
+import { inspectUpgrade } from '../docker/image/system-image.ts';
 import { prepareEngine } from '../docker/prepare-engine.ts';
+import type { DryRun } from '../dry-run.ts';
 import { findCompose, INSTALL_COMPOSE, readProject } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { mayHaveVolumes } from './data-directories.ts';
@@ -22,7 +23,7 @@ import { rejectUnsupported } from './unsupported.ts';
 import { selectUpgraded } from './upgrade.ts';
 
 /** The flags that configure a Compose project's copy. */
-export interface ComposeSettings extends FaultScope {
+export interface ComposeSettings extends FaultScope, DryRun {
   readonly compose: readonly string[];
   readonly address?: string | undefined;
   readonly profiles?: readonly string[] | undefined;
@@ -63,14 +64,13 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
   const layout = planLayout(project, parseAddressList(settings.address).hosts, settings, evidence);
   const findUpgrade = async (_: unknown, to: string): Promise<Upgrade> => {
     const selection = selectUpgraded(project, layout, to);
-    await requireImage(engine, '--upgrade-to', to, logToStderr);
-    return { ...(await inspectBuild(engine, to)), ...selection };
+    return { ...(await inspectUpgrade(engine, to, settings)), ...selection };
   };
   const traits = { name: 'compose', usesImages: true, findUpgrade };
   const runtime = createRuntime(traits, async (_target, onStep) => {
     const aimed = layout.aimed.map((node) => project.services[node] as Service);
     const [{ image, packets, machine }, hasVolumes] = await Promise.all([
-      prepareEngine(engine, onStep),
+      prepareEngine(engine, onStep, settings),
       mayHaveVolumes(engine, aimed),
     ]);
     return {

@@ -4,35 +4,40 @@ import type { Runtime, Target } from '../../target.ts';
 import type { Build } from '../../target/find-program.ts';
 import { FRAME_FORMAT } from '../../wire/frames.ts';
 import { createRuntime, logToStderr } from '../create-runtime.ts';
+import type { DryRun } from '../dry-run.ts';
 import type { DockerOptions } from './docker-driver.ts';
 import { type DockerSettings, parseLimits } from './docker-settings.ts';
 import { isLocalEngine, resolveEngine } from './engine.ts';
-import { inspectBuild, requireImage, systemImage } from './image/system-image.ts';
+import {
+  findSystemImage,
+  inspectBuild,
+  inspectUpgrade,
+  systemImage,
+} from './image/system-image.ts';
 import { prepareEngine } from './prepare-engine.ts';
 
 /** The link proxy runs in a container, where it cannot load a frame format from a user's file. */
 const CUSTOM_FRAMES =
   "in containers, the link proxy understands only the built-in store's messages";
 
-export function dockerRuntime(settings: DockerSettings = {}): Runtime {
+export function dockerRuntime(settings: DockerSettings & DryRun = {}): Runtime {
   const traits = {
     name: 'docker',
     usesImages: true,
     isRemote: async () => !isLocalEngine((await resolveEngine(settings.dockerHost)).address),
     findBuild: (target: Target, bin: string | undefined) => findBuild(target, bin, settings),
     async findUpgrade({ needs }: Target, to: string): Promise<Build> {
-      const engine = await resolveEngine(settings.dockerHost);
-      await requireImage(engine, '--upgrade-to', to, logToStderr);
-      return inspectBuild(engine, to, needs?.[0]);
+      return inspectUpgrade(await resolveEngine(settings.dockerHost), to, settings, needs?.[0]);
     },
   };
   return createRuntime(traits, async (target, onStep) => {
     const limits = parseLimits(settings);
     const engine = await resolveEngine(settings.dockerHost);
-    const { image, ...support } = await prepareEngine(engine, onStep);
+    const { image, ...support } = await prepareEngine(engine, onStep, settings);
+    const provideImage = settings.dryRun ? findSystemImage : systemImage;
     const system =
       (target.needs ?? settings.image) &&
-      (await systemImage(engine, target, settings.image, onStep));
+      (await provideImage(engine, target, settings.image, onStep));
     return {
       ...support,
       driver: 'docker/docker-driver',
@@ -48,7 +53,7 @@ export function dockerRuntime(settings: DockerSettings = {}): Runtime {
 async function findBuild(
   target: Target,
   bin: string | undefined,
-  { dockerHost, image }: DockerSettings,
+  { dockerHost, image, dryRun }: DockerSettings & DryRun,
 ): Promise<Build | undefined> {
   if (bin !== undefined)
     throw new UserError(
@@ -58,5 +63,6 @@ async function findBuild(
   const [main] = target.needs ?? [];
   if (main === undefined) return undefined;
   const engine = await resolveEngine(dockerHost);
-  return inspectBuild(engine, await systemImage(engine, target, image, logToStderr), main);
+  const found = await (dryRun ? findSystemImage : systemImage)(engine, target, image, logToStderr);
+  return found === undefined ? undefined : inspectBuild(engine, found, main);
 }

@@ -1,7 +1,9 @@
 import { UserError } from '../../../base/user-error.ts';
 import type { MachineSupport } from '../capabilities.ts';
+import { ALL_PACKET_FEATURES, type DryRun, UNPROBED_NOTICE } from '../dry-run.ts';
 import type { Engine } from './engine.ts';
-import { ensureImage } from './image/program-image.ts';
+import { hasImage } from './image/base-image.ts';
+import { ensureImage, imageTag } from './image/program-image.ts';
 import type { PacketFeatures } from './inside/measure.ts';
 import { findMachineSupport } from './machine-support.ts';
 import { cachedPacketFeatures, probePacketFeatures } from './packet-features.ts';
@@ -17,7 +19,14 @@ export interface PreparedEngine {
 export async function prepareEngine(
   engine: Engine,
   onStep: (text: string) => void,
+  { dryRun }: DryRun = {},
 ): Promise<PreparedEngine> {
+  if (dryRun && !(await hasImage(engine, imageTag()))) {
+    const packets = await cachedPacketFeatures(engine, Infinity);
+    if (packets === undefined) onStep(UNPROBED_NOTICE);
+    const machine = findMachineSupport(await engine.info());
+    return { image: imageTag(), packets: packets ?? ALL_PACKET_FEATURES, machine };
+  }
   const [image, cached] = await Promise.all([
     ensureImage(engine, onStep),
     cachedPacketFeatures(engine),

@@ -14,6 +14,8 @@ import {
   installCommand,
   parseVersion,
 } from '../../../target/find-program.ts';
+import { logToStderr } from '../../create-runtime.ts';
+import type { DryRun } from '../../dry-run.ts';
 import { type Engine, getStderr } from '../engine.ts';
 import { LABEL } from '../labels.ts';
 import {
@@ -46,8 +48,30 @@ export async function systemImage(
   return requested;
 }
 
+/** Returns the image that `systemImage` would provide, if the engine already has it. */
+export async function findSystemImage(
+  engine: Engine,
+  system: System,
+  requested: string | undefined,
+): Promise<string | undefined> {
+  const image = requested ?? (await planSystemImage(engine, system)).tag;
+  return (await hasImage(engine, image)) ? image : undefined;
+}
+
+/** Resolves the image of `--upgrade-to`. In a dry run, an image that the engine lacks has no checksum. */
+export async function inspectUpgrade(
+  engine: Engine,
+  image: string,
+  { dryRun }: DryRun,
+  main?: NeededProgram,
+): Promise<Build> {
+  if (dryRun && !(await hasImage(engine, image))) return { path: image, sha256: '' };
+  await requireImage(engine, '--upgrade-to', image, logToStderr);
+  return inspectBuild(engine, image, main);
+}
+
 /** Pulls the image that a flag names, if the engine lacks it. Throws a `UserError` on failure. */
-export async function requireImage(
+async function requireImage(
   engine: Engine,
   flag: string,
   requested: string,
@@ -90,11 +114,10 @@ export async function inspectBuild(
   };
 }
 
-async function buildSystemImage(
+async function planSystemImage(
   engine: Engine,
   { name, needs = [] }: System,
-  onStep: OnStep,
-): Promise<string> {
+): Promise<{ tag: string; installed: LocalInstallation | undefined }> {
   const [enginePlatform, localPlatform] = await platforms(engine);
   const installed =
     enginePlatform === localPlatform ? await findLocalInstallation(needs) : undefined;
@@ -102,7 +125,12 @@ async function buildSystemImage(
   const hash = createHash('sha256')
     .update([RECIPE, ...recipe].join('\n'))
     .digest('hex');
-  const tag = `hermes-${name.toLowerCase()}:${hash.slice(0, 12)}`;
+  return { tag: `hermes-${name.toLowerCase()}:${hash.slice(0, 12)}`, installed };
+}
+
+async function buildSystemImage(engine: Engine, system: System, onStep: OnStep): Promise<string> {
+  const { name, needs = [] } = system;
+  const { tag, installed } = await planSystemImage(engine, system);
   if (await hasImage(engine, tag)) return tag;
   await withImageLock(engine.address.url, onStep, async () => {
     if (await hasImage(engine, tag)) return;
