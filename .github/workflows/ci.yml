@@ -16,7 +16,8 @@ jobs:
     # The tests need Debian's servers, network namespaces and a Docker engine of their own.
     container:
       image: node:20-bookworm
-      options: --privileged --init
+      # With cgroup v2, an engine cannot enable controllers in a private cgroup namespace whose root has processes.
+      options: --privileged --init --cgroupns=host
       volumes: [/var/lib/docker]
     steps:
       - uses: actions/checkout@v5
@@ -30,11 +31,32 @@ jobs:
       - run: .ci/run ${{ github.event_name == 'schedule' && '--nightly' || '' }}
         env:
           CI_LOGS: /tmp/ci-logs
+          CI_DOCKER_SOCKET: /run/hermes-docker.sock
       - if: failure()
         uses: actions/upload-artifact@v5
         with:
           name: logs
           path: /tmp/ci-logs
+
+  # The runners have cgroup v2, on which the job above skips these tests.
+  kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      HERMES_TEST_CONTEXT: kind-kind
+      TESTS: commands/kubernetes.${{ github.event_name != 'schedule' && 'cluster' || '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      # The tests build their images from this machine's programs.
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends etcd-server redis-server
+      - run: kind create cluster --wait 5m
+      - run: npm ci
+      - run: npx --no -- vitest run "$TESTS"
 
   smoke:
     name: smoke test on ${{ matrix.os }} (not yet run)
