@@ -14,6 +14,7 @@ import {
   kubernetesSkipReason,
   listOwnNamespaces,
   startLab,
+  useInteractiveDeletions,
 } from '../src/harness/cluster/kubernetes/lab.case.ts';
 import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
 import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
@@ -37,7 +38,10 @@ describe.skipIf(problem !== undefined)(
     let faulted: ReturnType<typeof fuzz>;
     beforeAll(() => {
       const flags = `${ADDRESS} --nemesis partition:one,pause:one,kill:one,delete:one --seed 1`;
-      faulted = fuzz(dir, flags, ETCD, { HERMES_STATE: join(dir, 'faulted') });
+      faulted = fuzz(dir, flags, ETCD, {
+        HERMES_STATE: join(dir, 'faulted'),
+        ...useInteractiveDeletions(dir),
+      });
       const settled = Promise.allSettled([faulted]);
       return () => settled;
     }, 480_000);

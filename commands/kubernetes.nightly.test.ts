@@ -35,6 +35,8 @@ import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();
 const dir = testDirectory();
+const problem = kubernetesSkipReason();
+const SKIPPED = problem ? ` (skipped: ${problem})` : '';
 const POLL = { timeout: 180_000, interval: 1_000 };
 const ADDRESS = '--address etcd://etcd-*';
 const LEVEL = 'pod-security.kubernetes.io/enforce';
@@ -52,6 +54,28 @@ const withLevel = (level: string, base = ETCD): string =>
 const listEffective = ({ faultKinds }: Results): string[] =>
   faultKinds.flatMap(({ kind, bitten }) => (bitten > 0 ? kind : [])).toSorted();
 
+const REDIS = {
+  name: 'redis',
+  image: SERVER_IMAGE,
+  command: ['redis-server', '--protected-mode', 'no', '--dir', '/data', '--appendonly', 'yes'],
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
+};
+
+/** Returns the manifests of a StatefulSet `db` and its headless Service. */
+function toStatefulSet(replicas: number, containers: readonly object[]): string {
+  const metadata = { name: 'db' };
+  const labels = { app: 'db' };
+  const volumes = [{ name: 'data', emptyDir: {} }];
+  const template = { metadata: { labels }, spec: { containers, volumes } };
+  const spec = { serviceName: 'db', replicas, selector: { matchLabels: labels }, template };
+  return [
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None', selector: labels } },
+    { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec },
+  ]
+    .map((object) => `---\n${JSON.stringify(object)}\n`)
+    .join('');
+}
+
 async function expectError(
   flags: string,
   manifests: string | undefined,
@@ -63,11 +87,23 @@ async function expectError(
   expect(code).toBe(254);
 }
 
-describe.skipIf(kubernetesSkipReason() !== undefined)('Kubernetes', { timeout: 600_000 }, () => {
+describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_000 }, () => {
   beforeAll(() => startLab(dir, ['etcd', 'redis-server', 'redis-cli']), 480_000);
 
   test.each([
     ['hostNetwork', '', withPodField('hostNetwork: true'), /uses hostNetwork/],
+    [
+      'a host directory',
+      '',
+      withPodField('volumes: [{ name: data, hostPath: { path: /srv } }]'),
+      /type hostPath/,
+    ],
+    [
+      'a foreign host',
+      '',
+      ETCD.replace('etcd-0.etcd', '$&.default'),
+      /etcd-0.etcd.default in StatefulSet/,
+    ],
     ['kube-system', '--namespace kube-system', ETCD, /belongs to Kubernetes/],
     ['an existing namespace', '--namespace default', ETCD, /default already exists/],
     ['two namespaces', '--namespace one', withLevel('baseline'), /several namespaces/],
@@ -337,5 +373,128 @@ describe.skipIf(kubernetesSkipReason() !== undefined)('Kubernetes', { timeout: 6
     child.kill('SIGINT');
     await ended;
     await expect.poll(listOwnNamespaces, POLL).toEqual([]);
+  });
+
+  test('--print-plan creates nothing', async () => {
+    const { code, stdout } = await startHermes(
+      dir,
+      `fuzz ${ADDRESS} --print-plan --agent-image 127.0.0.1:1/absent`,
+      ETCD,
+    ).ended;
+    expect([code, stdout]).toEqual([0, expect.stringContaining('{etcd-0 etcd-1 etcd-2}')]);
+    expect(await listOwnNamespaces()).toEqual([]);
+  });
+
+  test('learns the pods that it cannot predict by running them, but not for --print-plan', async () => {
+    const manifests = toStatefulSet(1, [REDIS])
+      .replace('StatefulSet', 'DaemonSet')
+      .replace('"serviceName":"db","replicas":1,', '');
+    const flags = '--address redis://db-0 --nemesis none --ops 20';
+    await expectError(`${flags} --print-plan`, manifests, /known only once they run/);
+    expect(await fuzz(dir, flags, manifests)).toMatchObject({ valid: true, nodes: ['db-0'] });
+  });
+
+  test('a copy either cannot reach the original, or does not start', async () => {
+    const namespace = await install(toStatefulSet(1, [REDIS]));
+    // The host is known only at run time, and the chart's own policy allows all traffic.
+    const intrude = 'sleep 3; timeout 3 redis-cli -h db-0.db.$ORIGINAL set joined 1';
+    const container = {
+      ...REDIS,
+      command: ['sh', '-c', `${intrude}; exec ${REDIS.command.join(' ')}`],
+      env: [{ name: 'ORIGINAL', value: namespace }],
+    };
+    const policy = `{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: chart },
+      spec: { podSelector: {}, policyTypes: [Egress], egress: [{}] } }`;
+    const manifests = `${toStatefulSet(1, [container])}---\n${policy}`;
+    const flags = '--address redis://db-0 --nemesis none --ops 20';
+    const isJoined = async (): Promise<boolean> =>
+      (await kubectl(namespace, ['exec', 'db-0', '--', 'redis-cli', 'exists', 'joined'])).trim() ===
+      '1';
+    const { code, stderr } = await startHermes(dir, `fuzz ${flags}`, manifests).ended;
+    expect(await isJoined()).toBe(false);
+    const isEnforced = code === 0;
+    expect(stderr).toMatch(
+      isEnforced ? /serving/ : new RegExp(`not enforce[^]*${namespace}[^]*--yes`),
+    );
+    const { notes } = await fuzz(dir, `${flags} --yes`, manifests);
+    expect(await isJoined()).toBe(!isEnforced);
+    expect(notes.join().includes('can reach other namespaces')).toBe(!isEnforced);
+  });
+
+  test('kills the server instead of the first container', async () => {
+    const idle = {
+      name: 'first',
+      image: DEFAULT_AGENT_IMAGE,
+      command: [INSIDE.node, '-e', 'setInterval(() => {}, 1e6)'],
+    };
+    const manifests = toStatefulSet(1, [idle, { ...REDIS, ports: [{ containerPort: 6379 }] }]);
+    const { files, notes } = await fuzz(
+      dir,
+      '--address redis://db-0 --nemesis kill --seed 1',
+      manifests,
+    );
+    const log = readFileSync(join(files['dir'] ?? '', 'nodes/db-0.log'), 'utf8');
+    expect(log.match(/Ready to accept connections/g)?.length).toBeGreaterThan(1);
+    expect(notes.join()).toContain('only the container redis of db-0');
+  });
+
+  test('an isolated pod loses the API server, but not its clients and its probes', async () => {
+    const poll = `setInterval(() => {
+      const socket = net.connect(443, process.env.KUBERNETES_SERVICE_HOST, () => socket.destroy()).on('error', () => {});
+      socket.setTimeout(2000, () => { console.log('no API server'); socket.destroy(); });
+    }, 500);
+    net.createServer((socket) => socket.destroy()).listen(81);`;
+    const sidecar = {
+      name: 'sidecar',
+      image: DEFAULT_AGENT_IMAGE,
+      command: [INSIDE.node, '-e', poll],
+      livenessProbe: { tcpSocket: { port: 81 }, initialDelaySeconds: 5, periodSeconds: 1 },
+    };
+    const links = [
+      ['db-0', 'db-1'],
+      ['db-1', 'db-0'],
+    ] as const;
+    const nemesis = writeNemesis(dir, [{ kind: 'partition', forNs: 10e9, nodes: ['db-0'], links }]);
+    const results = await fuzz(
+      dir,
+      `--address redis://db-0 --nemesis ${nemesis}`,
+      toStatefulSet(2, [REDIS, sidecar]),
+    );
+    const isCutOff = (pod: string): boolean =>
+      readFileSync(join(results.files['dir'] ?? '', `nodes/${pod}.log`), 'utf8').includes(
+        'no API server',
+      );
+    expect(['db-0', 'db-1'].map(isCutOff)).toEqual([true, false]);
+    expect(results, results.why).toMatchObject({ valid: true });
+    expect(results.reactions).toBeUndefined();
+    expect(readFileSync(results.files['history'] ?? '', 'utf8')).not.toMatch(
+      /"type":"info","f":"(?!start|stop)/,
+    );
+  });
+
+  test('faults on running pods stop when one stays unready', async () => {
+    const container = {
+      ...REDIS,
+      command: [
+        'sh',
+        '-c',
+        `[ -e /data/started ] && >/data/sealed; >/data/started; exec ${REDIS.command.join(' ')}`,
+      ],
+      readinessProbe: {
+        exec: { command: ['sh', '-c', '[ ! -e /data/sealed ]'] },
+        periodSeconds: 1,
+      },
+    };
+    const namespace = await install(toStatefulSet(3, [container]));
+    const kills = [1, 2].map((id) => ({
+      kind: 'kill' as const,
+      atNs: id * 3e9,
+      forNs: 1e9,
+      nodes: [`db-${id}`],
+    }));
+    const flags = `--namespace ${namespace} --selector app=db --address redis://db-0 --yes`;
+    const { notes } = await fuzz(dir, `${flags} --nemesis ${writeNemesis(dir, kills)}`);
+    expect(notes.join()).toMatch(/no further fault was injected.*db-1 as ready/);
+    expect(await getReadiness(namespace, 'app=db')).toBe('true false true');
   });
 });

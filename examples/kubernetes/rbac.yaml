@@ -3,7 +3,7 @@
 #   kubectl --namespace staging create rolebinding hermes --role hermes --user YOU
 #
 # --kubernetes needs the same rules in a ClusterRole, because its namespace is new. Add get, list, watch, create and
-# delete on namespaces, and create on every kind in the manifests.
+# delete on namespaces, get on endpointslices, and create on networkpolicies and on every kind in the manifests.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

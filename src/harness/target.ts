@@ -276,6 +276,11 @@ export interface Target<V = Value> {
   /** The kinds of faults that the target does not support, each with the reason to show to the user. */
   readonly unable?: Readonly<Partial<Record<FaultKind, string>>>;
   /**
+   * The reason why a restarted node may not serve again without an administrator. Running pods are then restarted only by
+   * the faults that the user names.
+   */
+  readonly restartHazard?: string | undefined;
+  /**
    * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
    * cut their power. The default is `memory`, with which they always spare a node that has the data.
    */
@@ -485,6 +490,8 @@ export interface System {
   rejoinEvicted?(): void;
   /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */
   leader?(): Promise<NodeName | undefined>;
+  /** Resolves with the leader of each group of nodes that has one. A simulated system does not have it. */
+  listLeaders?(): Promise<readonly NodeName[]>;
   /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */
   peek?(node: NodeName, key: number, done: (peek: Peek | { readonly error: string }) => void): void;
   /**

@@ -289,3 +289,16 @@ test('a built-in template sends the token of its environment variable, and the m
   ]);
   await expect(loadUrlTarget({ address, client: 'consol' })).rejects.toThrow('no such template');
 });
+
+test('a sealed Vault is not ready, but a standby is', async () => {
+  let error = 'Vault is sealed';
+  const { host } = await serve((response) =>
+    response.writeHead(503).end(`{"errors":["${error}"]}`),
+  );
+  const address = `http://${host}`;
+  const target = await loadUrlTarget({ address, client: 'vault' });
+  const node = parseAddresses(address, 'run', target)[0] as NodeInfo;
+  await expect(target.ready(node, signal)).rejects.toThrow('Vault is sealed');
+  error = 'no active Vault instance found';
+  await expect(target.ready(node, signal)).resolves.toBeUndefined();
+});

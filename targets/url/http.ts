@@ -11,7 +11,7 @@ import {
 import { findLeader } from '../shared/find-leader.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
 import { findBuiltInTemplate } from './http/built-in.ts';
-import { showsLeader } from './http/exchange.ts';
+import { describeResponse, showsLeader } from './http/exchange.ts';
 import { probe, PROBE_KEY, tryEntries } from './http/probe.ts';
 import { Store } from './http/store.ts';
 import { buildTemplate, type Entry, loadTemplate, type Template } from './http/template.ts';
@@ -37,7 +37,7 @@ export default async function http(settings: UrlSettings): Promise<Target> {
 
 function builtInClient(name: string, settings: UrlSettings, mode?: string): Target {
   const builtIn = findBuiltInTemplate(name);
-  const { modes, failoverMs } = builtIn;
+  const { modes, failoverMs, unready, restartHazard } = builtIn;
   const [entries, parameters] = builtIn.describe(mode ?? modes[0].name, settings.parameters);
   const headers = Object.fromEntries(
     Object.entries(builtIn.headers)
@@ -46,13 +46,16 @@ function builtInClient(name: string, settings: UrlSettings, mode?: string): Targ
   );
   const template = buildTemplate(name, { ...entries, headers }, process.env);
   return {
-    ...templateClient(template, { ...settings, parameters }),
-    ...{ name, modes, failoverMs },
+    ...templateClient(template, { ...settings, parameters }, unready),
+    name,
+    modes,
+    failoverMs,
+    restartHazard,
     inMode: (other) => builtInClient(name, settings, other),
   };
 }
 
-function templateClient(template: Template, settings: UrlSettings): Target {
+function templateClient(template: Template, settings: UrlSettings, unready?: string): Target {
   const { entries, variables } = template;
   // Variables usually hold credentials, whatever their names are.
   for (const value of Object.values(variables))
@@ -84,8 +87,12 @@ function templateClient(template: Template, settings: UrlSettings): Target {
         `the template has no entry for ${missing.join(', ')}, so that part of the workload ${name} is not tested`,
       ];
     },
-    // Any response shows that the node is up. A follower may reject every request, so `setup` checks the rest.
-    ready: async (node, signal) => void (await probe(open(node), entries.read as Entry, signal)),
+    // A follower may reject every request, so any other response shows that the node is up, and `setup` checks the rest.
+    async ready(node, signal) {
+      const response = await probe(open(node), entries.read as Entry, signal);
+      if (unready !== undefined && response.body.includes(unready))
+        throw new Error(describeResponse(response));
+    },
     setup: (nodes, signal) => tryEntries(nodes, open, template, signal),
     connect: async (node) => open(node),
     ...(removal && {

@@ -21,16 +21,19 @@ import {
   readLogTail,
   type OwnedSupervisor,
 } from './supervisor/supervisor-client.ts';
+import { awaitRecovery } from './await-recovery.ts';
 import { withTimeout } from './with-timeout.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
-import { resolveLeader } from './resolve-leader.ts';
+import { listLeaders, resolveLeader } from './resolve-leader.ts';
 import { untilResponds, untilSettled } from './until-ready.ts';
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
 /** How long a killed node may take to respond again after its restart. */
 const RESTART_TIMEOUT_MS = 30_000;
+/** How long running pods may take to be ready again after a fault has been healed. */
+const RECOVERY_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 export interface ClusterSystemOptions {
@@ -79,11 +82,19 @@ export class ClusterSystem implements System {
     options.client.onEvent = (event) => this.#emit(event as SystemEvent);
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;
-    if (options.target.settled !== undefined) this.settled = this.#settled;
+    if (options.target.settled !== undefined || this.#outlivesRun) this.settled = this.#settled;
     const { target } = options;
     if (target.leader !== undefined && target.status === undefined)
       this.leader = async () =>
         this.#stopped === undefined ? target.leader?.(this.infos) : undefined;
+  }
+
+  get #outlivesRun(): boolean {
+    return this.infos[0]?.service?.existing === true;
+  }
+
+  listLeaders(): Promise<NodeName[]> {
+    return listLeaders(this.#options.target, this.infos, this.#options.client);
   }
 
   nowNs(): number {
@@ -230,6 +241,7 @@ export class ClusterSystem implements System {
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
     this.#activeFaults.delete(id);
+    if (this.#outlivesRun) return this.#confirmRecovery(report);
     if (!awaitsRestart) return report;
     if ((kind !== 'kill' && kind !== 'upgrade') || report.error !== undefined) return report;
     // Another active fault may still keep a node down.
@@ -250,6 +262,20 @@ export class ClusterSystem implements System {
     }
   }
 
+  async #confirmRecovery(report: FaultReport): Promise<FaultReport> {
+    const problem = await this.#awaitRecovery(RECOVERY_TIMEOUT_MS);
+    if (problem === undefined) return report;
+    const error = `the pods did not recover within ${RECOVERY_TIMEOUT_MS / 1000} s: ${problem}`;
+    this.#emit({ type: 'note', text: `no further fault was injected, because ${error}` });
+    return { ...report, error, unrecovered: true };
+  }
+
+  async #awaitRecovery(ms: number): Promise<string | undefined> {
+    const { target, client } = this.#options;
+    if (!this.#outlivesRun) return undefined;
+    return awaitRecovery(target, this.infos, client, ms, this.#stopping.signal);
+  }
+
   readonly #peek: NonNullable<System['peek']> = (node, key, done) => {
     const { target, clientTimeoutMs = 0 } = this.#options;
     const ms = Math.max(PEEK_TIMEOUT_MS, clientTimeoutMs);
@@ -262,8 +288,10 @@ export class ClusterSystem implements System {
   };
 
   readonly #settled: NonNullable<System['settled']> = (ms, done) => {
+    // The run may have ended before the last fault's wait for recovery did.
+    const recovery = this.#awaitRecovery(ms);
     untilSettled(this.#options.target, this.infos, AbortSignal.timeout(ms)).then(
-      () => done(undefined),
+      async () => done(await recovery),
       (error: Error) => done(error.message),
     );
   };

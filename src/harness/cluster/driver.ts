@@ -12,6 +12,7 @@ import type { Counters } from '../nemesis/fault-site.ts';
 import type { Program, RuntimeOptions, SystemEvent } from '../target.ts';
 import type { ClockErrors } from './clock/clock-errors.ts';
 import type { Remote } from './control/rpc.ts';
+import type { Surroundings } from './netns/rules.ts';
 import type { LinkProxy } from './proxy/link-proxy.ts';
 
 export interface Driver {
@@ -48,6 +49,10 @@ export interface Driver {
   replace?(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Promise<readonly NodeName[]>;
   /** Resolves when a member runs again after `replace`. */
   awaitReplacement?(node: NodeName): Promise<void>;
+  /** Throws a `UserError` unless the members that were ready before the test are ready again within this time. */
+  awaitReadiness?(ms: number): Promise<void>;
+  /** With this method, a partition that isolates a member also cuts it off from everything else. */
+  describeSurroundings?(node: NodeName): Surroundings | undefined;
   /** Empties the data directory of a stopped member. */
   erase?(node: NodeName): Promise<void>;
   /** Removes a stopped member with its data and links, even if its creation failed halfway. */

@@ -26,7 +26,7 @@ export async function resolveLeader(
 ): Promise<Fault> {
   if (fault.nodes !== 'leader') return fault;
   const isProject = infos[0]?.service !== undefined;
-  const { layout, nodes = [] } = isProject ? await supervisor.call('describe', {}) : {};
+  const { layout } = isProject ? await supervisor.call('describe', {}) : {};
   if (layout === undefined) {
     const leader = await target.leader?.(infos);
     if (leader === undefined) throw new Error('no node reports a leader');
@@ -36,7 +36,26 @@ export async function resolveLeader(
       infos.map(({ name }) => name),
     );
   }
-  const groups = selectCandidates(layout, infos);
+  const leaders = await listLeaders(target, infos, supervisor);
+  const aimed = leaders.filter((name) => layout.aimed.includes(name));
+  // The shards of a cluster take turns.
+  const leader = aimed[fault.id % aimed.length];
+  if (leader !== undefined) return withLeader(fault, leader, layout.groups.flat());
+  if (leaders.length > 0)
+    throw new Error(`the leader is ${leaders.join(' or ')}, which --aim excludes`);
+  throw new Error(
+    `no single leader was found among ${selectCandidates(layout, infos).flat().join(', ')}`,
+  );
+}
+
+/** Returns the leader of each group that has one, after waiting briefly for an election if none has. */
+export async function listLeaders(
+  target: Pick<Target, 'leader'>,
+  infos: readonly NodeInfo[],
+  supervisor: Supervisor,
+): Promise<NodeName[]> {
+  const { layout, nodes } = await supervisor.call('describe', {});
+  const groups = layout ? selectCandidates(layout, infos) : [infos.map(({ name }) => name)];
   const running = nodes.filter(
     ({ name, state }) => state !== 'down' && groups.flat().includes(name),
   );
@@ -46,15 +65,10 @@ export async function resolveLeader(
       running.map((node) => addressMember(node, infos, supervisor)),
     );
     const leaders = await findLeaders(target, groups, members.flat());
-    const aimed = leaders.filter((name) => layout.aimed.includes(name));
-    // The shards of a cluster take turns.
-    const leader = aimed[fault.id % aimed.length];
-    if (leader !== undefined) return withLeader(fault, leader, layout.groups.flat());
-    if (leaders.length > 0)
-      throw new Error(`the leader is ${leaders.join(' or ')}, which --aim excludes`);
+    if (leaders.length > 0) return leaders;
     await sleep(POLL_MS);
   } while (performance.now() < deadline);
-  throw new Error(`no single leader was found among ${groups.flat().join(', ')}`);
+  return [];
 }
 
 /** Returns the groups that may have a leader which the client recognizes. */

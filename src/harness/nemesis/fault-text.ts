@@ -43,6 +43,7 @@ function formatParams(params: Fault['params']): string {
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
     watchMs: () => '',
+    leaderLast: () => '(leader last)',
     byType: (x) => (x === 1 ? 'by type' : ''),
     atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,

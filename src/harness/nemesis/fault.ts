@@ -71,6 +71,8 @@ export interface FaultReport {
   readonly error?: string;
   /** This field is set if healing failed. The fault is then still active, and healing can be retried. */
   readonly left?: true;
+  /** This field is set if nodes that outlive the run have not recovered from the fault, so that no other may follow. */
+  readonly unrecovered?: true;
 }
 
 export interface NemesisOptions {

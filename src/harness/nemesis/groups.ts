@@ -26,6 +26,8 @@ export interface NodeGroups {
     readonly existing: boolean;
     /** The nodes whose data disappears with their pod. */
     readonly volatile: readonly NodeName[];
+    /** The nodes whose data disappears even when their container restarts. Plans of earlier versions have none. */
+    readonly withoutVolume?: readonly NodeName[];
   };
 }
 
@@ -40,6 +42,12 @@ const NEEDS_SEVERAL: ReadonlySet<string> = new Set(['minority', 'majority', 'rol
 /** Returns all nodes, including the spared ones. */
 export function listNodes({ groups, spared }: NodeGroups): NodeName[] {
   return [...groups.flat(), ...spared];
+}
+
+/** Returns the nodes that a partition separates from all others. */
+export function listIsolated({ kind, shape, nodes }: Fault): readonly NodeName[] {
+  const isolates = kind === 'partition' && (SPLITS.has(shape) || shape === 'leader');
+  return isolates && nodes !== 'leader' ? nodes : [];
 }
 
 export function formatGroups(groups: NodeGroups['groups']): string {

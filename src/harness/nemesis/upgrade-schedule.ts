@@ -2,6 +2,9 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from './fault.ts';
 
+/** The word in `--nemesis` with which the leader may be upgraded before its followers. */
+export const RANDOM_UPGRADE = 'upgrade:random';
+
 /** The old build runs alone for this long, so that it leaves data for the new one to read. */
 const WARM_UP_NS = 2e9;
 const MIN_GAP_NS = 500e6;
@@ -14,14 +17,18 @@ const RECOVERY_NS = 10e9;
 /**
  * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
  * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the steps, where the cluster
- * runs both builds.
+ * runs both builds. With `leaderLast`, the steps trade nodes during the run, because faults can change the leader.
  */
 export function addUpgradeSteps(
   faults: readonly Fault[],
   nodes: readonly NodeName[],
   failoverMs = 0,
+  leaderLast = false,
 ): Fault[] {
-  const params = { watchMs: Math.max(MIN_WATCH_MS, failoverMs) };
+  const params = {
+    watchMs: Math.max(MIN_WATCH_MS, failoverMs),
+    ...(leaderLast && nodes.length > 1 && { leaderLast: 1 }),
+  };
   const steps = nodes.map((node): Fault => ({
     ...{
       id: 0,

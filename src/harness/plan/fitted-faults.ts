@@ -1,7 +1,7 @@
 /** Selects the faults of `--nemesis fitted`: those that can be injected, and that the system promises to tolerate. */
 import { findFaultCaveat, type Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault, Schedule } from '../nemesis/fault.ts';
+import type { Fault, FaultKind, Schedule } from '../nemesis/fault.ts';
 import { partitionBySupport } from '../nemesis/fault-schedule.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from '../nemesis/kinds.ts';
 import type { FaultChoice } from '../nemesis/nemesis.ts';
@@ -89,15 +89,28 @@ export function distortsWaits({
   return faults === undefined && monotonicJumps !== true;
 }
 
+/** Returns the reason why a kind of fault restarts these pods only if the user names it, if there is one. */
+export function explainRestartRisk(
+  kind: FaultKind,
+  { subject, services }: PlanContext,
+): string | undefined {
+  const { existing, volatile = [], withoutVolume = [] } = services?.kubernetes ?? {};
+  const replacesPods = KINDS[kind].needs === 'controllers';
+  if (replacesPods && volatile.length > 0) return `${volatile[0]} has no persistent volume`;
+  if (kind === 'kill' && withoutVolume.length > 0)
+    return `${withoutVolume[0]} has no writable volume, so a restart would erase its data`;
+  return existing && (replacesPods || kind === 'kill') ? subject.target.restartHazard : undefined;
+}
+
 function explainExclusion(
   fault: Pick<Fault, 'kind' | 'shape'>,
   mode: Mode | undefined,
-  { subject: { target }, services }: PlanContext,
+  context: PlanContext,
 ): string | undefined {
   const { kind, shape } = fault;
-  const [volatile] = services?.kubernetes?.volatile ?? [];
-  if (KINDS[kind].needs === 'controllers' && volatile !== undefined)
-    return `${volatile} has no persistent volume`;
+  const { target } = context.subject;
+  const risk = explainRestartRisk(kind, context);
+  if (risk !== undefined) return risk;
   if (kind === 'corrupt' && target.detectsCorruption !== true)
     return `${target.name} does not promise to detect damaged files`;
   if (kind === 'clock' && distortsWaits(target))

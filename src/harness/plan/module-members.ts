@@ -65,6 +65,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   monotonicJumps: 'boolean?',
   frames: 'object?',
   unable: 'object?',
+  restartHazard: 'string?',
   survives: 'object?',
   knobs: 'function?',
 };

@@ -67,3 +67,22 @@ test('combined faults stay on one data node of a Compose project', () => {
   });
   expect(new Set(targets)).toEqual(new Set(groups[0]));
 });
+
+test.each([
+  ['none', 1],
+  ['upgrade:random', undefined],
+])('--nemesis %s sets the order of a rolling upgrade', (word, leaderLast) => {
+  const subject = { target: { leader: () => {} } };
+  const context = {
+    capabilities: {},
+    nemeses: new Map(),
+    subject,
+    upgrade: {},
+  } as unknown as PlanContext;
+  const { words, schedule } = planNemesis({ nemesis: [word] }, [], context, NODES, 5, random(1));
+  expect(words).toEqual([word]);
+  expect(schedule.faults.map(({ params }) => params['leaderLast'])).toEqual(
+    NODES.map(() => leaderLast),
+  );
+  expect(() => plan('upgrade:random', 1)).toThrow('sets the order of a rolling upgrade');
+});

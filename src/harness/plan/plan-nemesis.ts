@@ -15,16 +15,21 @@ import {
 import { aimAtGroups, placeholderNodes } from '../nemesis/groups.ts';
 import { KINDS } from '../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
-import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
+import { addUpgradeSteps, RANDOM_UPGRADE } from '../nemesis/upgrade-schedule.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
-import { COMBINED, FITTED, selectFittedFaults, SWEEP } from './fitted-faults.ts';
+import {
+  COMBINED,
+  explainRestartRisk,
+  FITTED,
+  selectFittedFaults,
+  SWEEP,
+} from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { regionTimeScale } from '../regions/regions.ts';
 import type { InjectableBug } from '../subject.ts';
-import type { Capabilities } from '../target.ts';
 
 /** The default kinds of faults. Those that the runtime does not support are omitted. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
@@ -85,9 +90,16 @@ export function planNemesis(
 ) {
   const { services } = context;
   const nodes = services === undefined ? clientNodes : placeholderNodes(services);
-  const words = request.nemesis?.flatMap((text) =>
+  const requested = request.nemesis?.flatMap((text) =>
     context.nemeses.has(text) ? [text] : splitNemesis(text),
   );
+  const isRandomUpgrade = requested?.includes(RANDOM_UPGRADE) === true;
+  if (isRandomUpgrade && context.upgrade === undefined)
+    throw new UserError(
+      `--nemesis ${RANDOM_UPGRADE} sets the order of a rolling upgrade.`,
+      'Add --upgrade-to.',
+    );
+  const words = requested?.filter((word) => word !== RANDOM_UPGRADE);
   const customNames = (words ?? []).filter((word) => context.nemeses.has(word));
   const builtInNames = words?.filter((word) => !context.nemeses.has(word));
   const durationNs = estimateWorkloadNs(request, clients);
@@ -140,11 +152,13 @@ export function planNemesis(
             faults,
             source.split('upgrade').shuffle(upgraded),
             planFailover(request, context),
+            !isRandomUpgrade && context.subject.target.leader !== undefined,
           ),
     skipped: builtInSchedule.skipped,
   };
-  const isOnlyCustom = customNames.length > 0 && builtInWords[0] === 'none';
-  return { words: [...(isOnlyCustom ? [] : builtInWords), ...customNames], schedule };
+  const otherWords = [...customNames, ...(isRandomUpgrade ? [RANDOM_UPGRADE] : [])];
+  const hasOnlyOthers = otherWords.length > 0 && builtInWords[0] === 'none';
+  return { words: [...(hasOnlyOthers ? [] : builtInWords), ...otherWords], schedule };
 }
 
 /** The inputs of a built-in schedule. */
@@ -180,7 +194,7 @@ function drawClassic(
     source.split('faults'),
     services === undefined ? mix : mix.map(forServices),
     nodes,
-    external ? onlyNamed(context.capabilities, mix) : context.capabilities,
+    { ...context.capabilities, ...disableUnnamed(mix, context) },
     {
       durationNs: durationNs && durationNs / stretch,
       intervalNs: intervalNs && intervalNs / stretch,
@@ -267,11 +281,20 @@ function withTrigger(
   );
 }
 
-/** Disables the disk and clock faults that the user did not name, so that `all` and `swarm` keep their schedules. */
-function onlyNamed(capabilities: Capabilities, mix: readonly FaultChoice[]): Capabilities {
-  const unnamed = mix.filter(({ kind, asked }) => !asked && KINDS[kind].needs === 'faultPoints');
-  const reason = 'on a third-party system, it runs only if --nemesis names it';
-  return { ...capabilities, ...Object.fromEntries(unnamed.map(({ kind }) => [kind, reason])) };
+/**
+ * Returns the kinds of faults that run only if the user names them, each with the reason. Disk and clock faults are among
+ * them so that `all` and `swarm` keep their schedules.
+ */
+function disableUnnamed(mix: readonly FaultChoice[], context: PlanContext): Record<string, string> {
+  const reasons: Record<string, string> = {};
+  for (const { kind } of mix.filter(({ asked }) => !asked)) {
+    const risk = explainRestartRisk(kind, context);
+    if (risk !== undefined && context.capabilities[kind] === true)
+      reasons[kind] = `${risk}; it runs only if --nemesis names it`;
+    if (KINDS[kind].needs === 'faultPoints' && context.subject.target.faults === undefined)
+      reasons[kind] = 'on a third-party system, it runs only if --nemesis names it';
+  }
+  return reasons;
 }
 
 /** File damage is permanent, so damage to different minorities would add up to a majority. */
@@ -336,10 +359,7 @@ function defaultMix(
         : SINGLE_NODE_NEMESIS;
   if (services?.kubernetes !== undefined) {
     // What a cluster forbids is not obvious, so it is listed as skipped instead of being omitted.
-    const words = [
-      ...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)),
-      ...(services.kubernetes.volatile.length === 0 ? ['delete'] : []),
-    ];
+    const words = [...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)), 'delete'];
     return parseNemesis(words).map((choice) => ({ ...choice, asked: false }));
   }
   const kinds = defaults.filter(

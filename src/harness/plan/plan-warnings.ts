@@ -8,12 +8,9 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
   const { faults, services } = plan;
   const unfaulted =
     services === undefined || faults.length === 0 ? [] : listUnfaulted(faults, services);
-  const volatile = services?.kubernetes?.volatile ?? [];
   return [
     ...(services?.warnings ?? []),
-    ...(volatile.length > 0 && faults.some(({ kind }) => kind === 'delete' || kind === 'rollout')
-      ? [`without a persistent volume, a new pod of ${volatile.join(', ')} starts with no data`]
-      : []),
+    ...warnOfRestarts(plan, subject),
     ...(unfaulted.length > 0
       ? [
           `no fault of this run is aimed at ${unfaulted.join(', ')}; use --aim, --spare or a longer --time-limit`,
@@ -26,6 +23,11 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(plan.upgrade !== undefined && plan.ops < UNLIMITED_OPS
       ? ['with --ops, the load may end before the upgrade does']
       : []),
+    ...(faults.filter(({ kind, params }) => kind === 'upgrade' && !params['leaderLast']).length > 1
+      ? [
+          'the nodes are upgraded in a random order, although systems such as Redis and MySQL require the primary to be last',
+        ]
+      : []),
     ...(subject.warnings?.(plan) ?? []),
     ...(plan.client !== undefined &&
     (plan.runtime.startsWith('address ') || services?.kubernetes?.existing)
@@ -34,6 +36,23 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(plan.withheld ?? []).map(
       (f) => `${f} is left out because it affects the whole store; --allow-store-wide permits it`,
     ),
+  ];
+}
+
+function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string[] {
+  const { existing, volatile = [], withoutVolume = [] } = services?.kubernetes ?? {};
+  const replaces = faults.some(({ kind }) => kind === 'delete' || kind === 'rollout');
+  const kills = faults.some(({ kind, shape }) => kind === 'kill' || shape === 'restart');
+  return [
+    ...(replaces && volatile.length > 0
+      ? [`without a persistent volume, a new pod of ${volatile.join(', ')} starts with no data`]
+      : []),
+    ...(kills && withoutVolume.length > 0
+      ? [
+          `without a writable volume, ${withoutVolume.join(', ')} restarts with no data after a kill`,
+        ]
+      : []),
+    ...(existing && (replaces || kills) && target.restartHazard ? [target.restartHazard] : []),
   ];
 }
 

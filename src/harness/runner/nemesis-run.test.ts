@@ -1,6 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import type { NemesisEvent } from '../../history/event.ts';
+import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
+import type { NodeInfo } from '../target.ts';
 import { NemesisRun } from './nemesis-run.ts';
 
 const CUT: Fault = {
@@ -187,4 +190,52 @@ test.each([
   system.at(1.2e9, () => run.after('write', 'n2'));
   untilIdle();
   expect(run.records[0]?.startNs).toBe(startNs);
+});
+
+const EFFECTIVE: FaultReport = { id: 1, links: [], nodes: [], counters: {}, bitten: true };
+
+test.each([
+  [{}, [1e9, 7e9]],
+  [{ unrecovered: true } as const, [1e9, undefined]],
+])(
+  'a fault on running pods waits for their recovery from the previous one: %j',
+  (report, starts) => {
+    const { system, untilIdle } = createFixture(0);
+    const run = new NemesisRun({
+      system: {
+        ...system,
+        infos: [{ service: { existing: true } }] as NodeInfo[],
+        undo: (_, done) => system.at(system.nowNs() + 5e9, () => done({ ...EFFECTIVE, ...report })),
+      },
+      recorder: { nemesis: () => {} },
+      faults: [CUT, { ...CUT, id: 2, atNs: 3e9 }],
+      onDone: () => {},
+    });
+    run.start();
+    untilIdle();
+    expect(run.records.map(({ startNs }) => startNs)).toEqual(starts);
+    // A postponed fault keeps its length.
+    expect(run.records[1]?.endNs).toBe(starts[1] && starts[1] + CUT.forNs);
+  },
+);
+
+test.each([
+  ['n1 n1 n1', 'n2 n3 n1'],
+  ['n3 n2 n2', 'n1 n3 n2'],
+  ['n1 n2 n2', 'n2 n1 n3'],
+])('with the leaders %s, a rolling upgrade has the order %s', async (leaders, order) => {
+  const { system, untilIdle } = createFixture(0);
+  const remaining = leaders.split(' ');
+  const run = new NemesisRun({
+    system: { ...system, listLeaders: async () => remaining.splice(0, 1) },
+    recorder: { nemesis: () => {} },
+    faults: addUpgradeSteps([], ['n1', 'n2', 'n3'], 0, true),
+    onDone: () => {},
+  });
+  run.start();
+  for (let step = 0; step <= 3; step++) {
+    untilIdle();
+    await setImmediate();
+  }
+  expect(run.records.flatMap(({ nodes, bitten }) => (bitten ? nodes : [])).join(' ')).toBe(order);
 });

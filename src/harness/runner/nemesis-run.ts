@@ -31,15 +31,19 @@ export interface FaultRecord {
   /** Whether the fault demonstrably took effect. */
   readonly bitten: boolean;
   readonly error: string | undefined;
+  /** Whether the faults ended here, because nodes that outlive the run did not recover. */
+  readonly unrecovered?: boolean;
 }
 
 type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
   /**
    * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
-   * trigger never came, so the fault starts once no other fault is active.
+   * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
    */
   waits: 'trigger' | 'idle' | undefined;
+  /** Whether the fault started late, because running pods were still recovering. */
+  postponed: boolean;
   cutShort: boolean;
   /** Whether the next fault in the sequence has been scheduled. */
   continued: boolean;
@@ -48,7 +52,7 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
 export interface NemesisRunOptions {
   readonly system: Pick<
     System,
-    'nodes' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader'
+    'nodes' | 'infos' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader' | 'listLeaders'
   >;
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
@@ -83,6 +87,7 @@ function initialState(fault: Fault): FaultState {
     error: undefined,
     state: 'planned',
     waits: undefined,
+    postponed: false,
     cutShort: false,
     continued: false,
   };
@@ -92,6 +97,8 @@ export class NemesisRun {
   readonly #options: NemesisRunOptions;
   readonly #entries: FaultState[];
   readonly #reactions: Reactions | undefined;
+  /** Whether the nodes are the user's running pods, which must recover from each fault before the next one. */
+  readonly #outlivesRun: boolean;
   #startNs = 0;
   #stopped = false;
   #done = false;
@@ -105,6 +112,7 @@ export class NemesisRun {
     this.#options = options;
     this.#entries = options.faults.map(initialState);
     this.#retried = options.retries === false;
+    this.#outlivesRun = options.system.infos?.[0]?.service?.existing === true;
     if (options.faults.some(({ adaptive }) => adaptive))
       this.#reactions = new Reactions(options.system);
   }
@@ -224,6 +232,7 @@ export class NemesisRun {
   #scheduleAt(dueNs: number, entry: FaultState): void {
     const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
     this.#at(dueNs, () => {
+      if (entry.fault.params['leaderLast'] === 1) return void this.#upgradeFollower(entry);
       if ((after ?? onMessage) === undefined) return this.#begin(entry);
       entry.waits = 'trigger';
       const cancel =
@@ -242,6 +251,24 @@ export class NemesisRun {
     });
   }
 
+  /** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
+  async #upgradeFollower(entry: FaultState): Promise<void> {
+    const leaders = (await this.#options.system.listLeaders?.().catch(() => undefined)) ?? [];
+    if (this.#stopped) return;
+    const other = this.#entries.find(
+      ({ fault, state, nodes }) =>
+        fault.kind === 'upgrade' &&
+        state === 'planned' &&
+        !nodes.some((node) => leaders.includes(node)),
+    );
+    const { nodes } = entry;
+    if (other !== undefined) {
+      Object.assign(entry, initialState({ ...entry.fault, nodes: other.nodes }));
+      Object.assign(other, initialState({ ...other.fault, nodes }));
+    }
+    this.#begin(entry);
+  }
+
   /**
    * Injects a triggered fault if no other fault is active. It starts off schedule, so an overlap could destroy all
    * data, which the schedule was built to prevent. Sequences are meant to overlap.
@@ -253,6 +280,11 @@ export class NemesisRun {
 
   #begin(entry: FaultState): void {
     if (entry.state !== 'planned') return;
+    if (this.#outlivesRun && this.#entries.some(({ state }) => state === 'stopping')) {
+      entry.waits = 'idle';
+      entry.postponed = true;
+      return;
+    }
     if (entry.fault.preemptsAfterNs !== undefined)
       for (const other of this.#entries)
         if (other.fault.sequence === entry.fault.sequence) this.#end(other);
@@ -266,7 +298,7 @@ export class NemesisRun {
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
       const { after, sequence, atNs, forNs } = entry.fault;
-      const fromNs = (after ?? sequence) === undefined ? atNs : startNs;
+      const fromNs = (after ?? sequence) === undefined && !entry.postponed ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
       else this.#at(fromNs + forNs, () => this.#end(entry));
       this.#reactions?.watch(entry.fault, entry.nodes, (reactionNs) => {
@@ -298,6 +330,10 @@ export class NemesisRun {
       this.#applyReport(entry, report);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
+      if (this.#outlivesRun && (report.unrecovered === true || report.left === true)) {
+        entry.unrecovered = true;
+        return this.stop();
+      }
       this.#continueSequence(entry);
       const next = this.#entries.find(({ waits }) => waits === 'idle');
       if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);

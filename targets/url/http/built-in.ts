@@ -9,6 +9,9 @@ import {
 export interface BuiltInTemplate {
   readonly modes: readonly [Mode, ...Mode[]];
   readonly failoverMs: number;
+  /** The text of the response of a server that is up but needs an administrator. */
+  readonly unready?: string;
+  readonly restartHazard?: string;
   /** The environment variable that supplies each header, as in the system's own tools. All are optional. */
   readonly headers: Readonly<Record<string, string>>;
   /** Returns the template, and the parameters of the URL that every request should carry. */
@@ -98,6 +101,8 @@ const vault: BuiltInTemplate = {
   modes: [staleReadMode('default', LEASED_READS, VAULT_MANUAL)],
   // Integrated storage has the same default timeouts as Consul.
   failoverMs: 10_000,
+  unready: 'Vault is sealed',
+  restartHazard: 'a restarted Vault server stays sealed unless it has auto-unseal',
   headers: { 'X-Vault-Token': 'VAULT_TOKEN', 'X-Vault-Namespace': 'VAULT_NAMESPACE' },
   describe(_, { mount = 'secret', ...parameters }) {
     const root = `/v1/${encodeURI(mount).replaceAll(/[?#]/g, encodeURIComponent)}`;

@@ -29,10 +29,12 @@ export function toContainer(name: string, image: string, { role, ...fields }: Ag
   return { name, image, imagePullPolicy: 'IfNotPresent', ...process, ...fields };
 }
 
-/** The pod states its resources, because a namespace with a quota requires that. */
-export function toGatewayPod(id: string, image: string): object {
+/** Returns a pod that runs an idle agent, or else `command`. It states its resources, which a quota may require. */
+export function toIdlePod(name: string, labels: object, image: string, command?: string[]): object {
   const resources = { requests: { cpu: '50m' }, limits: { cpu: '1', memory: '256Mi' } };
-  const containers = [{ ...toContainer(GATEWAY, image, IDLE_AGENT), resources }];
+  const containers = [
+    { ...toContainer(name, image, IDLE_AGENT), ...(command && { command }), resources },
+  ];
   const spec = { containers, restartPolicy: 'Never', automountServiceAccountToken: false };
-  return { kind: 'Pod', metadata: { name: GATEWAY, labels: { [RUN_LABEL]: id } }, spec };
+  return { kind: 'Pod', metadata: { name, labels }, spec };
 }

@@ -1,16 +1,23 @@
-/** Asks for consent before hermes touches pods that it did not create. */
+/** Asks for consent before a test can affect pods that hermes did not create. */
 import { createInterface } from 'node:readline/promises';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
 import { GATEWAY } from './agent-specs.ts';
 import type { Inventory } from './layout.ts';
 
+export function describeExposure(failure: string, namespaces: readonly string[]): string {
+  return `hermes cannot isolate the copy, because ${failure}.
+  reaches  the pods in ${namespaces.join(', ')}
+  risk     if its settings lead to one of them, it may join that cluster and damage its data
+  instead  use a cluster without other workloads, or one that enforces NetworkPolicy, such as kind`;
+}
+
 export function describeImpact({ members }: Inventory, { aimed, spared }: NodeGroups): string {
   const pods = members
     .filter(({ name }) => !spared.includes(name))
     .map(
-      ({ name, template }) =>
-        `${template.metadata?.name}${aimed.includes(name) ? '' : ' (only its links)'}`,
+      ({ name, template, wasReady }) =>
+        `${template.metadata?.name}${aimed.includes(name) ? '' : ' (only its links)'}${wasReady ? '' : ' (not ready)'}`,
     );
   return `  pods     ${pods.join(', ')}
   faults   may partition, pause, kill, delete or restart them, which can lose data

@@ -7,6 +7,8 @@ import { findCondition, findExit, listStatuses } from './objects.ts';
 export type Problem = Readonly<{ subject: string; text: string; fix: string; graceMs: number }>;
 
 const GRACE_MS = 10_000;
+/** The Cluster Autoscaler aims to react to an unschedulable pod within 30 s, or 60 s in a large cluster. */
+const UNSCHEDULABLE_MS = 60_000;
 /** A provisioner may need minutes for a volume, and an autoscaler for a node. */
 const PROVISIONING_MS = 300_000;
 const PROVISIONING = /^(?:TriggeredScaleUp|Nominated|(?:External)?Provisioning)$/;
@@ -32,7 +34,9 @@ export function diagnosePod(pod: Pod, events: readonly ApiEvent[]): Problem[] {
     ? 'Check that its Secrets, ConfigMaps and storage classes exist, and that the cluster can provide its volumes.'
     : 'Lower its resource requests, relax its affinity rules, or add nodes.';
   const text = `stays pending: ${cause.replace(/ (?:preemption:|no new claims).*/, '')}`;
-  return [{ subject: `the pod ${name}`, text, fix, graceMs: isSlow ? PROVISIONING_MS : GRACE_MS }];
+  const mayScaleUp = !isBlocked && !own.some(({ reason }) => reason === 'NotTriggerScaleUp');
+  const graceMs = mayScaleUp ? UNSCHEDULABLE_MS : GRACE_MS;
+  return [{ subject: `the pod ${name}`, text, fix, graceMs: isSlow ? PROVISIONING_MS : graceMs }];
 }
 
 export function diagnoseContainer(pod: string, status: ContainerStatus): Problem[] {

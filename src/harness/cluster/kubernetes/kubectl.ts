@@ -14,6 +14,8 @@ type Command = string | readonly string[];
 /** `ended` resolves with the error that describes the end of the command. */
 export type Stream = Pick<ObservedChild, 'end'> & { child: Child; ended: Promise<UserError> };
 
+/** A user's kuberc may make deletions ask for confirmation. Without one, kubectl deletes nothing and still succeeds. */
+export const DELETE = 'delete --interactive=false';
 export const GRANT_ROLE = 'Ask for the permissions in examples/kubernetes/rbac.yaml.';
 const NAME_CONTEXT = 'Pass one from "kubectl config get-contexts" to --context.';
 

@@ -4,18 +4,29 @@ import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { rememberSecrets } from '../../../base/secrets.ts';
+import { UserError } from '../../../base/user-error.ts';
 import { createGateway } from '../compose/gateway.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { Tunnel } from '../docker/tunnel.ts';
 import type { Driver, DriverConfig, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
+import type { Surroundings } from '../netns/rules.ts';
 import { PEER_PORT } from '../ports.ts';
 import { FILES } from '../state/state-directory.ts';
 import { GATEWAY } from './agent-specs.ts';
+import { confineHost } from './isolation.ts';
+import { DELETE } from './kubectl.ts';
 import type { KubernetesConfig } from './kubernetes-runtime.ts';
 import { hasStableNames } from './members.ts';
 import { Namespace } from './namespace.ts';
-import { findOwner, isLive, keepsRunning, nameObject, type Pod } from './objects.ts';
+import {
+  findOwner,
+  isLive,
+  keepsRunning,
+  listProbePorts,
+  nameObject,
+  type Pod,
+} from './objects.ts';
 import { type DriverContext, PodMember } from './pod-member.ts';
 
 /** Some systems never report their standbys as ready, so the wait for readiness is bounded. */
@@ -79,7 +90,7 @@ class KubernetesDriver implements Driver {
     const live = this.#members.filter(({ spec, pod }) => nodes.includes(spec.name) && isLive(pod));
     if (live.length === 0) return [];
     for (const member of live) member.outdated = member.pod?.metadata.uid;
-    const deletion = ['delete', 'pods', '--wait=0', ...live.map(({ pod }) => pod?.metadata.name)];
+    const deletion = [DELETE, 'pods', '--wait=0', ...live.map(({ pod }) => pod?.metadata.name)];
     const rollout = ['rollout', 'restart', ...new Set(live.map(({ spec }) => spec.owner))];
     await namespace.kubectl.run('replace pods', (how === 'delete' ? deletion : rollout).join(' '));
     await namespace.until('a pod to shut down', () =>
@@ -90,6 +101,28 @@ class KubernetesDriver implements Driver {
 
   async awaitReplacement(node: NodeName): Promise<void> {
     await this.#find(node)?.awaitRecovery(this.#find(node)?.outdated);
+  }
+
+  async awaitReadiness(ms: number): Promise<void> {
+    const listUnready = (): string[] =>
+      this.#members.flatMap((each) =>
+        each.spec.wasReady && !each.isReady(Infinity) ? each.spec.name : [],
+      );
+    const end = performance.now() + ms;
+    const isDecided = (): boolean => listUnready().length === 0 || performance.now() > end;
+    await this.#context.namespace.until('all pods to be ready', isDecided);
+    if (listUnready().length > 0)
+      throw new UserError(
+        `Kubernetes no longer reports ${listUnready().join(', ')} as ready`,
+        'hermes injects no faults into running pods until they have recovered.',
+      );
+  }
+
+  describeSurroundings(node: NodeName): Surroundings | undefined {
+    const { pod } = this.#find(node) ?? {};
+    return (
+      pod && { addresses: this.#context.namespace.listAddresses(), ports: listProbePorts(pod) }
+    );
   }
 
   destroy(): Promise<readonly string[]> {
@@ -135,6 +168,8 @@ class KubernetesDriver implements Driver {
     await until('all pods to run', () => members.every(({ isRunning }) => isRunning));
     const deadline = performance.now() + READY_MS;
     await until('all pods to be ready', () => members.every((each) => each.isReady(deadline)));
+    // An earlier run of this command may have left a pod that does not recover.
+    if (options.objects === undefined) await this.awaitReadiness(0);
     const jobs = options.objects?.filter(({ kind }) => kind === 'Job').map(nameObject) ?? [];
     await until(`${jobs.join(', ')} to complete`, () => {
       const events = namespace.events.items.filter(({ reason }) => reason === 'Completed');
@@ -154,12 +189,22 @@ class KubernetesDriver implements Driver {
     await once(gateway.listen(FILES.gateway(dir)), 'listening');
   }
 
-  /** The hosts of `--address` always lead into this namespace. Any other host comes from a server's redirect. */
+  /**
+   * The hosts of `--address` always lead into this namespace. Any other host comes from a server's redirect, which must
+   * not lead the clients of a copy to the original.
+   */
   #resolve(host: string): string | undefined {
-    const { namespace, options } = this.#context;
+    const { namespace, options, emit } = this.#context;
     const node = options.layout.endpoints.find((each) => each.host === host)?.name;
     const member = this.#find(node ?? host);
     if (member) return member.addresses.find((each) => each === member.pod?.status.podIP);
-    return node === undefined ? host : `${node}.${namespace.name}.svc`;
+    if (node !== undefined) return `${node}.${namespace.name}.svc`;
+    const address = options.objects && !options.allowOutbound ? confineHost(host, namespace) : host;
+    if (address === undefined)
+      emit({
+        type: 'note',
+        text: `clients did not follow a redirect to ${host}, which was outside the namespace`,
+      });
+    return address;
   }
 }

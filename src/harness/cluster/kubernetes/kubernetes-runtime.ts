@@ -24,9 +24,16 @@ export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtim
   const { objects, members, packets, context } = survey;
   objects?.forEach(rememberObjectSecrets);
   const roles = planLayout(survey, request, request.address);
-  const durable = members.filter(({ isPersistent }) => isPersistent).map(({ name }) => name);
-  const volatile = (roles.data ?? []).filter((name) => !durable.includes(name));
-  const layout = { ...roles, kubernetes: { existing: !objects, volatile } };
+  const data = members.filter(
+    ({ name }) => roles.data?.includes(name) && roles.aimed.includes(name),
+  );
+  const volatile = data.filter(({ isPersistent }) => !isPersistent).map(({ name }) => name);
+  const withoutVolume = data.filter(({ hasVolume }) => !hasVolume).map(({ name }) => name);
+  const layout = {
+    ...roles,
+    warnings: [...survey.warnings, ...roles.warnings],
+    kubernetes: { existing: !objects, volatile, withoutVolume },
+  };
   const defersAgents = !objects && request.nemesis?.includes('none') === true;
   const runtime = createRuntime({ name: 'kubernetes', isRemote: async () => true }, async () => ({
     ...{ driver: 'kubernetes/kubernetes-driver', layout, packets, timeoutsMs: TIMEOUTS_MS },

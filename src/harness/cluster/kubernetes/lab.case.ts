@@ -5,10 +5,12 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
 import { start } from '../../../cli/start.case.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Results } from '../../runner/results.ts';
@@ -33,8 +35,6 @@ import { Kubectl, toConnection } from './kubectl.ts';
 import { RUN_LABEL } from './agent-specs.ts';
 
 const { HERMES_TEST_CONTEXT, HERMES_TEST_LOAD = 'kind load image-archive' } = process.env;
-/** The namespaces that `install` has created. */
-const installed: string[] = [];
 const PROGRAMS = '/opt/kubernetes/bin';
 
 export const CONTEXT = HERMES_TEST_CONTEXT ?? 'local';
@@ -93,11 +93,24 @@ export async function fuzz(
   return JSON.parse(stdout) as Results;
 }
 
-/** Applies manifests to a new namespace, as the owner of existing pods would have, and waits for their StatefulSets. */
+/** Returns the environment of a user whose kuberc makes every deletion ask for confirmation. */
+export function useInteractiveDeletions(dir: string): Record<string, string> {
+  const defaults = [{ command: 'delete', options: [{ name: 'interactive', default: 'true' }] }];
+  const preferences = { apiVersion: 'kubectl.config.k8s.io/v1beta1', kind: 'Preference', defaults };
+  mkdirSync(join(dir, '.kube'), { recursive: true });
+  writeFileSync(join(dir, '.kube/kuberc'), JSON.stringify(preferences));
+  return { HOME: dir, KUBECONFIG: process.env['KUBECONFIG'] ?? join(homedir(), '.kube/config') };
+}
+
+/** Applies manifests as the owner of existing pods would have, and waits for their StatefulSets. They last for one test. */
 export async function install(manifests: string): Promise<string> {
   const namespace = freshName();
   await kubectl(undefined, ['create', 'namespace', namespace]);
-  installed.push(namespace);
+  // While its pods run, a copy that is not isolated needs a confirmation.
+  onTestFinished(async () => {
+    await kubectl(namespace, ['delete', 'namespace', namespace, '--wait=false']);
+    await kubectl(namespace, ['delete', 'pods', '--all', '--now']);
+  }, 120_000);
   await kubectl(namespace, ['create', '--filename=-'], manifests);
   const awaitReady = (): Promise<string> =>
     kubectl(namespace, ['rollout', 'status', 'statefulsets']);
@@ -172,10 +185,7 @@ export async function startLab(
   if (HERMES_TEST_CONTEXT !== undefined) {
     for (const image of images)
       await runTool(['sh', '-c', `${HERMES_TEST_LOAD} "$0"`, image], { timeoutMs: 240_000 });
-    return async () => {
-      for (const name of installed)
-        await kubectl(undefined, ['delete', 'namespace', name, '--wait=false']);
-    };
+    return async () => {};
   }
   process.env['KUBECONFIG'] = join(dir, 'cluster/kubeconfig');
   const pause = await writeImage(dir, 'localhost/pause:test', await listFiles(['catatonit']), [

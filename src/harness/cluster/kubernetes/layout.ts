@@ -1,9 +1,10 @@
 /** Decides the roles of the members, and resolves `--address` to pods and Services. */
 import { UserError } from '../../../base/user-error.ts';
-import { inferRoles } from '../../roles/infer-roles.ts';
+import { inferRoles, joinWorkloads } from '../../roles/infer-roles.ts';
 import { applyScope, type FaultScope, matchNodes } from '../../roles/scope.ts';
 import { type HostPort, parseAddressList } from '../../target/address.ts';
 import type { Layout } from '../compose/layout.ts';
+import { selectsPod } from './containers.ts';
 import { type Member, type PodName, toEvidence } from './members.ts';
 import type { ApiObject } from './objects.ts';
 
@@ -25,10 +26,29 @@ export function planLayout(inventory: Inventory, scope: FaultScope, address = ''
   if (twice) throw new UserError(`${twice} occurs twice among the pods or in --address.`);
   const services = names.filter((name) => !pods.includes(name));
   const byGroup = Map.groupBy(inventory.members, ({ group }) => group);
-  const groups = [...byGroup.values()].map((group) => group.map(toEvidence));
+  const groups = joinWorkloads([...byGroup.values()].map((group) => group.map(toEvidence)));
+  const addressed = inventory.services.filter(({ metadata }) => services.includes(metadata.name));
+  const backends = inventory.members
+    .filter(({ template }) => addressed.some((service) => selectsPod(service, template)))
+    .map(({ name }) => name);
   const spare = scope.spare?.filter((name) => !services.includes(name));
-  const roles = applyScope(inferRoles(groups.flat(), names, groups), { ...scope, spare });
-  return { ...roles, spared: [...roles.spared, ...services], endpoints, jobs: [], warnings: [] };
+  const roles = applyScope(inferRoles(groups.flat(), [...names, ...backends], groups), {
+    ...scope,
+    spare,
+  });
+  const warnings = describeContainers(
+    inventory.members.filter(({ name }) => roles.aimed.includes(name)),
+  );
+  return { ...roles, spared: [...roles.spared, ...services], endpoints, jobs: [], warnings };
+}
+
+/** The main container is inferred, so the user must be able to check the choice. */
+function describeContainers(members: readonly Member[]): string[] {
+  const ambiguous = members.filter(({ template }) => template.spec.containers.length > 1);
+  return [...Map.groupBy(ambiguous, ({ container }) => container)].map(
+    ([container, pods]) =>
+      `pauses and kills affect only the container ${container} of ${pods.map(({ name }) => name).join(', ')}; the annotation kubectl.kubernetes.io/default-container selects another`,
+  );
 }
 
 /** Only the first label of a host selects the pod or Service. The client keeps the rest, which a certificate may require. */

@@ -1,7 +1,7 @@
 /** Deals with what other runs have created. A live run keeps its gateway pod running. */
 import { UserError } from '../../../base/user-error.ts';
 import { GATEWAY, RUN_LABEL } from './agent-specs.ts';
-import type { Kubectl } from './kubectl.ts';
+import { DELETE, type Kubectl } from './kubectl.ts';
 import { type ApiObject, isLive, type Pod } from './objects.ts';
 
 /** A younger namespace may not have its gateway yet. */
@@ -35,5 +35,5 @@ export async function removeEndedGateway(kubectl: Kubectl): Promise<void> {
   const [previous] = await kubectl.get<Pod>('pods', '-l', RUN_LABEL);
   const fix = `Wait for it. If it was killed, its pod ${GATEWAY} ends within a minute.`;
   if (isLive(previous)) throw new UserError('another run is using this namespace.', fix);
-  if (previous) await kubectl.run('delete the old gateway', `delete pods -l ${RUN_LABEL}`);
+  if (previous) await kubectl.run('delete the old gateway', `${DELETE} pods -l ${RUN_LABEL}`);
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { UserError } from '../../../base/user-error.ts';
+import { rejectSharedStorage } from './copy-guards.ts';
 import { rejectClusterScope, rejectHostAccess } from './guards.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ApiObject, nameObject } from './objects.ts';
@@ -19,6 +20,7 @@ export async function readManifests(kubectl: Kubectl, ...paths: string[]): Promi
   objects.forEach(rememberObjectSecrets);
   for (const object of objects) rejectHostAccess(nameObject(object), object.spec);
   await rejectClusterScope(kubectl, objects);
+  objects.forEach(rejectSharedStorage);
   // A pod is rejected if its service account does not exist yet.
   return objects.toSorted((a, b) => Number('spec' in a) - Number('spec' in b));
 }

@@ -1,18 +1,19 @@
 /** The namespace of a test: creates or enters it, follows its pods, starts agents there, and cleans up. */
 import { randomBytes } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { redact } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { Watchdog } from '../watchdog.ts';
 import { Agent } from './agent.ts';
 import { AGENT_VERSION } from './agent-script.ts';
-import { type AgentSpec, GATEWAY, RUN_LABEL, toContainer, toGatewayPod } from './agent-specs.ts';
+import { type AgentSpec, GATEWAY, RUN_LABEL, toContainer, toIdlePod } from './agent-specs.ts';
 import type { Problem } from './diagnose.ts';
 import { BUILD_AGENT, diagnoseContainer, diagnoseControllers, diagnosePod } from './diagnose.ts';
 import { rejectHostAccess } from './guards.ts';
-import { type Connection, Kubectl } from './kubectl.ts';
+import { type Connection, DELETE, Kubectl } from './kubectl.ts';
 import { removeEndedGateway, requireNewNamespace } from './leftovers.ts';
-import { type ApiEvent, type ApiObject, findStatus, type Pod } from './objects.ts';
+import { type ApiEvent, type ApiObject, findStatus, hasEnded, type Pod } from './objects.ts';
 import { Watch } from './watch.ts';
 
 export interface NamespaceOptions extends Connection {
@@ -21,6 +22,8 @@ export interface NamespaceOptions extends Connection {
   /** The manifests, which may contain secrets. Without them, the namespace is the user's and is never deleted. */
   readonly objects: readonly ApiObject[] | undefined;
   readonly agentImage: string;
+  /** The NetworkPolicy that is created before any pod. */
+  readonly policy?: object | undefined;
 }
 
 const POLL_MS = 50;
@@ -34,6 +37,7 @@ export class Namespace {
   readonly kubectl: Kubectl;
   readonly pods = new Watch<Pod>();
   readonly events = new Watch<ApiEvent>();
+  readonly services = new Watch<ApiObject>();
   /** This is aborted by `close`, or with the error that ended the connection to the cluster. */
   readonly lifetime = new AbortController();
   readonly #options: NamespaceOptions;
@@ -49,7 +53,7 @@ export class Namespace {
     this.name = options.namespace ?? `hermes-${this.#id}`;
     const { argv, env } = (this.kubectl = new Kubectl(options, this.name));
     this.#created = `${options.objects ? 'namespaces' : 'pods'} -l ${RUN_LABEL}=${this.#id}`;
-    const script = `\nread -r _ || "$@" delete ${this.#created} --wait=false`;
+    const script = `\nread -r _ || "$@" ${DELETE} ${this.#created} --wait=false`;
     this.#watchdog = new Watchdog(script, argv, env);
   }
 
@@ -58,7 +62,7 @@ export class Namespace {
     const fail = (error: unknown): void => this.lifetime.abort(error);
     await (this.#creation = this.#create(install));
     const path = `/api/v1/namespaces/${this.name}`;
-    for (const kind of ['pods', 'events'] as const)
+    for (const kind of ['pods', 'events', 'services'] as const)
       this[kind].follow(this.kubectl, `${path}/${kind}`, this.lifetime.signal).catch(fail);
     await this.until('the gateway pod', () => this.pods.get(GATEWAY));
     const agent = await this.#attach(this.pods.get(GATEWAY) as Pod, GATEWAY);
@@ -85,6 +89,14 @@ export class Namespace {
     return pods === undefined ? [...found, ...diagnoseControllers(this.events.items)] : found;
   }
 
+  /** Returns the addresses of the pods and Services. */
+  listAddresses(): string[] {
+    return [
+      ...this.pods.items.flatMap((pod) => (hasEnded(pod) ? [] : (pod.status.podIP ?? []))),
+      ...this.services.items.flatMap(({ spec }) => spec?.clusterIP ?? []),
+    ].filter((address) => isIPv4(address));
+  }
+
   /** Adds an ephemeral container to a pod. The UID keeps the request from reaching a replacement of the pod. */
   async addAgent(pod: Pod, agent: AgentSpec): Promise<Agent> {
     const { name, uid } = pod.metadata;
@@ -104,11 +116,11 @@ export class Namespace {
     this.lifetime.abort(new Error('the cluster is stopping'));
     const exits = this.#agents.map(({ stream }) => stream.end(EXIT_MS));
     await Promise.allSettled([this.#creation, ...exits]);
-    let result = await kubectl.attempt(`delete ${this.#created} --wait=false --output=name`);
+    let result = await kubectl.attempt(`${DELETE} ${this.#created} --wait=false --output=name`);
     const deleted = /\S+\/\S+/.exec(result.stdout)?.[0];
     // The data is discarded, so the pods need no time to shut down.
     if (deleted?.startsWith('namespace/'))
-      await kubectl.attempt('delete pods --all --now --wait=0');
+      await kubectl.attempt(`${DELETE} pods --all --now --wait=0`);
     if (result.succeeded) this.#watchdog.send('done');
     await this.#watchdog.close();
     if (wait && deleted)
@@ -119,12 +131,13 @@ export class Namespace {
 
   async #create(install: boolean): Promise<void> {
     const { kubectl, name } = this;
-    const { objects, namespace } = this.#options;
+    const { objects, namespace, policy } = this.#options;
     if (objects === undefined) return removeEndedGateway(kubectl).then(() => this.#addGateway());
     if (namespace !== undefined) await requireNewNamespace(kubectl, name);
     const own = objects.find(({ kind }) => kind === 'Namespace')?.metadata;
     const labels = { [SECURITY_LABEL]: 'privileged', ...own?.labels, [RUN_LABEL]: this.#id };
     await kubectl.create('a namespace', { kind: 'Namespace', metadata: { ...own, name, labels } });
+    if (policy !== undefined) await kubectl.create('a NetworkPolicy', policy);
     await this.#addGateway();
     const others = objects.filter(({ kind }) => kind !== 'Namespace');
     if (install) await kubectl.create('the objects of the manifests', ...others);
@@ -132,7 +145,7 @@ export class Namespace {
 
   /** The service account of a new namespace appears only after a moment. */
   async #addGateway(retries = 30): Promise<void> {
-    const pod = toGatewayPod(this.#id, this.#options.agentImage);
+    const pod = toIdlePod(GATEWAY, { [RUN_LABEL]: this.#id }, this.#options.agentImage);
     return this.kubectl.create('the gateway pod', pod).catch(async (error: Error) => {
       if (retries === 0 || !error.message.includes('looking up service account')) throw error;
       return sleep(500).then(() => this.#addGateway(retries - 1));

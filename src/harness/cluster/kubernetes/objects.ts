@@ -27,7 +27,10 @@ export interface ApiObject {
     readonly updateStrategy?: { type?: string; rollingUpdate?: { partition?: number } };
     readonly volumeClaimTemplates?: readonly unknown[];
     readonly type?: string;
-    readonly ports?: readonly { readonly port: number }[];
+    readonly clusterIP?: string;
+    readonly selector?: object;
+    readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
+    readonly egress?: unknown;
   };
 }
 
@@ -35,13 +38,17 @@ export type PodTemplate = { readonly metadata?: Partial<Metadata>; readonly spec
 
 interface PodSpec extends Strings<'restartPolicy'> {
   readonly containers: readonly [Container, ...Container[]];
+  readonly initContainers?: readonly Container[];
   readonly shareProcessNamespace?: boolean;
-  readonly volumes?: readonly { readonly persistentVolumeClaim?: unknown }[];
+  readonly volumes?: readonly { readonly name: string; readonly persistentVolumeClaim?: unknown }[];
 }
 
-interface Container extends Required<Strings<'name' | 'image'>> {
+export interface Container extends Required<Strings<'name' | 'image'>> {
   readonly command?: readonly string[];
   readonly args?: readonly string[];
+  readonly env?: readonly Strings<'name' | 'value'>[];
+  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
+  readonly volumeMounts?: readonly { readonly name: string; readonly readOnly?: boolean }[];
   readonly securityContext?: object;
 }
 
@@ -75,10 +82,20 @@ export function nameObject({ kind, metadata }: ApiObject): string {
   return `${kind}/${metadata.name ?? metadata.generateName}`;
 }
 
-/** Returns the container that pauses and kills affect, which is the one that `kubectl exec` would choose. */
-export function findMainContainer({ metadata, spec }: PodTemplate): Container {
-  const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container'];
-  return spec.containers.find(({ name }) => name === preferred) ?? spec.containers[0];
+export function findContainer({ spec }: PodTemplate, container: string): Container {
+  return spec.containers.find(({ name }) => name === container) ?? spec.containers[0];
+}
+
+/** Returns the ports on which the kubelet probes the containers of a pod. */
+export function listProbePorts({ spec }: PodTemplate): number[] {
+  const declared = listNested(spec).filter((fields) => 'containerPort' in fields);
+  return listNested(spec).flatMap(({ httpGet, tcpSocket, grpc }) => {
+    const { port } = (httpGet ?? tcpSocket ?? grpc ?? {}) as { port?: number | string };
+    if (typeof port !== 'string') return port ?? [];
+    return declared.flatMap(({ name, containerPort }) =>
+      name === port ? Number(containerPort) : [],
+    );
+  });
 }
 
 export function listStatuses({ status }: Pod): ContainerStatus[] {

@@ -3,7 +3,7 @@ import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Agent } from './agent.ts';
 import { confine, IDLE_AGENT, NETWORK_AGENT } from './agent-specs.ts';
 import type { Namespace } from './namespace.ts';
-import { findMainContainer, type Pod } from './objects.ts';
+import { findContainer, type Pod } from './objects.ts';
 
 export interface PodAgents {
   /** This agent survives restarts of the pod's containers. Without privileges, it can still list sockets. */
@@ -14,7 +14,12 @@ export interface PodAgents {
   onReset?: () => void;
 }
 
-export function createAgents(namespace: Namespace, pod: Pod, isPrivileged: boolean): PodAgents {
+export function createAgents(
+  namespace: Namespace,
+  pod: Pod,
+  container: string,
+  isPrivileged: boolean,
+): PodAgents {
   const running = new Map<string, Promise<Agent>>();
   const share = (key: string, start: () => Promise<Agent>, onExit?: () => void): Promise<Agent> =>
     getOrCreate(running, key, () => {
@@ -24,7 +29,7 @@ export function createAgents(namespace: Namespace, pod: Pod, isPrivileged: boole
       return agent;
     });
   const isShared = pod.spec.shareProcessNamespace === true;
-  const main = findMainContainer(pod);
+  const main = findContainer(pod, container);
   // Without SYS_PTRACE, a tracer needs the user of its target, which only the image may know.
   const startTracer = async (user?: object): Promise<Agent> => {
     const unprivileged = { runAsUser: 65_534, ...main.securityContext, ...user };

@@ -9,7 +9,7 @@ import type { KubernetesConfig } from './kubernetes-runtime.ts';
 import type { Member } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import { type ApiEvent, type ContainerStatus, hasEnded, isLive, type Pod } from './objects.ts';
-import { findCondition, findExit, findMainContainer, findStatus, listStatuses } from './objects.ts';
+import { findCondition, findExit, findStatus, listStatuses } from './objects.ts';
 import { createAgents, type PodAgents } from './pod-agents.ts';
 import { copyLog } from './pod-logs.ts';
 import { type Causes, listReactions } from './reactions.ts';
@@ -52,7 +52,7 @@ export class PodMember {
   }
 
   get #status(): ContainerStatus | undefined {
-    return this.pod && findStatus(this.pod, findMainContainer(this.pod).name);
+    return this.pod && findStatus(this.pod, this.spec.container);
   }
 
   /** After the deadline, a running pod counts as ready. */
@@ -157,7 +157,8 @@ export class PodMember {
     for (const { name: container, containerID } of listStatuses(pod)) {
       if (containerID === undefined || this.#logs.has(containerID)) continue;
       this.#logs.add(containerID);
-      const copied = copyLog(this.#context.namespace, { pod, container, tail }, this.#logFile);
+      const source = { pod, container, isMain: container === this.spec.container, tail };
+      const copied = copyLog(this.#context.namespace, source, this.#logFile);
       copied.catch(({ message }: Error) => this.#note(`the log is omitted: ${message}`));
     }
   }
@@ -166,7 +167,12 @@ export class PodMember {
     const { namespace, options, emit } = this.#context;
     const { name: node, owner = 'Kubernetes' } = this.spec;
     this.#uids.add(pod.metadata.uid);
-    const agents = (this.#agents = createAgents(namespace, pod, options.isPrivileged));
+    const agents = (this.#agents = createAgents(
+      namespace,
+      pod,
+      this.spec.container,
+      options.isPrivileged,
+    ));
     agents.onReset = () => this.#updateAddresses(this.#agents === agents && isLive(this.pod));
     const text = `${owner} replaced the pod of ${node}`;
     if (this.#phase !== 'new') emit({ type: 'reaction', node, kind: 'replacement', text });
@@ -174,7 +180,7 @@ export class PodMember {
 
   #reportExits(before: Pod, previous: ContainerStatus | undefined): void {
     const [{ emit, options }, node] = [this.#context, this.spec.name];
-    for (const reaction of listReactions(node, before, this.pod as Pod, this.#causes))
+    for (const reaction of listReactions(this.spec, before, this.pod as Pod, this.#causes))
       emit({ type: 'reaction', ...reaction });
     const exit = findExit(this.#status);
     const signal =

@@ -1,15 +1,21 @@
 /** Describes what the kubelet did to the containers of a pod between two of its versions. */
 import type { Reaction } from '../../target.ts';
-import { type ContainerStatus, findMainContainer, findStatus, type Pod } from './objects.ts';
+import type { Member } from './members.ts';
+import { type ContainerStatus, findStatus, type Pod } from './objects.ts';
 
 /** The known reasons for the exits of containers, by container id. */
 export type Causes = Map<string | undefined, string>;
 
-export function listReactions(node: string, before: Pod, after: Pod, causes: Causes): Reaction[] {
+export function listReactions(
+  { name: node, container }: Member,
+  before: Pod,
+  after: Pod,
+  causes: Causes,
+): Reaction[] {
   return (after.status.containerStatuses ?? []).flatMap((status): Reaction[] => {
     const { name, restartCount, state, lastState } = status;
     const previous = findStatus(before, name);
-    const subject = name === findMainContainer(after).name ? node : `${name} in ${node}`;
+    const subject = name === container ? node : `${name} in ${node}`;
     const delay = findBackOff(status);
     if (delay !== undefined && delay !== findBackOff(previous))
       return [{ node, kind: 'back-off', text: `the kubelet waits ${delay} to restart ${subject}` }];

@@ -8,6 +8,7 @@ import type { Link } from '../../nemesis/fault.ts';
 import {
   formatInstall,
   parseCounters,
+  buildIsolationRules,
   buildRules,
   formatRemoval,
   type RuleEffect,
@@ -26,6 +27,8 @@ const SAVE = ['iptables-save', '-c', '-t', 'filter'];
 interface RuleFault {
   readonly links: readonly Link[];
   readonly effect: RuleEffect;
+  /** The nodes that also lose their traffic with what lies outside the cluster. */
+  readonly isolated: readonly NodeName[];
   /** The counters of the rules that have been replaced. */
   readonly replaced: RuleCounters[];
 }
@@ -52,11 +55,17 @@ export class FaultRules {
    * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
    * is already installed.
    */
-  async apply(id: number, links: readonly Link[], effect: RuleEffect): Promise<void> {
+  async apply(
+    id: number,
+    links: readonly Link[],
+    effect: RuleEffect,
+    isolated: readonly NodeName[] = [],
+  ): Promise<void> {
     if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
-    const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
+    const fault = { links, effect, isolated, replaced: [] };
+    const rules = this.#build(id, fault);
     this.#applied.set(id, rules);
-    this.#active.set(id, { links, effect, replaced: [] });
+    this.#active.set(id, fault);
     const failed = new Map<NodeName, Error>();
     const installations = [...rules].map(([node, lines]) =>
       this.#mutex
@@ -97,8 +106,9 @@ export class FaultRules {
 
   /** Rebuilds the rules of the faults that involve a node with the current addresses. Returns whether there are any. */
   async reapply(changed: NodeName): Promise<boolean> {
-    const updates = [...this.#active].flatMap(([id, { links, effect, replaced }]) => {
-      const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
+    const updates = [...this.#active].flatMap(([id, fault]) => {
+      const { links, replaced } = fault;
+      const rules = this.#build(id, fault);
       return [...new Set(links.filter((link) => link.includes(changed)).flat())].map((node) => {
         const lines = rules.get(node) ?? [];
         this.#applied.get(id)?.set(node, lines);
@@ -116,6 +126,15 @@ export class FaultRules {
   forget(node: NodeName): void {
     for (const nodes of this.#applied.values()) nodes.delete(node);
     this.#mutex.forget(node);
+  }
+
+  #build(id: number, { links, effect, isolated }: RuleFault): Map<NodeName, string[]> {
+    const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
+    for (const node of isolated) {
+      const surroundings = this.#site.surroundings?.(node);
+      if (surroundings) rules.get(node)?.push(...buildIsolationRules(id, surroundings));
+    }
+    return rules;
   }
 
   /** Removes a fault's rules from one node and returns their counters. */

@@ -30,10 +30,15 @@ export class NodePackets {
   }
 
   /** Several effects on one link apply in sequence. Throws if the kernel does not support the effect (see `can`). */
-  async apply(id: number, requested: readonly Link[], effect: PacketEffect): Promise<void> {
+  async apply(
+    id: number,
+    requested: readonly Link[],
+    effect: PacketEffect,
+    isolated?: readonly NodeName[],
+  ): Promise<void> {
     const links = this.#betweenStacks(requested);
     if (effect.type === 'cut' || effect.type === 'lose')
-      return this.#rules.apply(id, links, effect);
+      return this.#rules.apply(id, links, effect, isolated);
     if (this.#rules.has(id)) throw new RangeError(`fault ${id} is already active`);
     const first = links[0]?.[0];
     if (first === undefined) return;

@@ -16,6 +16,13 @@ import type { PacketEffect } from '../../nemesis/link-effects.ts';
  */
 export type RuleEffect = Extract<PacketEffect, { readonly type: 'cut' | 'lose' | 'duplicate' }>;
 
+/** What a pod still reaches while a partition isolates it, unless that link is cut too. */
+export interface Surroundings {
+  readonly addresses: readonly string[];
+  /** The TCP ports of the kubelet's probes. Their source address depends on the network plugin. */
+  readonly ports: readonly number[];
+}
+
 const chain = (id: number, hook: Hook): string => `HERMES-${id}-${hook}`;
 const HOOKS = ['INPUT', 'OUTPUT'] as const;
 type Hook = (typeof HOOKS)[number];
@@ -45,6 +52,24 @@ export function buildRules(
         add(from, 'OUTPUT', `-d ${address} -m owner --socket-exists`, `TEE --gateway ${address}`);
   }
   return rules;
+}
+
+/** Returns the rules that drop all of a node's traffic, except for loopback, DNS and its surroundings. */
+export function buildIsolationRules(id: number, { addresses, ports }: Surroundings): string[] {
+  const directions = [
+    { hook: 'INPUT', device: '-i', peer: '-s', peerPort: '--sport', ownPort: '--dport' },
+    { hook: 'OUTPUT', device: '-o', peer: '-d', peerPort: '--dport', ownPort: '--sport' },
+  ] as const;
+  return directions.flatMap(({ hook, device, peer, peerPort, ownPort }) => {
+    const exceptions = [
+      `${device} lo`,
+      ...addresses.map((address) => `${peer} ${address}`),
+      ...['udp', 'tcp'].map((protocol) => `-p ${protocol} ${peerPort} 53`),
+      ...ports.map((port) => `-p tcp ${ownPort} ${port}`),
+    ];
+    const rules = [...exceptions.map((match) => `${match} -j RETURN`), '-j DROP'];
+    return rules.map((rule) => `-A ${chain(id, hook)} ${rule}`);
+  });
 }
 
 /**

@@ -5,6 +5,7 @@
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
 import { insideNode } from './create-network.ts';
+import type { Surroundings } from './rules.ts';
 import { runTool } from './tool.ts';
 
 export interface Site {
@@ -17,6 +18,8 @@ export interface Site {
   addresses(node: NodeName): readonly string[];
   /** Returns the node whose network stack this one shares, if any. */
   networkOwner?(node: NodeName): NodeName | undefined;
+  /** Returns undefined unless the node can also be cut off from what lies outside the cluster. */
+  surroundings?(node: NodeName): Surroundings | undefined;
 }
 
 /** The iptables variant: the machine's default, or the legacy one if the default fails. */

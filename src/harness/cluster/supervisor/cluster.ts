@@ -55,6 +55,7 @@ export class Cluster {
       run: (node, argv, input = '') => driver.exec(node, argv, input),
       addresses: (node) => this.#members.get(node)?.addresses ?? [],
       networkOwner: (node) => this.#members.get(node)?.networkOwner,
+      surroundings: (node) => driver.describeSurroundings?.(node),
     });
     const proxy = config.links === 'proxy' ? driver.proxy : undefined;
     this.linkFaults = new LinkFaults(proxy, config.noPacketsReason ?? this.#packets);

@@ -1,5 +1,6 @@
 /** Injects faults on the links between real nodes, either on packets in the kernel or on frames in the link proxy. */
 import type { Fault, Link } from '../../nemesis/fault.ts';
+import { listIsolated } from '../../nemesis/groups.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -93,9 +94,10 @@ export class LinkFaults {
     return support === true ? undefined : support;
   }
 
-  async #applyToPackets({ id, links }: Fault, effect: PacketEffect): Promise<Undo> {
+  async #applyToPackets(fault: Fault, effect: PacketEffect): Promise<Undo> {
+    const { id, links } = fault;
     const packets = this.#packets as NodePackets;
-    await packets.apply(id, links, effect);
+    await packets.apply(id, links, effect, listIsolated(fault));
     return async () => {
       const counters = { ...(await packets.undo(id)) };
       return { counters, certain: almostCertainlyAffected(effect, counters) };

@@ -92,6 +92,8 @@ export interface ControlCalls {
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */
   inject: { args: { fault: Fault }; result: FaultReport };
   undo: { args: { id: number }; result: FaultReport };
+  /** Fails unless the runtime reports the members as ready again within this time. */
+  awaitReadiness: { args: { ms: number }; result: void };
   /** Restarts a node with its existing data. Returns false if it is already running. */
   restart: { args: { node: NodeName }; result: boolean };
   /** Creates and starts a new node. */

@@ -134,6 +134,7 @@ export class Supervisor {
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),
+      awaitReadiness: ({ ms }) => cluster.driver.awaitReadiness?.(ms),
       restart: ({ node }) => cluster.restart(node),
       add: async () => cluster.add(await (this.#target ??= this.#loadTarget(this.#config.secret))),
       remove: ({ node }) => cluster.remove(node),
