@@ -126,7 +126,6 @@ describe('a custom model', () => {
       `{ ...${REGISTER}, partition: () => 'all' }`,
       false,
     ],
-    ['may be null, which means absent', 'null', true],
     ['may be a file', `'${save('register.mjs', `export default ${REGISTER}`)}'`, true],
   ])('%s', async (name, model, valid) => {
     const file = workload(name.replaceAll(' ', '-'), `model: ${model}`);

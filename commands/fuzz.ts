@@ -1,6 +1,6 @@
 import type { Batch } from '../src/cli/fuzz/fuzz-session.ts';
 import type { Results } from '../src/harness/runner/results.ts';
-import { FUZZ_FLAGS } from '../src/cli/fuzz/flags.ts';
+import { FUZZ_FLAGS, TEST_ARGUMENT } from '../src/cli/fuzz/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class FuzzCommand extends HermesCommand {
@@ -13,6 +13,7 @@ export default class FuzzCommand extends HermesCommand {
     "<%= config.bin %> fuzz --kubernetes db.yaml --context dev --address 'postgres://app@db-rw/shop'",
     "<%= config.bin %> fuzz --namespace staging --context dev --selector app=db --address 'redis://db-*'",
     '<%= config.bin %> fuzz',
+    '<%= config.bin %> fuzz orders.hermes.ts',
     '<%= config.bin %> fuzz --bug read-while-invalid',
     '<%= config.bin %> fuzz --address postgres://app@localhost/shop --workload booking.sql --mode read-committed,serializable',
     '<%= config.bin %> fuzz --runtime sim --nemesis swarm --seeds 1..500',
@@ -21,7 +22,9 @@ export default class FuzzCommand extends HermesCommand {
     '<%= config.bin %> fuzz --nemesis all --nodes 5 --concurrency 10 --ops 20000',
     "<%= config.bin %> fuzz --workload append --nemesis 'partition:[one-way,bridge],pause' --seeds 1..10",
   ];
+  static override args = TEST_ARGUMENT;
   static override flags = FUZZ_FLAGS;
+  protected override readonly acceptsTestFile = true;
 
   /** Runs the build given by `--against` with the same seed, and therefore the same plan, and compares the results. */
   async #against(first: Results, run: () => Promise<Batch>): Promise<object> {
@@ -35,12 +38,12 @@ export default class FuzzCommand extends HermesCommand {
   }
 
   async run(): Promise<object> {
-    const { flags } = await this.parse(FuzzCommand);
+    const { args, flags } = await this.parse(FuzzCommand);
     const { runFuzzSession, printPlan } = await import('../src/cli/fuzz/fuzz-session.ts');
     const { toPlanRequest, toSessionOptions } = await import('../src/cli/fuzz/fuzz-flags.ts');
     const options = {
       ...toSessionOptions(flags),
-      request: toPlanRequest(flags),
+      request: toPlanRequest(flags, args.test),
       quiet: this.jsonEnabled(),
       verbosity: this.verbosity,
       print: (line: string) => this.log(line),

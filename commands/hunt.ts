@@ -1,6 +1,7 @@
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { HUNT_FLAGS } from '../src/cli/hunt/flags.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import { TEST_ARGUMENT } from '../src/cli/fuzz/flags.ts';
 
 export default class HuntCommand extends HermesCommand {
   static override summary = 'search for bugs with varied runs, within a time budget';
@@ -10,23 +11,29 @@ export default class HuntCommand extends HermesCommand {
     '<%= config.bin %> hunt --target etcd --for 10m',
     "<%= config.bin %> hunt --compose compose.yaml --address 'postgres://app@db*:5432/shop' --for 8h",
     "<%= config.bin %> hunt --kubernetes db.yaml --context dev --address 'etcd://db-*' --for 1h",
+    '<%= config.bin %> hunt orders.hermes.ts --for 20m',
     '<%= config.bin %> hunt --runtime sim --protocol raft --for 1m',
     '<%= config.bin %> hunt --target etcd --for 1h --known known.txt --junit hermes.xml',
   ];
+  static override args = TEST_ARGUMENT;
   static override flags = HUNT_FLAGS;
+  protected override readonly acceptsTestFile = true;
 
   async run(): Promise<HuntResult> {
-    const { flags } = await this.parse(HuntCommand);
+    const { args, flags } = await this.parse(HuntCommand);
     const { toHuntOptions } = await import('../src/cli/hunt/hunt-flags.ts');
     const { runHunt } = await import('../src/cli/hunt/hunt-session.ts');
     const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
     const { huntJunitXml } = await import('../src/report/hunt/hunt-junit.ts');
     const { writeAtomically } = await import('../src/history/write-atomically.ts');
-    const options = await toHuntOptions(flags, {
-      json: this.jsonEnabled(),
-      verbosity: this.verbosity,
-      note: (line) => this.note(line),
-    });
+    const options = await toHuntOptions(
+      { ...flags, test: args.test },
+      {
+        json: this.jsonEnabled(),
+        verbosity: this.verbosity,
+        note: (line) => this.note(line),
+      },
+    );
     const result = await runHunt(options);
     this.log(formatHunt(result, options));
     this.exitWith(result.valid === 'unknown' && flags['unknown-ok'] ? true : result.valid);

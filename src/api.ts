@@ -4,6 +4,28 @@ import type { serve as startReplica } from './kv/replicated/serve.ts';
 
 export * from './api-check.ts';
 export type { FuzzOptions } from './harness/runner/fuzz.ts';
+export {
+  defineTest,
+  kill,
+  mix,
+  partition,
+  pause,
+  phases,
+  reserve,
+} from './harness/test-file/define-test.ts';
+export type {
+  Access,
+  BuiltInFault,
+  Context,
+  CustomFault,
+  Duration,
+  FaultContext,
+  Generator,
+  HttpError,
+  Observation,
+  Operation,
+  Test,
+} from './harness/test-file/test.ts';
 export type { Served, ServeOptions } from './kv/replicated/serve.ts';
 export { random, type Random } from './base/random.ts';
 export type { Workload, WorkloadOptions } from './harness/clients/workload.ts';
@@ -43,8 +65,8 @@ export {
 } from './harness/target-api.ts';
 
 /** Performs a complete run, as `hermes fuzz` does. The first call loads the harness. */
-export const fuzz: typeof runFuzz = async (request) =>
-  (await import('./harness/runner/fuzz.ts')).fuzz(request);
+export const fuzz: typeof runFuzz = async (...args) =>
+  (await import('./harness/runner/fuzz.ts')).fuzz(...args);
 
 /** Starts one replica of a state machine. The first call loads the protocols. */
 export const serve: typeof startReplica = async (options) =>

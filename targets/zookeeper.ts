@@ -1,7 +1,6 @@
 /** The target for ZooKeeper 3.6 and later. Each run has one parent znode, and each register is a child of it. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { isDeepStrictEqual } from 'node:util';
 import {
   closeOnFailure,
   Definite,
@@ -212,7 +211,7 @@ class Registers {
     if (f === 'read') return current;
     const [expected, next] = value as readonly [Value, Value];
     // The checkers treat an observed value as a read, so it is reported only if it cannot be stale.
-    if (!isDeepStrictEqual(current, expected))
+    if (current !== expected)
       throw new Definite('mismatch', mode === 'linearizable' ? current : undefined);
     const mismatch = (): never => {
       throw new Definite('mismatch');

@@ -4,6 +4,7 @@
  */
 import { describeError } from './client-error.ts';
 import { Definite, type Op, type Outcome, type Value } from './operation.ts';
+import { isHarmless } from './outcomes.ts';
 
 /** The operations whose response carries no information. */
 const NO_RESULT_OPERATIONS: ReadonlySet<string> = new Set(['write', 'cas']);
@@ -36,7 +37,7 @@ export function outcomeFromError(op: Op, thrown: unknown): Outcome {
     const { observed } = thrown;
     return observed === undefined ? { type: 'fail', error } : { type: 'fail', error, observed };
   }
-  return { type: op.f === 'read' ? 'fail' : 'info', error };
+  return { type: isHarmless(op) ? 'fail' : 'info', error };
 }
 
 /** Returns whether a client returned a complete `Outcome` object rather than just a result value. */

@@ -49,6 +49,8 @@ export interface Op<V = Value> {
   readonly f: OpName;
   readonly key: number;
   readonly value: V;
+  /** For an action of a test file, an integer that is unique within the run. */
+  readonly id?: number;
   /** Marks an operation of the final reads in the history, for checkers that treat those differently. */
   readonly final?: true;
   /** For a custom model, the operation's further fields in a file from another tool, such as `Input.Version`. */

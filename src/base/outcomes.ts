@@ -34,7 +34,12 @@ export function outcomeOfError(op: Op, code: string, message: string): Outcome {
 
 /** Returns the outcome for a timeout, or for a connection that was lost after the request was sent. */
 export function outcomeOfNoResponse(op: Op, error: 'timeout' | 'connection lost'): Outcome {
-  return op.f === 'read' ? { type: 'fail', error } : { type: 'info', error };
+  return isHarmless(op) ? { type: 'fail', error } : { type: 'info', error };
+}
+
+/** Returns whether an operation cannot have an effect. The action of a test file can, whatever its name. */
+export function isHarmless({ f, id }: Op): boolean {
+  return f === 'read' && id === undefined;
 }
 
 /** The outcome of an operation that was submitted while the session was disconnected. */

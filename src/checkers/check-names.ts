@@ -1,6 +1,7 @@
 /** Defines the checker names and determines which checkers a history's header requests. */
 import type { HistoryHeader } from '../history/event.ts';
 import { PROPERTIES, findProperty } from './properties/properties.ts';
+import { ASSERTIONS } from './assertions/observations.ts';
 
 /** The default checkers. Each runs only if the history contains data that it applies to. */
 export const DEFAULT_CHECKERS: readonly string[] = ['linearizable', 'elle', 'divergent'];
@@ -12,6 +13,7 @@ export const LINEARIZABLE_UPDATES = 'linearizable-updates';
 export const CHECKER_NAMES: readonly string[] = [
   ...DEFAULT_CHECKERS,
   LINEARIZABLE_UPDATES,
+  ASSERTIONS,
   ...PROPERTIES.map(({ name }) => name),
 ];
 

@@ -28,6 +28,8 @@ import { checkProperty } from './properties/check-property.ts';
 import { findProperty } from './properties/properties.ts';
 import { unknownVerdict } from './undecided.ts';
 import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
+import { checkAssertions } from './assertions/check-assertions.ts';
+import { ASSERTIONS } from './assertions/observations.ts';
 
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
   /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
@@ -116,6 +118,7 @@ function listBuiltInChecks(
       checks.push(() =>
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
+  if (checkers.includes(ASSERTIONS)) checks.push(() => checkAssertions(history));
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
   return checks;
 }

@@ -32,7 +32,7 @@ const SKIPPED = 'skipped, because its code was not supplied';
 export function getCustomChecks({ checks, model }: DeclaredChecks): CustomChecks {
   return {
     customCheckers: checks.filter((check) => typeof check !== 'string'),
-    model: model && typeof model === 'object' ? determinize(model) : undefined,
+    model: typeof model === 'object' ? determinize(model) : undefined,
   };
 }
 

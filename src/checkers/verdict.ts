@@ -32,6 +32,7 @@ export type UnknownReason =
   | 'initial-check'
   | 'no-response'
   | 'not-served'
+  | 'not-settled'
   | 'not-proved'
   | 'not-recovered'
   | 'lost'

@@ -16,6 +16,8 @@ interface Flag {
   readonly char?: string;
   readonly aliases?: readonly string[];
   readonly allowNo?: boolean;
+  readonly multiple?: boolean;
+  readonly multipleNonGreedy?: boolean;
   readonly exclusive?: readonly string[];
 }
 type Flags = Readonly<Record<string, Flag>>;

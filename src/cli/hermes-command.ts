@@ -51,21 +51,36 @@ export abstract class HermesCommand extends Command {
 
   /** Lists the flags that files added, so that an error can explain a flag that the user did not type. */
   #added: string | undefined;
+  /** Whether the command's argument is a test file, whose options are then default flags. */
+  protected readonly acceptsTestFile: boolean = false;
   protected verbosity: 'quiet' | 'normal' | 'verbose' = 'normal';
 
-  /** Parses the command line together with the config file and the `x-hermes` block of a Compose project. */
+  /** Parses the command line together with the test file, the config file and the `x-hermes` block of a Compose project. */
   protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
     argv = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const parsed = await super.parse(
       options,
-      await this.#withComposeFlags(await this.#withConfig(argv)),
+      await this.#withComposeFlags(await this.#withConfig(await this.#withTestFlags(argv))),
     );
     const { quiet, verbose }: Values = parsed.flags;
     this.verbosity = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
     if (this.verbosity === 'verbose' && this.#added !== undefined) this.progress(this.#added);
     return parsed;
+  }
+
+  async #withTestFlags(argv: string[]): Promise<string[]> {
+    if (!this.acceptsTestFile || !argv.some((word) => /\.[cm]?[jt]s$/.test(word))) return argv;
+    const { findTestArgument, readTestFlags } = await import('./test-flags.ts');
+    const { toDefaultArguments } = await import('./config-file.ts');
+    const flags = { ...this.ctor.baseFlags, ...this.ctor.flags };
+    const invocation = { id: this.ctor.id, argv, flags };
+    const at = findTestArgument(invocation);
+    const file = argv[at];
+    if (file === undefined) return argv;
+    const added = toDefaultArguments(file, await readTestFlags(file), invocation);
+    return this.#addArguments([file, ...argv.toSpliced(at, 1)], file, added);
   }
 
   async #withConfig(argv: string[]): Promise<string[]> {

@@ -10,6 +10,10 @@ import { didYouMean } from '../base/nearest.ts';
 import { detectLauncher } from './program.ts';
 import { type Command, Config, type Interfaces, flush, run } from './oclif.ts';
 
+/** A client that a user's code leaves open would keep these commands running after their verdict. */
+const RUNS_USER_CODE = ['fuzz', 'test', 'hunt', 'shrink', 'replay'];
+const EXIT_DELAY_MS = 1000;
+
 /**
  * Runs the command in `process.argv`. On an error the process exits immediately, and otherwise when the event loop is
  * empty.
@@ -28,6 +32,8 @@ export async function main(load: Interfaces.LoadOptions): Promise<void> {
     rejectUnknownCommand(argv, config);
     await run(argv, config);
     await flush();
+    if (RUNS_USER_CODE.includes(argv[0] ?? ''))
+      setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();
   } catch (error) {
     fail(error);
   }

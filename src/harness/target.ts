@@ -14,6 +14,7 @@ import type { FrameFormat } from './wire/frames.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import type { History } from '../history/event.ts';
 import type { SqlAccess } from './sql/sql-access.ts';
+import type { ObservedRun, Observer } from './runner/observer.ts';
 
 /** The address at which clients reach a node. */
 export interface Endpoint {
@@ -469,6 +470,14 @@ export interface System {
   readonly infos?: readonly NodeInfo[];
   /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
   explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
+  /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
+  readonly firstId?: number;
+  /** Creates the observer of a run whose state is checked by assertions. */
+  createObserver?(run: ObservedRun): Observer;
+  /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
+  readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
+  /** Removes the files of a node that is down. */
+  readonly erase?: (node: NodeName) => Promise<void>;
   readonly capabilities: Capabilities;
   /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
   nowNs(): number;

@@ -34,6 +34,8 @@ export interface HistoryEvent<V = Value> {
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly error?: string;
   readonly node?: NodeName;
+  /** On the invocation of a test file's action, the `id` that the action received. */
+  readonly id?: number;
   /** Marks a final read made after the network has recovered, like Maelstrom's `:final?`. */
   readonly final?: true;
   /**
@@ -109,11 +111,24 @@ export interface FinalSample {
   readonly time: number;
 }
 
+/** What was seen of the system's state beside the clients' operations, with the results of the user's assertions. */
+export interface ObserverEvent {
+  readonly index: number;
+  readonly process: 'observer';
+  readonly type: 'info';
+  readonly f: string;
+  readonly key?: number;
+  readonly value: object;
+  readonly time: number;
+}
+
 export interface History<V = Value> {
   readonly header: HistoryHeader;
   /** The invocations and completions of client operations, in index order. */
   readonly events: readonly HistoryEvent<V>[];
   readonly nemesis: readonly NemesisEvent[];
+  /** The observations of a run with assertions. */
+  readonly observer?: readonly ObserverEvent[];
   /**
    * The final value of each key on each replica. This field is absent if the run was interrupted or another tool
    * recorded the history.

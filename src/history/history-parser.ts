@@ -9,11 +9,18 @@ import { isTooDeep } from './bracket-scanner.ts';
 import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
 import { EventNormalizer } from './normalize/event-normalizer.ts';
 import type { LocatedRecord } from './normalize/untimed.ts';
-import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
+import type {
+  FinalSample,
+  History,
+  HistoryEvent,
+  HistoryHeader,
+  NemesisEvent,
+  ObserverEvent,
+} from './event.ts';
 import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
-import { isSample, nemesisEvent } from './nemesis-records.ts';
+import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/flatten.ts';
@@ -72,6 +79,7 @@ export class HistoryParser implements RecordSink {
   readonly #events: HistoryEvent[] = [];
   readonly #survey = new Survey(this.#events);
   readonly #nemesis: NemesisEvent[] = [];
+  readonly #observer: ObserverEvent[] = [];
   readonly #final: FinalSample[] = [];
   readonly #clock: EventClock;
   readonly #pairer: EventPairer;
@@ -214,6 +222,7 @@ export class HistoryParser implements RecordSink {
       header: this.#header ?? { hermes: 1 },
       events: this.#pairer.drains.rewrite(this.#events),
       nemesis: this.#nemesis,
+      ...(this.#observer.length > 0 && { observer: this.#observer }),
       ...(this.#final.length > 0 && { final: this.#final }),
     };
     const { history, notes } = hasHeader
@@ -274,6 +283,10 @@ export class HistoryParser implements RecordSink {
           ),
       );
     else if (json['process'] === 'final') this.#final.push(this.#sample(json));
+    else if (json['process'] === 'observer' && this.#header?.['assertions'] !== undefined)
+      this.#observer.push(
+        observerEvent(json) ?? this.#reject('an observation needs "f" and an object as "value".'),
+      );
     else this.#client(json);
   }
 

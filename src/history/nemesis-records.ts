@@ -1,5 +1,5 @@
-/** Interprets the records of the nemesis process. */
-import type { NemesisEvent } from './event.ts';
+/** Interprets the records of the nemesis and of the observer, which are not clients. */
+import type { NemesisEvent, ObserverEvent } from './event.ts';
 import { isObject } from './formats/flatten.ts';
 import { externalNemesisValue } from './jepsen-faults.ts';
 
@@ -23,6 +23,11 @@ export function nemesisEvent(json: Json): NemesisEvent | undefined {
       Array.isArray(links) && links.every((l) => isStringList(l) && l.length === 2) ? links : [],
   };
   return { ...json, type: 'info', value: completeValue } as unknown as NemesisEvent;
+}
+
+export function observerEvent(json: Json): ObserverEvent | undefined {
+  const isComplete = typeof json['f'] === 'string' && isObject(json['value']);
+  return isComplete ? (json as unknown as ObserverEvent) : undefined;
 }
 
 /** Returns whether the record is a final replica sample that was exported as a nemesis event. */

@@ -10,7 +10,14 @@ import { copySorted } from '../base/json.ts';
 import type { NodeName, Op, Outcome, Value } from '../base/operation.ts';
 import type { UserError } from '../base/user-error.ts';
 import { type BatchWriter, openWriter } from './batch-writer.ts';
-import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
+import type {
+  FinalSample,
+  History,
+  HistoryEvent,
+  HistoryHeader,
+  NemesisEvent,
+  ObserverEvent,
+} from './event.ts';
 
 export interface RecorderOptions {
   /** The path of `history.jsonl`, which must not exist yet. If absent, the history is kept only in memory. */
@@ -56,6 +63,7 @@ export class Recorder {
   readonly #events: HistoryEvent[] = [];
   readonly #nemesis: NemesisEvent[] = [];
   readonly #final: FinalSample[] = [];
+  readonly #observer: ObserverEvent[] = [];
   readonly #nowNs: () => number;
   readonly #writer: BatchWriter | undefined;
   readonly #beforeEvent: RecorderOptions['beforeEvent'];
@@ -66,7 +74,13 @@ export class Recorder {
     this.#nowNs = () => options.nowNs();
     this.#writer = writer;
     this.#beforeEvent = options.beforeEvent;
-    this.history = { header, events: this.#events, nemesis: this.#nemesis, final: this.#final };
+    this.history = {
+      header,
+      events: this.#events,
+      nemesis: this.#nemesis,
+      final: this.#final,
+      ...('assertions' in header && { observer: this.#observer }),
+    };
   }
 
   /** Records an invocation and returns the event. Call this before the first byte of the request is sent. */
@@ -79,6 +93,7 @@ export class Recorder {
         f: op.f,
         key: op.key,
         value: copySorted(op.value),
+        ...(op.id !== undefined && { id: op.id }),
         ...(op.final === true && { final: true }),
         time: this.#now(),
       },
@@ -128,6 +143,21 @@ export class Recorder {
     this.#nemesis.push(event);
     this.#writer?.push(event);
     return event;
+  }
+
+  /** Records an observation. The header must list the assertions that it concerns. */
+  observe(f: string, value: object, key?: number): void {
+    const event: ObserverEvent = {
+      index: this.#nextIndex(),
+      process: 'observer',
+      type: 'info',
+      f,
+      ...(key !== undefined && { key }),
+      value,
+      time: this.#now(),
+    };
+    this.#observer.push(event);
+    this.#writer?.push(event);
   }
 
   /** Records the final value of a key on one replica. */

@@ -8,7 +8,9 @@ export function describeOnlineViolation({
 }: Partial<Pick<Results, 'seen'>>): string | undefined {
   if (seen === undefined || seen === null) return undefined;
   const { atMs, f, key, event, stopped } = seen;
-  const operation = `${f}${key === null ? '' : ` of key ${key}`} (event ${event})`;
+  const operation = seen.isAssertion
+    ? `observation of key ${key}`
+    : `${f}${key === null ? '' : ` of key ${key}`} (event ${event})`;
   const suffix = stopped ? '; no further operation was started' : '';
   return `${duration(atMs)} into the run, at the ${operation}${suffix}`;
 }

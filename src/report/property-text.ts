@@ -3,13 +3,16 @@ import { count, duration, plural } from '../base/format.ts';
 import type { PropertyResult } from '../checkers/verdict.ts';
 import type { Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
+import { describeAssertion, isAssertion } from './assertion-text.ts';
 
 /** Returns a line per property, with its name and metrics. */
 export function propertyLines(properties: readonly PropertyResult[] = []): Line[] {
-  return properties.map(({ name, valid, figures }) => {
+  return properties.flatMap((property): Line[] => {
+    if (isAssertion(property)) return describeAssertion(property);
+    const { name, valid, figures } = property;
     const metricTexts = formatMetrics(figures);
     const metricsText = metricTexts.length === 0 ? '' : `: ${metricTexts.join(', ')}`;
-    return ['property', `${verdictSign(valid).sign} ${name}${metricsText}`];
+    return [['property', `${verdictSign(valid).sign} ${name}${metricsText}`]];
   });
 }
 
@@ -46,6 +49,8 @@ export function describeValidProperties(
 ): string {
   const committed = properties.find(({ name }) => name === 'invariants')?.figures['committed'];
   if (committed !== undefined) return `no violation found in ${plural(committed, 'transaction')}`;
+  if (properties.some(isAssertion))
+    return `no assertion was violated in ${plural(operations, 'operation')} on ${plural(keys, 'key')}`;
   const names = properties.map(({ name }) => name).join(', ');
   return `${plural(operations, 'operation')} on ${plural(keys, 'key')} satisfy the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
 }

@@ -10,6 +10,7 @@ import type { KindAvailability } from '../harness/runner/availability.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
+import { listServiceFaults } from './service-faults.ts';
 
 export interface SummaryOptions {
   /** Whether to add latencies, the effect of each kind of fault, and details about the checker. */
@@ -54,6 +55,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
+    ...labelRows('services', listServiceFaults(results)),
     ...labelRows('kubernetes', listReactions(results, verbose ? Infinity : MAX_REACTIONS)),
     ...labelRows('effects', listEffects(results)),
     ...labelRows(
@@ -110,8 +112,10 @@ function describeTest(results: Results): string {
       : services.kubernetes
         ? 'on Kubernetes'
         : 'a Compose project';
+  if (results.isTest && results.runtime.startsWith('address '))
+    return `a running service, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
   const name = [system, build?.version].filter(Boolean).join(' ');
-  return `${name}, ${where}, ${workload} workload, ${plural(clients, 'client')}, ${duration(durationMs)}`;
+  return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
 
 /** Describes a rolling upgrade, as in `7.0.15 → 8.8.0: n2 done, n1 failed, n3 not completed`. */
@@ -212,8 +216,8 @@ export function logRows({ logs = {} }: Results): Line[] {
   return Object.entries(logs).flatMap(([node, lines]) => labelRows(`log of ${node}`, lines));
 }
 
-function summarizeFaults({ faultKinds }: Results): string[] {
-  if (faultKinds.length === 0) return ['none'];
+function summarizeFaults({ faultKinds, faults }: Results): string[] {
+  if (faultKinds.length === 0) return [faults.length === 0 ? 'none' : 'none had started yet'];
   const sum = (field: 'begun' | 'bitten'): string =>
     count(faultKinds.reduce((total, kind) => total + kind[field], 0));
   const kinds = faultKinds.map(({ kind, begun, bitten }) =>

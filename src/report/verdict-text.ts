@@ -20,6 +20,7 @@ import { modelLines, transactionLines, describeValidTransactions } from './trans
 import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
 import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
+import { assertionLines } from './assertion-text.ts';
 
 export interface VerdictTextInput {
   readonly verdict: Verdict;
@@ -132,7 +133,16 @@ const MAX_SHOWN_ANOMALIES = 2;
 function invalidLines({ anomalies, consistency, properties }: Invalid, history: History): string[] {
   const shown = anomalies
     .slice(0, MAX_SHOWN_ANOMALIES)
-    .flatMap((anomaly) => anomalyLines(anomaly, history));
+    .flatMap((anomaly, i) =>
+      i > 0 && anomaly.type === 'assertion' && isSameEvidence(anomaly, anomalies[0])
+        ? [
+            `✘ invalid   ${headline(anomaly)}`,
+            '',
+            ...indented(`${anomaly.why} The evidence is the same.`),
+            '',
+          ]
+        : anomalyLines(anomaly, history),
+    );
   const hidden = anomalies.length - MAX_SHOWN_ANOMALIES;
   const lines: Line[] = [];
   if (hidden > 0)
@@ -142,6 +152,12 @@ function invalidLines({ anomalies, consistency, properties }: Invalid, history: 
     ]);
   lines.push(...modelLines(consistency), ...propertyLines(properties));
   return [...shown, ...lines.flatMap(labelled)];
+}
+
+function isSameEvidence(anomaly: Anomaly, other: Anomaly | undefined): boolean {
+  return (
+    anomaly.key === other?.key && anomaly.detail?.['observedNs'] === other?.detail?.['observedNs']
+  );
 }
 
 /** Summarizes an anomaly on one line. */
@@ -160,6 +176,8 @@ export function headline({ type, form, key, detail }: Anomaly): string {
       return `${typeof detail?.['node'] === 'string' ? detail['node'] : 'a replica'} crashed`;
     case 'invariant-violation':
       return `the invariant ${form} was violated`;
+    case 'assertion':
+      return `the assertion "${form}" was violated`;
     case 'outage':
       return `no client was served for ${duration(Number(detail?.['outageMs']))}`;
     case 'panic':
@@ -179,6 +197,11 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
   const txns = [...transactionLines(anomaly), ...violationLines(anomaly)];
   if (txns.length > 0) return [...lines, ...txns, ''];
   const operations = collectOperations(anomaly, history);
+  const assertion = assertionLines(
+    anomaly,
+    operations.map(({ call }) => call),
+  );
+  if (assertion.length > 0) return [...lines, ...assertion, ''];
   if (operations.length > 0 && operations.length <= DRAWN_MAX)
     lines.push(...timeline(operations), '');
   if (operations.some((o) => o.optional) && operations.length <= DRAWN_MAX)

@@ -1,5 +1,4 @@
 /** The operations of the workloads as Redis commands, and the classification of error replies. */
-import { isDeepStrictEqual } from 'node:util';
 import {
   Definite,
   type Op,
@@ -70,7 +69,7 @@ async function compareAndSet(
 ): Promise<void> {
   await request(client, ['WATCH', key]);
   const current = await read(client, key);
-  if (!isDeepStrictEqual(current, expected)) {
+  if (current !== expected) {
     await request(client, ['UNWATCH']);
     throw new Definite('mismatch', current);
   }

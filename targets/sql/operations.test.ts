@@ -139,14 +139,3 @@ describe('errors', () => {
     expect(sql.said.slice(-2)).toEqual(['ROLLBACK', '(closed)']);
   });
 });
-
-test.each([{ name: "O'Neil\\", city: 'Köln, 100%' }, true, 'a', 5])(
-  'stores %j in a literal that needs no escapes, and reads it back',
-  async (value) => {
-    const writer = session({});
-    await send(writer, { ...write, value: value as Op['value'] });
-    const [, text] = /VALUES \('r:1', '([^'\\A-Z]*)'\)/.exec(writer.said.join()) ?? [];
-    const reader = session({ SELECT: { rows: [[text as string]] } });
-    expect(await send(reader, { f: 'read', key: 1, value: null })).toEqual({ type: 'ok', value });
-  },
-);

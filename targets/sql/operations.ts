@@ -1,5 +1,5 @@
 /**
- * Implements the operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds JSON. A
+ * Implements the operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds a number. A
  * list holds its elements with a comma after each, so that an append needs no read.
  */
 import {
@@ -256,22 +256,11 @@ function rowId(run: string, key: number): string {
   return `'${run}:${key}'`;
 }
 
-/** These characters would end or escape a literal, or equal other characters under MySQL's default collation. */
-const UNSAFE = /[%'\\A-Z]|[^ -~]/gu;
-
-/** Returns JSON text in which the unsafe characters are percent-encoded. */
 function encodeValue(value: Value): string {
-  return JSON.stringify(value).replaceAll(UNSAFE, (character) =>
-    Buffer.from(character).toString('hex').replaceAll(/../g, '%$&'),
-  );
+  return JSON.stringify(value);
 }
 
 function decodeValue(text: string | null | undefined): Value {
   if (text === null || text === undefined) return null;
-  try {
-    return JSON.parse(decodeURIComponent(text.endsWith(',') ? `[${text.slice(0, -1)}]` : text));
-  } catch {
-    // A damaged value must reach the checker, rather than make the read fail.
-    return text;
-  }
+  return text.endsWith(',') ? text.slice(0, -1).split(',').map(Number) : Number(text);
 }

@@ -1,5 +1,5 @@
 /** Reports an exception from a user's code with its file and line. */
-import { relative } from 'node:path';
+import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describeError, WorkloadError } from '../client-error.ts';
 import { UserError } from '../user-error.ts';
@@ -8,15 +8,26 @@ import { UserError } from '../user-error.ts';
 const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url));
 const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
 
+interface Frame {
+  readonly path: string;
+  readonly line: string;
+  readonly owner: 'user' | 'library' | 'hermes';
+}
+
 /** Returns the innermost place in the user's own code, such as `mine.ts:12`, if the stack trace has one. */
 export function locateException(thrown: unknown): string | undefined {
-  const lines = thrown instanceof Error ? (thrown.stack ?? '').split('\n') : [];
-  for (const line of lines) {
-    const [, place, number] = FRAME.exec(line) ?? [];
-    const path = place?.startsWith('file:') === true ? fileURLToPath(place) : place;
-    if (path !== undefined && isUserFile(path)) return `${shortenPath(path)}:${number}`;
-  }
-  return undefined;
+  const frame = listFrames(thrown).find(({ owner }) => owner === 'user');
+  return frame && `${shortenPath(frame.path)}:${frame.line}`;
+}
+
+/** Returns the absolute path of the innermost file in the stack trace that the user wrote. */
+export function locateFile(thrown: unknown): string | undefined {
+  return listFrames(thrown).find(({ owner }) => owner === 'user')?.path;
+}
+
+/** Returns who wrote each frame of the stack trace, innermost first. Node's own frames are left out. */
+export function classifyFrames(thrown: unknown): Frame['owner'][] {
+  return listFrames(thrown).map(({ owner }) => owner);
 }
 
 /** Describes what a function threw. `subject` names the function, as in `the workload's next()`. */
@@ -31,9 +42,19 @@ export function toUserError(subject: string, thrown: unknown): UserError {
   return new WorkloadError(describeException(subject, thrown), 'Fix the file and try again.');
 }
 
-function isUserFile(path: string): boolean {
-  const isOwn = ['src', 'dist'].some((name) => relative(PACKAGE, path).split(/[\\/]/)[0] === name);
-  return !isOwn && !/^node:|^eval |^<|[\\/]node_modules[\\/]/.test(path);
+function listFrames(thrown: unknown): Frame[] {
+  const lines = thrown instanceof Error ? (thrown.stack ?? '').split('\n') : [];
+  return lines.flatMap((text) => {
+    const [, place = '', line = ''] = FRAME.exec(text) ?? [];
+    const path = place.startsWith('file:') ? fileURLToPath(place) : place;
+    return isAbsolute(path) ? [{ path, line, owner: findOwner(path) }] : [];
+  });
+}
+
+function findOwner(path: string): Frame['owner'] {
+  const [directory = ''] = relative(PACKAGE, path).split(/[\\/]/);
+  if (['src', 'dist'].includes(directory) && !path.endsWith('.test.ts')) return 'hermes';
+  return /[\\/]node_modules[\\/]/.test(path) ? 'library' : 'user';
 }
 
 function shortenPath(path: string): string {

@@ -66,13 +66,13 @@ export async function loadChecks(
   };
 }
 
-/** Loads the file of `--checker` or `--model`. It may be that of a workload, whose own objects have no other file. */
+/** Loads the file of `--checker` or `--model`. It may be that of a workload or a test, whose own objects have no other file. */
 export async function loadCustomChecks(
   path: string,
   kind: 'checker' | 'model',
 ): Promise<CustomChecks & Pick<LoadedChecks, 'warnings'>> {
   const { value } = await loadFile<Partial<DeclaredChecks>>(path, kind, {});
-  const isWorkload = 'next' in value && Array.isArray(value.checks);
+  const isWorkload = 'actions' in value || ('next' in value && Array.isArray(value.checks));
   const { checks = [], model } = isWorkload
     ? value
     : { checks: [value as Checker], model: value as Model };
@@ -80,6 +80,6 @@ export async function loadCustomChecks(
   const loaded = await loadChecks(declared, path, dirname(path));
   const custom = getCustomChecks(loaded);
   if (custom.model === undefined && custom.customCheckers.length === 0)
-    throw new UserError(`${path}: the workload has no custom ${kind}.`, `Omit --${kind}.`);
+    throw new UserError(`${path}: the file has no custom ${kind}.`, `Omit --${kind}.`);
   return { ...custom, warnings: loaded.warnings };
 }

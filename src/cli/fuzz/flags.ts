@@ -1,6 +1,12 @@
 import { OPTIONS } from '../../harness/options/option-table.ts';
-import type { Parsed } from '../oclif.ts';
+import { Args, type Parsed } from '../oclif.ts';
 import { toFlags } from '../option-flags.ts';
+
+export const TEST_ARGUMENT = {
+  test: Args.string({
+    description: 'test file with your own actions and assertions, such as orders.hermes.ts',
+  }),
+};
 
 export const FUZZ_FLAGS = toFlags(OPTIONS);
 

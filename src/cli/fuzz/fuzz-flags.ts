@@ -9,13 +9,26 @@ import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
+import { given } from '../../base/given.ts';
+import { isPath } from '../../base/modules/user-module.ts';
+import { UserError } from '../../base/user-error.ts';
 
 /** Converts the flags to a plan request. Throws a `UserError` for a malformed value. */
 export function toPlanRequest(
   flags: Readonly<Record<string, unknown>> & Pick<FuzzFlags, 'node'>,
+  test?: string,
 ): PlanRequest {
+  if (test !== undefined && !isPath(test))
+    throw new UserError(
+      `"${test}" is not a test file: expected a path that ends in .ts or .js.`,
+      'hermes new test NAME writes one. A system is named with --target, and a workload with --workload.',
+    );
   const nodes = LIST.parse(flags.node ?? [], '--node');
-  return { ...readFlags(PLAN_OPTIONS, flags), ...(nodes.length > 0 && { nodes }) };
+  return {
+    ...readFlags(PLAN_OPTIONS, flags),
+    ...(nodes.length > 0 && { nodes }),
+    ...given({ test }),
+  };
 }
 
 /** Converts the flags to session options. Throws a `UserError` if a log pattern is invalid. */

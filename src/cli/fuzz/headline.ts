@@ -12,7 +12,9 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
   const size =
     plan.services === undefined
-      ? describePlacement(plan.nodes.length, plan.regions)
+      ? workload.isTest && plan.runtime.startsWith('address ')
+        ? plural(plan.nodes.length, 'service')
+        : describePlacement(plan.nodes.length, plan.regions)
       : plural(listNodes(plan.services).length, 'service');
   const end =
     plan.upgrade === undefined
@@ -31,7 +33,14 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
 }
 
 /** Describes how hermes understood a cluster that the user brought: its groups of services, and what is checked. */
-export function describeUserCluster({ flags, services, mode, expect, checks }: Plan): string[] {
+export function describeUserCluster({
+  flags,
+  services,
+  mode,
+  expect,
+  checks,
+  workload,
+}: Plan): string[] {
   if ((flags ?? services) === undefined) return [];
   const {
     groups = [],
@@ -40,16 +49,21 @@ export function describeUserCluster({ flags, services, mode, expect, checks }: P
     jobs = [],
     copied = [],
     reasons = {},
+    application = [],
   } = services ?? {};
   const isAimed = aimed.length < groups.flat().length;
   const promises = (checks ?? mode?.promises ?? ['linearizable']).join(', ');
   const rows: [label: string, text: string][] = [
     ['groups', formatGroups(groups)],
+    ['app', application.filter((node) => !spared.includes(node)).join(' ')],
     ['aim', isAimed ? aimed.join(' ') : ''],
     ['spared', describeSpared(spared, reasons)],
     ['jobs', jobs.join(' ')],
     ['copied', copied.length === 0 ? '' : `${copied.join(' ')} (the originals stay unchanged)`],
-    ['expects', expect?.join(', ') ?? `${promises} (change with --expect)`],
+    [
+      'expects',
+      workload.isTest ? '' : (expect?.join(', ') ?? `${promises} (change with --expect)`),
+    ],
   ];
   return rows
     .filter(([, text]) => text !== '')

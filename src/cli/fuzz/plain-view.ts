@@ -86,7 +86,9 @@ export function progressLine(plan: Plan, progress: Progress): string {
   return [
     `  ${formatSeconds(progress.timeNs)}`,
     `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
-    ...outcomeTexts(tally.outcomes),
+    ...outcomeTexts(tally.outcomes).filter(
+      (text) => !plan.workload.isTest || text !== 'mismatch 0',
+    ),
     ...(onlineCheck === undefined ? [] : [onlineCheck]),
     ...phase,
   ].join('  ');
@@ -108,14 +110,23 @@ export function runLeftMs(
 }
 
 /** Describes a violation in a running test and what happens next. */
-export function violationText({ invoke, key, timeNs, stopped }: OnlineViolation): string {
+export function violationText({
+  invoke,
+  key,
+  timeNs,
+  stopped,
+  isAssertion,
+}: OnlineViolation): string {
   const { f, process, node } = invoke;
   const keyText = key === undefined ? '' : ` of key ${key}`;
   const nodeText = node === undefined ? '' : ` on ${node}`;
   const next = stopped
     ? 'No further operations start; the history is now checked.'
     : 'The run continues. Press Ctrl-C to stop it and see the evidence.';
-  return `  ✘ invalid since ${formatSeconds(timeNs)}: no order explains the ${f}${keyText} by process ${process}${nodeText}\n    ${next}`;
+  const what = isAssertion
+    ? `an assertion${keyText.replace(' of', ' on')} is false`
+    : `no order explains the ${f}${keyText} by process ${process}${nodeText}`;
+  return `  ✘ invalid since ${formatSeconds(timeNs)}: ${what}\n    ${next}`;
 }
 
 function formatSeconds(ns: number): string {
@@ -142,6 +153,7 @@ export const PHASES = {
   healing: 'healing all faults',
   rejoining: 'waiting until every node serves',
   reading: 'reading every key on every node',
+  observing: 'observing every key until its state has settled',
   writing: 'waiting until the cluster accepts a write',
   comparing: 'comparing the replicas',
   done: 'done',

@@ -25,12 +25,12 @@ const NO_VIEW: HuntView = { update: () => {}, say: () => {}, close: () => {} };
 
 /** Throws a `UserError` for an invalid value or a file that cannot be used. */
 export async function toHuntOptions(
-  flags: HuntFlags,
+  flags: HuntFlags & { readonly test?: string | undefined },
   { json, verbosity, note }: Output,
 ): Promise<HuntOptions> {
   compilePatterns(flags['log-pattern']);
   await expectWritable(flags.junit);
-  const request = toPlanRequest(flags);
+  const request = toPlanRequest(flags, flags.test);
   const settings = {
     check: { timeLimitS: flags['check-time-limit'], memoryMb: flags['check-memory'] },
     logPatterns: flags['log-pattern'],

@@ -176,6 +176,7 @@ function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
     keep: 'never',
     // The hunt as a whole must have effective faults, but not each of its runs.
     allowMissingFaults: true,
+    stopOnViolation: task.requests[0].test !== undefined,
     needsReplay: (anomalies) =>
       anomalies
         .map(getSignature)

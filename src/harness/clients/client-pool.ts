@@ -2,7 +2,7 @@
  * The pool of clients of a run. It dispatches operations according to the pacing and records invocations and
  * completions. It uses only the system's clock and timers, so it works on real and simulated systems alike.
  */
-import type { Op, Outcome } from '../../base/operation.ts';
+import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -13,6 +13,7 @@ import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
+import { Surge } from './surge.ts';
 
 export interface ClientPoolOptions<S = unknown> {
   readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;
@@ -28,6 +29,13 @@ export interface ClientPoolOptions<S = unknown> {
   readonly pacing: Pacing;
   /** Whether several clients periodically update one key at the same moment. */
   readonly races?: boolean | undefined;
+  /**
+   * Whether the load is arranged to make operations collide with each other and with faults. The quota of a key is then
+   * strict, but does not count the failures during a fault, after which a stalled client may still return to the key.
+   */
+  readonly colliding?: boolean | undefined;
+  /** Returns whether a fault is active. */
+  readonly isFaulty?: () => boolean;
   /** The fault schedule, around which bursts are planned. */
   readonly faults: readonly Fault[];
   /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
@@ -68,6 +76,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** The planned operations that are due, by client. */
   readonly #planned: Op[][];
   readonly #races: Races<S> | undefined;
+  readonly #surge: Surge;
 
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
@@ -86,12 +95,14 @@ export class ClientPool<S = unknown> implements WorkerPool {
         options.random.split(`client ${w}`),
       );
     });
+    this.#surge = new Surge(options.system, this.workers);
     if (options.races === true && options.operations === undefined)
       this.#races = new Races({
         ...options,
         workers: this.workers,
         random: options.random.split('races'),
-        canInvoke: () => !this.#stopped && this.#remaining > 0,
+        canInvoke: () => !this.#stopped && this.#remaining > 0 && !this.#surge.active,
+        locate: (worker, key) => this.#locate(worker, key),
       });
   }
 
@@ -102,6 +113,17 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** Starts a race now, if the run has races. */
   race(): void {
     this.#races?.start();
+  }
+
+  /** Raises the load on these nodes until `stopSurge` is called. */
+  startSurge(nodes: readonly NodeName[]): void {
+    if (this.#stopped || this.#options.operations !== undefined) return;
+    this.#races?.cancel();
+    this.#surge.start(nodes);
+  }
+
+  stopSurge(): void {
+    this.#surge.stop();
   }
 
   /** Starts the clients. The system's current time becomes time 0 of the run. */
@@ -136,6 +158,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
    */
   stop(): void {
     this.#stopped = true;
+    this.#surge.stop();
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#checkDone();
   }
@@ -153,15 +176,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const { keys, workload, state } = this.#options;
     const slot =
       this.#hotSlots.length > 0 ? worker.random.pick(this.#hotSlots) : keys.pickSlot(worker.random);
-    const key = keys.at(slot);
-    const seen = worker.seen.get(key);
-    return workload.next(state, {
-      process: worker.process,
-      node: worker.node,
-      key,
-      random: worker.random,
-      seen,
-    });
+    // An operation that the fault stalls needs a key with enough quota for others to overtake it.
+    if (this.#surge.active) keys.renewIfHalfUsed(slot);
+    return workload.next(state, this.#locate(worker, keys.at(slot)));
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {
@@ -177,7 +194,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   completed(invocation: HistoryEvent, outcome: Outcome): void {
     const event = this.#options.recorder.complete(invocation, outcome);
     this.#inFlight -= 1;
-    if (outcome.type === 'info') this.#options.keys.unknown(invocation.key as number);
+    this.#updateQuota(invocation.key as number, outcome);
     this.#races?.completed(invocation, outcome);
     this.#publish(event, invocation);
     this.#checkDone();
@@ -187,15 +204,30 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#checkDone();
   }
 
+  #locate(worker: Worker, key: number): Parameters<Workload['next']>[1] {
+    const { process, thread, node, random } = worker;
+    const timeMs = (this.system.nowNs() - this.#startNs) / MS;
+    const seen = worker.seen.get(key);
+    return { process, thread, threads: this.count, timeMs, node, key, random, seen };
+  }
+
+  #updateQuota(key: number, { type }: Outcome): void {
+    const { keys, colliding, isFaulty } = this.#options;
+    // The assertions on a permanent key may describe the whole system, so they must see all operations.
+    const isPermanent = colliding === true && keys.remaining(key) === Infinity;
+    if (type === 'info' && !isPermanent) keys.unknown(key);
+    if (type === 'fail' && colliding === true && isFaulty?.() === true) keys.refund(key);
+  }
+
   #publish(event: HistoryEvent, invocation?: HistoryEvent): void {
     this.#options.workload.update?.(this.#options.state, event);
     this.#options.onEvent?.(event, invocation);
   }
 
   #runPlanned(operations: readonly PlannedOperation[]): void {
-    for (const { client, atNs, f, key, value } of operations)
+    for (const { client, atNs, ...op } of operations)
       this.#at(atNs, () => {
-        this.#planned[client]?.push({ f, key, value });
+        this.#planned[client]?.push(op);
         const worker = this.workers[client];
         if (worker === undefined) return;
         worker.due += 1;

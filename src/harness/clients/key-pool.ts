@@ -17,12 +17,19 @@ export interface KeyPoolOptions {
   readonly distribution: 'uniform' | { readonly zipf: number };
 }
 
+interface KeyCounts {
+  ops: number;
+  infos: number;
+  /** The slot from which the key was retired for reaching its quota. */
+  filledSlot?: number;
+}
+
 export class KeyPool {
   readonly #options: KeyPoolOptions;
   readonly #slots: number[];
   /** Picks a random slot according to the key distribution. */
   readonly pickSlot: (random: Random) => number;
-  readonly #used = new Map<number, { ops: number; infos: number }>();
+  readonly #used = new Map<number, KeyCounts>();
   #next: number;
 
   constructor(options: KeyPoolOptions) {
@@ -50,21 +57,48 @@ export class KeyPool {
     if (this.#options.opsPerKey > 0) this.#retire(this.at(slot));
   }
 
+  renewIfHalfUsed(slot: number): void {
+    if (2 * this.remaining(this.at(slot)) < this.#options.opsPerKey) this.renew(slot);
+  }
+
   /** Records an invocation on the key. */
   recordInvocation(key: number): void {
     const count = this.#count(key);
     count.ops += 1;
-    if (this.#options.opsPerKey > 0 && count.ops >= this.#options.opsPerKey) this.#retire(key);
+    if (this.#options.opsPerKey === 0 || count.ops < this.#options.opsPerKey) return;
+    if (this.#slots.includes(key)) count.filledSlot = this.#slots.indexOf(key);
+    this.#retire(key);
+  }
+
+  /** Takes an invocation off the key's quota. A key that the quota has retired returns to its slot. */
+  refund(key: number): void {
+    const count = this.#count(key);
+    count.ops -= 1;
+    if (count.filledSlot === undefined || count.ops >= this.#options.opsPerKey) return;
+    this.#slots[count.filledSlot] = key;
+    delete count.filledSlot;
+  }
+
+  /** Returns the number of operations that the key may still get, which is 0 once it is retired. */
+  remaining(key: number): number {
+    if (!this.#slots.includes(key)) return 0;
+    return (this.#options.opsPerKey || Infinity) - (this.#used.get(key)?.ops ?? 0);
+  }
+
+  /** Replaces a key for good. */
+  retire(key: number): void {
+    delete this.#count(key).filledSlot;
+    this.#retire(key);
   }
 
   /** Records an indeterminate result on the key. */
   unknown(key: number): void {
     const count = this.#count(key);
     count.infos += 1;
-    if (count.infos >= MAX_INFO_PER_KEY) this.#retire(key);
+    if (count.infos >= MAX_INFO_PER_KEY) this.retire(key);
   }
 
-  #count(key: number): { ops: number; infos: number } {
+  #count(key: number): KeyCounts {
     return getOrCreate(this.#used, key, () => ({ ops: 0, infos: 0 }));
   }
 

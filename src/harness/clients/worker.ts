@@ -40,6 +40,8 @@ const SESSION_LOST_ERRORS: ReadonlySet<string> = new Set([
 ]);
 
 export class Worker {
+  /** The client's position in the pool, which unlike its process never changes. */
+  readonly thread: number;
   readonly node: NodeName;
   readonly random: Random;
   /** The last value that this client observed, by key. */
@@ -58,6 +60,7 @@ export class Worker {
 
   constructor(pool: WorkerPool, index: number, node: NodeName, session: Session, random: Random) {
     this.#pool = pool;
+    this.thread = index;
     this.process = index;
     this.node = node;
     this.random = random;

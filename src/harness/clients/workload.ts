@@ -25,6 +25,8 @@ export interface WorkloadOptions {
    * values.
    */
   readonly shortValues?: boolean | undefined;
+  /** The first `id` for operations that need one. It is not 1 if the system may remember the ids of earlier runs. */
+  readonly firstId?: number | undefined;
   /** The maximum number of micro-operations in a transaction. It is omitted if the system has no transactions. */
   readonly txnLength?: number | undefined;
   /** The workload's `revision` at the time when the plan was made. */
@@ -63,6 +65,14 @@ export interface Workload<S = unknown, V = Value> {
     s: S,
     at: {
       readonly process: number;
+      /**
+       * The client's number, from 0 to `threads` - 1, which unlike its process survives an indeterminate outcome. A run
+       * always supplies these three members; they are optional for programs that call `next` themselves.
+       */
+      readonly thread?: number;
+      readonly threads?: number;
+      /** The time since the first operation of the run. */
+      readonly timeMs?: number;
       readonly node: NodeName;
       readonly key: number;
       readonly random: Random;

@@ -8,6 +8,7 @@ import type { FaultKind } from '../nemesis/fault.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';
 import { linkCapabilities } from './netns/link-capabilities.ts';
 import { PACKET_FEATURES, type PacketSupport } from './netns/probe.ts';
+import { NO_CUSTOM_FAULTS } from '../nemesis/kinds/custom.ts';
 
 /** What a runtime can do to its nodes from outside their processes. Each field is true, or the reason why not. */
 export interface MachineSupport {
@@ -71,6 +72,7 @@ export function computeCapabilities(
     dataFiles: machine?.files ?? NO_DISKS,
     members: target.members !== undefined || `${name} does not support membership changes`,
     upgrades: NO_UPGRADE,
+    testFile: NO_CUSTOM_FAULTS,
     controllers: hasControllers === true || NO_CONTROLLERS,
   };
   const kinds = fromKeys(FAULT_KINDS, (kind) => unable?.[kind] ?? support[KINDS[kind].needs]);

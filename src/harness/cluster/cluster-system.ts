@@ -58,6 +58,8 @@ export class ClusterSystem implements System {
   readonly peek?: NonNullable<System['peek']>;
   readonly settled?: NonNullable<System['settled']>;
   readonly leader?: NonNullable<System['leader']>;
+  readonly exec?: NonNullable<System['exec']>;
+  readonly erase?: NonNullable<System['erase']>;
   readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
@@ -83,7 +85,11 @@ export class ClusterSystem implements System {
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;
     if (options.target.settled !== undefined || this.#outlivesRun) this.settled = this.#settled;
-    const { target } = options;
+    const { target, client } = options;
+    if (client.name !== '') {
+      this.exec = (node, argv) => client.call('execInside', { node, argv });
+      this.erase = (node) => client.call('erase', { node });
+    }
     if (target.leader !== undefined && target.status === undefined)
       this.leader = async () =>
         this.#stopped === undefined ? target.leader?.(this.infos) : undefined;

@@ -35,6 +35,8 @@ export interface Driver {
    * its stdout. On failure, throws an error that includes stderr.
    */
   exec(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
+  /** Runs a command inside a running member's container, like `exec`. It is omitted if members have no containers. */
+  execInside?(node: NodeName, argv: readonly string[]): Promise<string>;
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
   link?(from: NodeName, to: NodeName): Promise<Address>;
   readonly proxy?: Links | undefined;

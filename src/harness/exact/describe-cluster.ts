@@ -40,12 +40,12 @@ export async function describeCluster(plan: Plan, setup: TestSetup): Promise<Des
     isDeepStrictEqual(listPrograms({ ...plan, mode }, setup), programs);
   const mode = setup.isolatesRuns ? modes.find(isSame) : plan.mode;
   const { protocol, bugs, system, runtime, nodes, options, timing, build, args, client } = plan;
-  const { name, module } = plan.workload;
+  const { name, module, isTest } = plan.workload;
   const settings = {
     ...{ protocol, bugs, system, runtime, nodes, options, timing },
     ...given({ target: plan.target, build, args, client, regions: plan.regions }),
     ...(mode && { mode: { name: mode.name, promises: mode.promises } }),
-    ...(!setup.isolatesRuns && { workload: given({ name, module }) }),
+    ...(!setup.isolatesRuns && { workload: given({ name, module, isTest }) }),
   };
   const message = { settings, disks: neededDisks(plan, target), env: selectVariables(variables) };
   const packages = needs.flatMap((need) => (need.from === undefined ? need.package : []));

@@ -7,6 +7,7 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { KnobSetting } from '../subject.ts';
+import { drawTestRequest } from './draw-test.ts';
 
 /** Everything that a hunt may vary, as plain data. */
 export interface SearchSpace {
@@ -76,6 +77,7 @@ export const MIN_ROUND_S = 15;
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
+  if (fixed.test !== undefined) return drawTestRequest(source, fixed);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
   const settings = applyKnobs(drawKnobs(source.split('knobs'), space), fixed);

@@ -39,7 +39,8 @@ const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 /** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
-  if (space.simulated || fixed.nemesis?.includes('none') === false) return [];
+  if (space.simulated || fixed.test !== undefined || fixed.nemesis?.includes('none') === false)
+    return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
   const contended = [...modes.keys()].flatMap((mode) => {
@@ -102,7 +103,7 @@ function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boo
 
 /** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
 export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
-  if (space.simulated) return [drawRequest(seed, space)];
+  if (space.simulated || space.fixed.test !== undefined) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
   const cluster = previous === undefined ? space : onCluster(space, previous);
   const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);
@@ -142,7 +143,8 @@ export function fitFailover(
   reactionMs: number,
 ): Round {
   const failoverS = Math.ceil(Math.max(1.5 * reactionMs, space.failoverMs / 4) / 1000);
-  const isAssumed = space.nodeCounts.length === 0 && space.fixed.failoverS === undefined;
+  const isAssumed =
+    space.nodeCounts.length === 0 && (space.fixed.failoverS ?? space.fixed.test) === undefined;
   const isShorter = reactionMs > 0 && failoverS * 1000 < space.failoverMs;
   if (!isAssumed || !isShorter || random(seed).split('failover').chance(1, 4)) return round;
   return withRoundFlags(round, { failoverS });

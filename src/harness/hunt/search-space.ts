@@ -4,7 +4,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { placeholderNodes } from '../nemesis/groups.ts';
 import { selectFittedFaults } from '../plan/fitted-faults.ts';
-import { planMode, planNodes } from '../plan/make-plan.ts';
+import { makePlan, planMode, planNodes } from '../plan/make-plan.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import { planFittedFailover } from '../plan/plan-nemesis.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
@@ -34,6 +34,7 @@ type SurveyedMode = ModeChoice & {
 /** Throws a `UserError` if no workload can check the system. */
 export async function surveySystem(setup: TestSetup): Promise<Survey> {
   const { context, isolatesRuns } = setup;
+  if (context.test !== undefined) return surveyTest(setup.request, context);
   const { checkers, model, workload: named } = setup.request;
   // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
   const request = {
@@ -83,6 +84,25 @@ export async function surveySystem(setup: TestSetup): Promise<Survey> {
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
   };
+}
+
+/** A test file is its only workload, and chooses its own faults. */
+function surveyTest(request: PlanRequest, context: PlanContext): Survey {
+  const { name, mix } = context.workload;
+  const faults = [...new Set(makePlan(request, 0, context).faults.map(({ kind }) => kind))];
+  const modes = [{ promises: [], faults }];
+  const space: SearchSpace = {
+    fixed: request,
+    simulated: false,
+    sharedLog: false,
+    failoverMs: planFittedFailover(request, context),
+    isolatesRuns: false,
+    storeWide: [],
+    nodeCounts: [],
+    workloads: [{ name, operations: Object.keys(mix), mix, transactional: false, modes }],
+    knobs: {},
+  };
+  return { space, skipped: [] };
 }
 
 /** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */

@@ -262,19 +262,23 @@ test('does not count a clock skew that is within the measurement error', () => {
   expect(undo(1)).toMatchObject({ bitten: false, counters: { clockMovedUs: 49 } });
 });
 
-test.each(FAULT_KINDS)('%s: injects and heals every shape', (kind) => {
-  expect(Object.keys(KINDS[kind].proof).length).toBeGreaterThan(0);
-  for (const shape of shapeNames(kind)) {
-    const { inject, undo } = lab();
-    const links = [
-      ['n1', 'n2'],
-      ['n2', 'n1'],
-    ] as const;
-    const nodes = shape === 'join' ? [] : ['n1'];
-    expect(inject(buildFault(1, { kind, shape, nodes, links }))).not.toHaveProperty('error');
-    expect(undo(1)).not.toHaveProperty('error');
-  }
-});
+// Custom faults do not run in the engine.
+test.each(FAULT_KINDS.filter((kind) => kind !== 'custom'))(
+  '%s: injects and heals every shape',
+  (kind) => {
+    expect(Object.keys(KINDS[kind].proof).length).toBeGreaterThan(0);
+    for (const shape of shapeNames(kind)) {
+      const { inject, undo } = lab();
+      const links = [
+        ['n1', 'n2'],
+        ['n2', 'n1'],
+      ] as const;
+      const nodes = shape === 'join' ? [] : ['n1'];
+      expect(inject(buildFault(1, { kind, shape, nodes, links }))).not.toHaveProperty('error');
+      expect(undo(1)).not.toHaveProperty('error');
+    }
+  },
+);
 
 test('a kill does not rely on a node that has joined only for the duration of a fault', () => {
   const { at, inject, undo } = lab();

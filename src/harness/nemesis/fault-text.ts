@@ -10,7 +10,7 @@ export function formatFault(
   nodes: readonly NodeName[],
 ): string {
   const types = fault.messageTypes === undefined ? '' : `of ${fault.messageTypes.join(', ')}`;
-  const name = fault.shape === '' ? fault.kind : `${fault.kind} ${fault.shape}`;
+  const name = [fault.kind === 'custom' ? '' : fault.kind, fault.shape].join(' ').trim();
   return [name, formatParams(fault.params), types, formatScope(fault, nodes)]
     .filter((part) => part !== '')
     .join(' ');

@@ -41,6 +41,11 @@ export interface Fault extends FaultFields {
   readonly messageTypes?: readonly string[];
 }
 
+/** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */
+export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string {
+  return kind === 'custom' ? shape : kind;
+}
+
 /** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */
 export interface MessageTrigger {
   /** The type of the message, such as `VOTE`. */

@@ -76,6 +76,7 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
   throttle: 1,
   upgrade: 0,
   delete: 6,
+  custom: 0,
   rollout: 1,
 };
 /** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */

@@ -20,6 +20,8 @@ export interface NodeGroups {
   readonly reasons?: Readonly<Record<NodeName, SpareReason>>;
   /** The nodes that presumably store what the clients write. Plans of earlier versions have none. */
   readonly data?: readonly NodeName[];
+  /** For a test file, the services of the application itself, as opposed to its dependencies. */
+  readonly application?: readonly NodeName[];
   /** This is present if the nodes are pods. */
   readonly kubernetes?: {
     /** Whether the pods were already running, so that they and their data outlive the run. */

@@ -80,7 +80,9 @@ export type Requirement =
   /** Controllers replace the nodes that are deleted. */
   | 'controllers'
   /** The cluster was started with a second build. */
-  | 'upgrades';
+  | 'upgrades'
+  /** A test file defines the fault. */
+  | 'testFile';
 
 /**
  * What a fault costs the affected nodes. With `memory` they crash and lose their in-memory data, with `place` they

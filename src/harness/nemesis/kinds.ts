@@ -6,6 +6,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { FaultKindSpec, LinkEffects, FaultShapeSpec } from './kind.ts';
 import { clock } from './kinds/clock.ts';
 import { corrupt } from './kinds/corrupt.ts';
+import { custom } from './kinds/custom.ts';
 import { disconnect } from './kinds/disconnect.ts';
 import { disk } from './kinds/disk.ts';
 import { kill } from './kinds/kill.ts';
@@ -38,6 +39,7 @@ export const FAULT_KINDS = [
   'upgrade',
   'delete',
   'rollout',
+  'custom',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -58,6 +60,7 @@ export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
   upgrade,
   delete: deletion,
   rollout,
+  custom,
 };
 
 /** Returns the names of a kind's shapes in a fixed order. */

@@ -12,12 +12,15 @@ const OBJECT_FLAGS: readonly string[] = ['target', 'workload', 'nemesis', 'check
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** Returns the options with placeholders, and the objects if there are any. */
-export function extractObjects(given: Options): {
+/** Returns the options with placeholders, and the objects if there are any. `test` is a test that no file exports. */
+export function extractObjects(
+  given: Options,
+  test: object | undefined,
+): {
   options: Options;
   objects: GivenObjects | undefined;
 } {
-  const objects = new Map<string, object>();
+  const objects = new Map<string, object>(test && [['<test>', test]]);
   const replace = (flag: string, value: unknown): unknown => {
     if (Array.isArray(value)) return value.map((each) => replace(flag, each));
     if (!isObject(value)) return value;
@@ -34,7 +37,7 @@ export function extractObjects(given: Options): {
 
 /** Returns the flags that the objects stand in for. */
 export function listObjectFlags(objects: GivenObjects): string[] {
-  return OBJECT_FLAGS.filter((flag) => objects.has(`<${flag}>`));
+  return ['test', ...OBJECT_FLAGS].filter((flag) => objects.has(`<${flag}>`));
 }
 
 /** Returns a clause such as `fuzz() was given objects instead of files (workload, model)`. */

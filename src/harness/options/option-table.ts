@@ -525,7 +525,8 @@ export const RUN_OPTIONS = {
     flag: 'stop-on-violation',
     type: BOOLEAN,
     group: 'CHECK',
-    help: 'stop the workload as soon as the history is invalid',
+    help: 'stop the workload as soon as the history is invalid, which a test file does by default',
+    allowNo: true,
     singleRun: true,
   },
 } satisfies OptionTable;

@@ -36,6 +36,12 @@ import { isUrl } from '../target/address.ts';
 import { toStoredFlags } from '../target/url-target.ts';
 import type { InjectableBug, Subject } from '../subject.ts';
 import { listChecks } from '../runner/history-header.ts';
+import {
+  FAULTLESS_TEST_OPS_PER_SECOND,
+  planTestNemesis,
+  TEST_OPS_PER_SECOND,
+} from './plan-test.ts';
+import { parseDuration } from '../test-file/define-test.ts';
 
 const DEFAULT_NODES = 5;
 const DEFAULT_CLIENTS = 5;
@@ -75,21 +81,22 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
   );
   const count = planClients(request.concurrency ?? defaults.concurrency?.toString(), nodes.length);
-  const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
+  const isTest = context.test !== undefined;
+  const testNemesis = planTestNemesis(request, context, nodes, random(seed));
+  const nemesis = testNemesis ?? planNemesis(request, bugs, context, nodes, count, random(seed));
   const drawn = nemesis.schedule.faults;
   const { upgrade } = context;
   const hasPods = context.services?.kubernetes !== undefined;
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
   const untilHealed =
-    hasPods && drawn.length > 0 && (request.timeLimitS ?? request.ops) === undefined;
+    (hasPods || isTest) && drawn.length > 0 && (request.timeLimitS ?? request.ops) === undefined;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
-  const faults = untilHealed && !isTimed ? separateFaults(drawn) : drawn;
+  const faults = untilHealed && hasPods && !isTimed ? separateFaults(drawn) : drawn;
   const isOpenEnded = upgrade !== undefined || untilHealed;
   // The steps of an upgrade have no fixed times to which bursts could be tied.
-  const pacing = planPacing(
-    request.rate ?? (isOpenEnded ? `${OPS_PER_SECOND}` : undefined),
-    faults.length > 0,
-  );
+  const testRate = faults.length > 0 ? TEST_OPS_PER_SECOND : FAULTLESS_TEST_OPS_PER_SECOND;
+  const steadyRate = isTest ? testRate : isOpenEnded ? OPS_PER_SECOND : undefined;
+  const pacing = planPacing(request.rate ?? steadyRate?.toString(), faults.length > 0);
   const upgradeMs =
     UPGRADE_STEP_MS *
     faults.filter(({ kind }) => kind === 'upgrade' || untilHealed).flatMap((fault) => fault.nodes)
@@ -141,6 +148,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     timing: { scale },
     workload: {
       name: workload.name,
+      ...(isTest && { isTest }),
       ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
       keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
       opsPerKey: requireInteger(
@@ -159,11 +167,12 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       count,
       timeoutMs: Math.round(planClientTimeout(request, context) * scale),
       pacing,
-      ...(request.races === true && { races: true }),
+      ...((request.races ?? isTest) && { races: true }),
+      ...(isTest && { colliding: true }),
     },
     // The load of an upgrade ends with its schedule.
     ops:
-      isOpenEnded && request.ops === undefined
+      (isOpenEnded || (isTest && request.timeLimitS !== undefined)) && request.ops === undefined
         ? UNLIMITED_OPS
         : planOps(
             request,
@@ -180,6 +189,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
     }),
     ...(subject.target.faults === undefined &&
+      context.test?.value.faults === undefined &&
       usesRealNodes && { outlastMs: planFailover(request, context) ?? ASSUMED_TIMEOUT_MS }),
     nemesis: nemesis.words,
     faults,
@@ -206,7 +216,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       timeoutMs: Math.round(
         (FINAL_TIMEOUT_MS + recoveryMs + (hasPods ? POD_RECOVERY_MS : 0)) * scale,
       ),
-      ...(usesRealNodes && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
+      ...(usesRealNodes && !isTest && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
       ...(!canRead && { skipsReads: true }),
     },
   });
@@ -217,6 +227,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
  * cluster can take so long that waiting clients would send nothing during a fault, so it is capped there.
  */
 function planClientTimeout(request: PlanRequest, context: PlanContext): number {
+  if (context.test !== undefined)
+    return parseDuration(context.test.value.timeout ?? `${MAX_CLIENT_TIMEOUT_MS}ms`, 'timeout');
   const limit =
     context.services !== undefined || (isUrl(request.address) && context.target === undefined)
       ? MAX_CLIENT_TIMEOUT_MS
@@ -320,7 +332,11 @@ function planCaveat(
  */
 function needsInitialCheck(request: PlanRequest, context: PlanContext): boolean {
   const isTrusted = context.subject.trustedClient === true && context.client === undefined;
-  return request.skipInitialCheck !== true && !isTrusted && context.module === undefined;
+  return (
+    request.skipInitialCheck !== true &&
+    !isTrusted &&
+    (context.module ?? context.test) === undefined
+  );
 }
 
 /**

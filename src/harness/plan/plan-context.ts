@@ -7,6 +7,7 @@ import type { Regions } from '../regions/regions.ts';
 import type { Capabilities, Upgrade } from '../target.ts';
 import type { Plan } from './plan.ts';
 import type { Subject } from '../subject.ts';
+import type { LoadedTest } from '../test-file/load-test.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
@@ -43,6 +44,8 @@ export interface PlanContext {
   readonly subject: Subject;
   readonly capabilities: Capabilities;
   readonly workload: Workload;
+  /** The test from which the workload is compiled. */
+  readonly test?: LoadedTest;
   /** The file that defines a user's workload. */
   readonly module?: { readonly path: string; readonly sha256: string };
   readonly checkFiles?: NonNullable<Plan['checkFiles']>;

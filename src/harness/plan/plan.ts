@@ -87,6 +87,8 @@ export interface Plan {
   readonly workload: KeyPoolOptions & {
     readonly name: string;
     readonly module?: string;
+    /** Set if the workload is compiled from a test, whose file `module` then names. */
+    readonly isTest?: true;
     readonly sha256?: string;
     readonly mix: Readonly<Record<string, number>>;
     readonly valueBytes: number;
@@ -103,6 +105,8 @@ export interface Plan {
     readonly pacing: Pacing;
     /** If set, several clients periodically update one key at the same moment. */
     readonly races?: true;
+    /** If set, the load is arranged to make operations collide with each other and with faults. */
+    readonly colliding?: true;
   };
   readonly ops: number;
   readonly timeLimitMs: number;

@@ -38,7 +38,7 @@ export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   return (await loadBuiltInStore()).createSubject(request);
 }
 
-function wrapTarget(loaded: Loaded<Target>, request: PlanRequest): Subject {
+export function wrapTarget(loaded: Loaded<Target>, request: PlanRequest): Subject {
   const { value: target, module, warnings = [] } = loaded;
   return {
     target,

@@ -29,6 +29,9 @@ import { isUrl } from '../target/address.ts';
 import { getSpec } from '../target/target-spec.ts';
 import { isTemplate } from '../target/url-target.ts';
 import type { Subject } from '../subject.ts';
+import { listNodes } from '../nemesis/groups.ts';
+import { type LoadedTest, loadTest } from '../test-file/load-test.ts';
+import { resolveTestSubject, resolveTestWorkload } from '../test-file/resolve-test.ts';
 
 export interface TestSetup {
   readonly request: PlanRequest;
@@ -52,10 +55,17 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
   ]);
   const build = await buildInfo();
   const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
-  const subject = await resolveWithCluster(request, clusterFlags);
+  const test =
+    request.loadedTest ?? (request.test === undefined ? undefined : await loadTest(request.test));
+  const subject = await resolveWithCluster(request, clusterFlags, test);
   rejectUnusedFlags(request, subject);
   rejectUnplacedNodes(request);
-  const workload = await resolveWorkload(request, subject);
+  const workload = await (test
+    ? resolveTestWorkload(request, test)
+    : resolveWorkload(request, subject));
+  // The roles of the services depend on whether the subject is a store or an application.
+  if (test !== undefined)
+    request = { ...request, test: request.test ?? test.module?.path ?? test.name };
   request = await withSurvey(request);
   const deployment = await resolveDeployment(request, subject, workload.value);
   if (
@@ -81,6 +91,7 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
     clusterFlags,
     program,
     client,
+    test,
   };
   // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may have the
   // same process id.
@@ -92,7 +103,7 @@ async function createSetup(
   resolved: ResolvedRequest,
   suffix: string,
 ): Promise<TestSetup> {
-  const { workload, subject, deployment, client, clusterFlags } = resolved;
+  const { workload, subject, deployment, client, clusterFlags, test } = resolved;
   const { starter } = deployment;
   const upgrade = await resolveUpgrade(request, subject, starter);
   const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
@@ -139,6 +150,12 @@ async function createSetup(
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
       const open = (target: Target): Promise<System> =>
         deployment.open(plan, target, { ...options, run, sharedWith, upgrade: replacement });
+      if (test !== undefined) {
+        const { openWithTest } = await import('../test-file/open-test.ts');
+        const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
+        const flags = { ...clusterFlags, ...given(request) };
+        return openWithTest({ test: test.value, flags, services }, clientTarget, open);
+      }
       if (workload.script === undefined) return open(clientTarget);
       return (await import('../sql/sql-run.ts')).openWithScript(
         workload.script,
@@ -149,13 +166,18 @@ async function createSetup(
   };
 }
 
-function resolveWithCluster(request: PlanRequest, clusterFlags: ClusterFlags): Promise<Subject> {
-  return resolveSubject({
+function resolveWithCluster(
+  request: PlanRequest,
+  clusterFlags: ClusterFlags,
+  test?: LoadedTest,
+): Promise<Subject> {
+  const complete = {
     ...request,
     ...(request.system === undefined && clusterFlags.address !== undefined && clusterFlags),
     system: request.system ?? clusterFlags.system,
     protocol: request.protocol ?? clusterFlags.protocol,
-  });
+  };
+  return test === undefined ? resolveSubject(complete) : resolveTestSubject(complete, test);
 }
 
 interface ResolvedRequest {
@@ -166,6 +188,7 @@ interface ResolvedRequest {
   readonly clusterFlags: ClusterFlags;
   readonly program: Build | undefined;
   readonly client: string | undefined;
+  readonly test: LoadedTest | undefined;
 }
 
 async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Promise<PlanContext> {
@@ -199,6 +222,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
       failoverMs,
       module: workload.module,
       checkFiles: workload.checkFiles,
+      test: resolved.test,
       nodes: deployment.nodes,
       services: deployment.services,
       exact: deployment.exact,

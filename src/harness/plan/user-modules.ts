@@ -95,10 +95,10 @@ export async function loadTarget(
 }
 
 /** The link proxy cannot get the frame format of a target that has no file. */
-function withoutFrames(loaded: Loaded<Target>): Loaded<Target> {
+export function withoutFrames(loaded: Loaded<Target>): Loaded<Target> {
   const { frames, ...target } = loaded.value;
   if (frames === undefined) return loaded;
-  const messages = 'the link proxy needs the file of the target, but fuzz() was given an object';
+  const messages = 'the link proxy needs the file of the target, which was given as an object';
   return { ...loaded, value: { ...target, unable: { messages, ...target.unable } } };
 }
 

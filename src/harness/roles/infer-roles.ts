@@ -123,7 +123,7 @@ function isNamed(group: Group, pattern: RegExp): boolean {
   return group.every((member) => listWords(member).some((word) => pattern.test(word)));
 }
 
-function recognize(group: Group): SpareReason | undefined {
+export function recognize(group: Group): SpareReason | undefined {
   if (isNamed(group, SET_UP) || group.every(({ program }) => CLIENT_TOOL.test(program)))
     return 'set-up';
   if (isNamed(group, BYSTANDER)) return 'bystander';

@@ -9,6 +9,8 @@ export interface FaultScope {
   readonly aim?: readonly string[] | undefined;
   readonly spare?: readonly string[] | undefined;
   readonly groups?: readonly string[] | undefined;
+  /** If a test file is given, the subject is an application rather than a store. */
+  readonly test?: string | undefined;
 }
 
 /**
@@ -55,6 +57,7 @@ export function applyScope(
     spared,
     reasons: Object.fromEntries(reasons),
     data: inferred.data ?? [],
+    ...(inferred.application && { application: inferred.application }),
     ...(inferred.kubernetes && { kubernetes: inferred.kubernetes }),
   };
 }

@@ -5,7 +5,8 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
-import { type FaultKind, KINDS, getShapeSpec } from '../nemesis/kinds.ts';
+import { nameKind } from '../nemesis/fault.ts';
+import { KINDS, getShapeSpec } from '../nemesis/kinds.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { TimedChange } from './node-changes.ts';
@@ -31,7 +32,8 @@ export interface FaultAvailability {
 
 /** The measurements of all faults of one kind. */
 export interface KindAvailability {
-  readonly kind: FaultKind;
+  /** For a custom fault, this is its name. */
+  readonly kind: string;
   readonly begun: number;
   readonly bitten: number;
   /** The longest availability gap. */
@@ -83,7 +85,7 @@ export function availabilityByKind(
   service: Pick<Availability, 'faults'>,
 ): KindAvailability[] {
   const startedFaults = faults.filter(({ startNs }) => startNs !== undefined);
-  return [...Map.groupBy(startedFaults, ({ fault }) => fault.kind)].map(([kind, records]) => {
+  return [...Map.groupBy(startedFaults, ({ fault }) => nameKind(fault))].map(([kind, records]) => {
     const measurements = records.flatMap(({ fault }) => service.faults[fault.id] ?? []);
     const times = measurements
       .flatMap(({ recoveryMs }) => recoveryMs ?? [])

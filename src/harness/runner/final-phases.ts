@@ -16,6 +16,7 @@ import { type FinalWrite, finalWrite, type WriteTemplate } from './final-write.t
 import { needsReplicationWait } from './history-header.ts';
 import type { Phase } from './run-record.ts';
 import type { Tally } from './tally.ts';
+import type { Observer } from './observer.ts';
 
 /** The run that the final phases conclude. Its nodes may still crash, and it may end at any time. */
 export interface EndingRun {
@@ -26,6 +27,8 @@ export interface EndingRun {
   readonly recorder: Recorder;
   readonly workload: Workload;
   readonly workloadState: unknown;
+  /** If the run has an observer, its final observations replace the remaining phases. */
+  readonly observer?: Observer | undefined;
   readonly independentKeys?: boolean | undefined;
   readonly tally: Tally;
   /** The keys that the workload used. */
@@ -108,6 +111,10 @@ export class FinalPhases {
   #readAll(): void {
     const run = this.#run;
     if (run.isDone()) return;
+    if (run.observer !== undefined) {
+      run.enter('observing');
+      return run.observer.conclude(() => run.finish([]));
+    }
     run.enter('reading');
     const { recorder, plan, workload, keys } = run;
     const mark = hasFinalReads(recorder.history) && { final: true as const };

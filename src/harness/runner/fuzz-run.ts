@@ -259,7 +259,12 @@ async function conclude(
     directory,
     again:
       options.plan === undefined
-        ? formatRepeatCommand(run.setup.request, plan.seed, options)
+        ? formatRepeatCommand(
+            run.setup.request,
+            plan.seed,
+            options,
+            context.test?.savedOptions ?? context.test?.options,
+          )
         : `hermes replay ${directory.dir}`,
     left: stopResult?.left ?? [],
     logs: verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason) ? tails : undefined,

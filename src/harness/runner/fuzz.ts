@@ -15,6 +15,9 @@ import { readOptions } from '../options/read-options.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 import type { Target } from '../target.ts';
+import { adoptTest, type LoadedTest } from '../test-file/load-test.ts';
+import type { Test } from '../test-file/test.ts';
+import { releaseStrayErrors } from '../test-file/user-code.ts';
 
 type OneOrMore<T> = T | readonly T[];
 
@@ -41,16 +44,32 @@ export interface FuzzOptions
   readonly signal?: AbortSignal;
 }
 
+interface FuzzResult {
+  readonly verdict: Verdict;
+  /** The directory of the run, which holds its history, logs and report. */
+  readonly dir: string;
+}
+
 /**
  * Starts a system, runs the workload and the faults, checks the history and stops the system. It rejects for problems
- * that the caller can fix, such as an unknown name or missing privileges; a failed run resolves to a verdict.
+ * that the caller can fix, such as an unknown name or missing privileges; a failed run resolves to a verdict. The first
+ * argument is a test or options, and `overrides` takes precedence over it.
  */
-export async function fuzz(given: FuzzOptions = {}): Promise<{ verdict: Verdict; dir: string }> {
-  const request = readOptions(RUN_OPTIONS, { ...given });
+export async function fuzz(
+  subject: Test | FuzzOptions = {},
+  overrides: FuzzOptions = {},
+): Promise<FuzzResult> {
+  if (!('actions' in subject)) return fuzzOnce({ ...subject, ...overrides }, undefined);
+  const test = await adoptTest(subject);
+  return fuzzOnce(overrides, test).finally(releaseStrayErrors);
+}
+
+async function fuzzOnce(given: FuzzOptions, test: LoadedTest | undefined): Promise<FuzzResult> {
+  const request = { ...test?.options, ...readOptions(RUN_OPTIONS, { ...given }) };
   compilePatterns(request.logPatterns);
   const store = request.store ?? DEFAULT_STORE;
   checkStoreWritable(store);
-  const setup = await prepareTest(readRequest(given));
+  const setup = await prepareTest(readRequest(given, test));
   const seed = request.seed ?? freshSeed();
   const options = {
     store,
@@ -66,9 +85,10 @@ export async function fuzz(given: FuzzOptions = {}): Promise<{ verdict: Verdict;
   return { verdict, dir: directory.dir };
 }
 
-function readRequest(given: FuzzOptions): PlanRequest {
-  const { options, objects } = extractObjects({ ...given });
-  const request = readOptions(PLAN_OPTIONS, options);
+function readRequest(given: FuzzOptions, test: LoadedTest | undefined): PlanRequest {
+  const unsaved = test?.module === undefined ? test?.value : undefined;
+  const { options, objects } = extractObjects({ ...given }, unsaved);
+  const request = { ...test?.options, ...readOptions(PLAN_OPTIONS, options), loadedTest: test };
   if (objects !== undefined && request.exact === true)
     throw new UserError(
       `the guest of an exact run can load only files, but ${describeObjects(listObjectFlags(objects))}.`,

@@ -108,11 +108,7 @@ export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader,
     ...checks,
     // Only the final reads wait for replication. A workload with its own final operations may not mark them.
     ...(needsReplicationWait(checks) && workload.final === undefined && { finalReads: true }),
-    ...given({
-      model: model ? toHeaderName(model) : undefined,
-      initial: copySorted(initial),
-      elementBytes,
-    }),
+    ...given({ model: model && toHeaderName(model), initial: copySorted(initial), elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),
     seed: plan.seed,

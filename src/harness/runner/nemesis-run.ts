@@ -5,7 +5,7 @@
  */
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
-import type { Fault, FaultKind, FaultReport, Link } from '../nemesis/fault.ts';
+import { type Fault, type FaultReport, type Link, nameKind } from '../nemesis/fault.ts';
 import { retarget } from '../nemesis/retarget.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
@@ -54,12 +54,14 @@ export interface NemesisRunOptions {
     System,
     'nodes' | 'infos' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader' | 'listLeaders'
   >;
+  /** Replaces the system's `inject`. */
+  readonly inject?: System['inject'] | undefined;
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
   /** Whether ineffective kinds of faults are retried. The default is true. */
   readonly retries?: boolean;
   /** Called when an ineffective kind of fault is retried. */
-  readonly onRetry?: (kind: FaultKind) => void;
+  readonly onRetry?: (kind: string) => void;
   /** Called when a fault starts or ends. */
   readonly onChange?: (record: FaultRecord, phase: 'start' | 'stop') => void;
   /** Called once, when every injected fault has been healed. */
@@ -293,7 +295,8 @@ export class NemesisRun {
     const startNs = this.#now();
     entry.startNs = startNs;
     this.#record('start', entry);
-    this.#options.system.inject(entry.fault, (report) => {
+    const { system, inject = system.inject.bind(system) } = this.#options;
+    inject(entry.fault, (report) => {
       entry.state = 'on';
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
@@ -395,13 +398,13 @@ export class NemesisRun {
   /** Schedules one retry for each kind that never took effect, and returns whether there is any. */
   #scheduleRetries(): boolean {
     this.#retried = true;
-    const ineffective = [...new Set(this.#entries.map(({ fault }) => fault.kind))].filter(
-      (kind) => !this.#entries.some(({ fault, bitten }) => fault.kind === kind && bitten),
-    );
+    const ineffective = [
+      ...Map.groupBy(this.#entries, ({ fault }) => nameKind(fault)).values(),
+    ].filter((entries) => !entries.some(({ bitten }) => bitten));
     let atNs = this.#now() + RETRY_DELAY_NS;
     let id = Math.max(0, ...this.#entries.map(({ fault }) => fault.id));
-    const retries = ineffective.map((kind) => {
-      const sameKind = this.#entries.flatMap(({ fault }) => (fault.kind === kind ? [fault] : []));
+    const retries = ineffective.map((entries) => {
+      const sameKind = entries.map(({ fault }) => fault);
       // A disk fault takes effect only when its node writes, which may take long without other faults. `atOnce` forces
       // a write.
       const fault = sameKind.find(({ params }) => 'atOnce' in params) ?? (sameKind[0] as Fault);
@@ -413,7 +416,7 @@ export class NemesisRun {
     this.#entries.push(...retries);
     for (const entry of retries)
       this.#at(entry.fault.atNs, () => {
-        this.#options.onRetry?.(entry.fault.kind);
+        this.#options.onRetry?.(nameKind(entry.fault));
         this.#begin(entry);
       });
     return retries.length > 0;

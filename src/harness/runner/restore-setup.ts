@@ -26,7 +26,7 @@ export type SetupPlan = Pick<
   | 'exact'
   | 'checkFlags'
 > & {
-  readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module'>>;
+  readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module' | 'isTest'>>;
 };
 
 /**
@@ -43,7 +43,9 @@ export async function restoreSetup(
     isUrl(plan.flags?.address) || (plan.services !== undefined && plan.flags === undefined);
   const builtIn = hasClient ? undefined : builtInSystem(plan);
   const needsNoTarget =
-    hasClient || (plan.client !== undefined && plan.system === UNKNOWN_SYSTEM.name);
+    hasClient ||
+    plan.workload?.isTest === true ||
+    (plan.client !== undefined && plan.system === UNKNOWN_SYSTEM.name);
   if (plan.protocol === '' && !needsNoTarget && (system ?? plan.target ?? builtIn) === undefined)
     throw new UserError(
       `that run tested ${plan.system}, but its plan does not record the path of the target.`,
@@ -56,7 +58,7 @@ export async function restoreSetup(
     hosts: plan.hosts,
     bugs: plan.bugs,
     nodes: plan.nodes.length,
-    workload: plan.workload?.module ?? plan.workload?.name,
+    [plan.workload?.isTest ? 'test' : 'workload']: plan.workload?.module ?? plan.workload?.name,
     system: system ?? plan.target?.path ?? builtIn,
     [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,

@@ -4,7 +4,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { countRaces } from '../clients/count-races.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import { type Fault, nameKind } from '../nemesis/fault.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
@@ -61,6 +61,8 @@ export interface OnlineViolationResult {
   readonly event: number;
   /** Whether the run was stopped because of the violation (`--stop-on-violation`). */
   readonly stopped: boolean;
+  /** Set if an observation of the key violated an assertion. */
+  readonly isAssertion?: true;
 }
 
 type PlanFields =
@@ -78,6 +80,8 @@ type PlanFields =
 
 export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipped' | 'caveat'> {
   readonly workload: string;
+  /** Set if the workload is a test file. */
+  readonly isTest?: true;
   readonly clients: number;
   readonly durationMs: number;
   /** Whether the user stopped the run early. */
@@ -166,6 +170,7 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
     seed: plan.seed,
     workload: plan.workload.name,
+    ...given({ isTest: plan.workload.isTest }),
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
     protocol: plan.protocol,
@@ -216,7 +221,7 @@ export function makeResults(parts: ResultParts): Results {
 function measureLongestFaults(faults: readonly FaultRecord[]): Record<string, number> {
   const longest: Record<string, number> = {};
   for (const record of faults.filter(({ bitten }) => bitten)) {
-    const { kind } = record.fault;
+    const kind = nameKind(record.fault);
     longest[kind] = Math.max(longest[kind] ?? 0, measureFaultMs(record));
   }
   return longest;
@@ -226,8 +231,15 @@ function describeViolation({
   violation,
 }: Pick<RunRecord, 'violation'>): OnlineViolationResult | null {
   if (violation === undefined) return null;
-  const { key = null, invoke, timeNs, stopped } = violation;
-  return { atMs: Math.round(timeNs / 1e6), f: invoke.f, key, event: invoke.index, stopped };
+  const { key = null, invoke, timeNs, stopped, isAssertion } = violation;
+  return {
+    atMs: Math.round(timeNs / 1e6),
+    f: invoke.f,
+    key,
+    event: invoke.index,
+    stopped,
+    ...given({ isAssertion }),
+  };
 }
 
 export function listViewChanges(runRecord: RunRecord): Pick<Results, 'epochs' | 'leaders'> {

@@ -27,6 +27,8 @@ export type InternalViolation = Extract<SystemEvent, { type: 'broken' }> & {
 /** A violation that the online check detected, with its time. */
 export interface OnlineViolation extends FoundViolation {
   readonly timeNs: number;
+  /** Set if an assertion was violated, rather than a check of the operations. */
+  readonly isAssertion?: true;
   /** Whether the run was stopped because of the violation. */
   readonly stopped: boolean;
 }
@@ -38,6 +40,7 @@ export type Phase =
   | 'healing'
   | 'rejoining'
   | 'reading'
+  | 'observing'
   | 'writing'
   | 'comparing'
   | 'done';

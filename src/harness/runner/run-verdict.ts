@@ -122,7 +122,8 @@ export function decideRunVerdict(
 /** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
 function collectAnomalies(historyVerdict: Verdict, { violation }: RunEvents): readonly Anomaly[] {
   if (historyVerdict.valid === false) return historyVerdict.anomalies;
-  if (historyVerdict.valid !== 'unknown' || violation === undefined) return [];
+  if (historyVerdict.valid !== 'unknown' || violation === undefined || violation.isAssertion)
+    return [];
   const { key, invoke } = violation;
   return [
     {

@@ -45,6 +45,8 @@ import { Tally } from './tally.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { countUpdates } from './count-updates.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
+import { injectWithSurge } from '../clients/surge.ts';
+import type { Observer } from './observer.ts';
 
 export interface RunnerOptions {
   readonly plan: Plan;
@@ -115,6 +117,7 @@ export class Runner {
   /** The workload operation on which the final write is modelled. */
   #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
   #finalPhases: FinalPhases | undefined;
+  #observer: Observer | undefined;
   #clientBug: Error | undefined;
   #stopping = false;
   #end: ((runRecord: RunRecord) => void) | undefined;
@@ -122,7 +125,7 @@ export class Runner {
   constructor(options: RunnerOptions) {
     const { plan, system, recorder } = options;
     const workload =
-      plan.workload.module === undefined
+      (plan.workload.module ?? plan.workload.isTest) === undefined
         ? options.workload
         : guardWorkload(options.workload, (error) => this.#abort(error));
     this.#options = { ...options, workload };
@@ -134,6 +137,7 @@ export class Runner {
     const workloadOptions = {
       keys,
       ops: plan.ops,
+      firstId: system.firstId,
       mix,
       valueBytes,
       txnLength,
@@ -155,11 +159,17 @@ export class Runner {
       operations: plan.operations,
       pacing: plan.clients.pacing,
       races: plan.clients.races,
+      colliding: plan.clients.colliding,
+      isFaulty: () =>
+        this.#nemesis.records.some(
+          ({ startNs, stopNs }) => startNs !== undefined && stopNs === undefined,
+        ),
       faults: plan.faults,
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => {
         this.#tally.take(event, invocation);
+        this.#observer?.take(event, invocation);
         this.#checkOnline(event);
         if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
         this.#nemesis.observe(event);
@@ -172,6 +182,7 @@ export class Runner {
     const { createNemesis = (settings) => new NemesisRun(settings) } = options;
     this.#nemesis = createNemesis({
       system,
+      inject: plan.clients.colliding && injectWithSurge(system, this.#clients),
       recorder,
       faults: plan.faults,
       onRetry: (kind) =>
@@ -238,10 +249,29 @@ export class Runner {
     clock.begin();
     this.#options.onProgress?.(() => this.#progress());
     this.#sampleAll();
+    this.#observer = this.#createObserver();
     if (plan.faults.length > 0 && this.#nemesis.isFollower !== true) this.#leader.start();
     this.#clients.start();
     this.#nemesis.start();
     system.at(clock.systemNs(plan.timeLimitMs * MS), () => this.#stopWork());
+  }
+
+  #createObserver(): Observer | undefined {
+    const { system, plan, recorder, clock } = this.#options;
+    const lastPlannedNs = new Map(plan.operations?.map(({ key, atNs }) => [key, atNs]));
+    const isHurried = (): boolean => this.#interrupted || this.#violation?.stopped === true;
+    return system.createObserver?.({
+      recorder,
+      keys: this.#keys,
+      nowNs: () => clock.nowNs(),
+      isRetired: (key) =>
+        (lastPlannedNs.get(key) ?? Infinity) < clock.nowNs() ||
+        (plan.operations === undefined && this.#keys.remaining(key) === 0),
+      isHurried,
+      patienceMs: () => (isHurried() ? plan.clients.timeoutMs : plan.final.timeoutMs),
+      onViolation: (key, invoke) => this.#recordViolation({ key, invoke, isAssertion: true }),
+      onMistake: (error) => this.#abort(error),
+    });
   }
 
   /**
@@ -276,12 +306,15 @@ export class Runner {
   }
 
   #checkOnline(event: HistoryEvent): void {
-    const { follower, stopOnViolation } = this.#options;
+    const { follower } = this.#options;
     if (follower === undefined || this.#violation !== undefined) return;
     follower.take(event);
-    const violation = follower.violation;
-    if (violation === undefined) return;
-    const stopped = stopOnViolation === true && this.#phase === 'working';
+    if (follower.violation !== undefined) this.#recordViolation(follower.violation);
+  }
+
+  #recordViolation(violation: Omit<OnlineViolation, 'timeNs' | 'stopped'>): void {
+    if (this.#violation !== undefined) return;
+    const stopped = this.#options.stopOnViolation === true && this.#phase === 'working';
     this.#violation = { ...violation, timeNs: this.#options.clock.nowNs(), stopped };
     this.#options.onViolation?.(this.#violation);
     if (stopped) this.#stopWork();
@@ -330,6 +363,7 @@ export class Runner {
       ...this.#options,
       clientSystem: this.#clientSystem,
       workloadState: this.#state,
+      observer: this.#observer,
       tally: this.#tally,
       keys: this.#keys.used,
       firstProcess: lastProcess + this.#options.plan.clients.count,
@@ -355,6 +389,7 @@ export class Runner {
     if (this.#phase === 'done') return;
     this.#enter('done');
     this.#leader.stop();
+    this.#observer?.close();
     const { system, recorder, workload } = this.#options;
     const record: RunRecord = {
       faults: this.#nemesis.records,

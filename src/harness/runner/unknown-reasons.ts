@@ -2,7 +2,7 @@
 import { count } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../cluster/port-in-use.ts';
-import type { FaultKind } from '../nemesis/fault.ts';
+import { nameKind } from '../nemesis/fault.ts';
 import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
 import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
 
@@ -158,13 +158,13 @@ export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason
  * Returns the kinds of faults that never took effect. Only the faults that started count in an interrupted run, and in a
  * sequence, whose last faults may be delayed beyond the time limit.
  */
-function missingKinds({ faults, interrupted }: FaultEvents): FaultKind[] {
+function missingKinds({ faults, interrupted }: FaultEvents): string[] {
   const startedFaults = faults.filter(
     ({ startNs, fault }) => startNs !== undefined || (!interrupted && fault.sequence === undefined),
   );
-  const kinds = [...new Set(startedFaults.map(({ fault }) => fault.kind))];
+  const kinds = [...new Set(startedFaults.map(({ fault }) => nameKind(fault)))];
   return kinds.filter(
-    (kind) => !startedFaults.some(({ fault, bitten }) => fault.kind === kind && bitten),
+    (kind) => !startedFaults.some(({ fault, bitten }) => nameKind(fault) === kind && bitten),
   );
 }
 
@@ -172,7 +172,7 @@ export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
   const missing = missingKinds(runRecord);
   if (missing.length === 0) return undefined;
   const error = runRecord.faults.find(
-    (record) => missing.includes(record.fault.kind) && record.error !== undefined,
+    (record) => missing.includes(nameKind(record.fault)) && record.error !== undefined,
   )?.error;
   return {
     reason: 'fault-not-applied',
@@ -186,7 +186,9 @@ export function dataNotFaulted(
   { faults, interrupted }: FaultEvents,
   roles: NodeGroups | undefined,
 ): UnknownReason | undefined {
-  if (roles === undefined || faults.length === 0 || interrupted) return undefined;
+  // The faults of an application's test are aimed at the application.
+  if (roles === undefined || roles.application !== undefined || faults.length === 0 || interrupted)
+    return undefined;
   const data = roles.aimed.filter((node) => roles.data?.includes(node));
   const unfaulted = listUnfaulted(
     faults.filter(({ bitten }) => bitten),

@@ -10,6 +10,7 @@ import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
+import { given } from '../../base/given.ts';
 
 /** A plan that lists its operations. */
 export type ExplicitPlan = Plan & { readonly operations: readonly PlannedOperation[] };
@@ -48,11 +49,18 @@ export function makeExplicit(plan: Plan, events: readonly HistoryEvent[]): Expli
   // continues with its process number plus `count`.
   const processes = new Set(Array.from({ length: count }, (_, client) => client));
   const operations: PlannedOperation[] = [];
-  for (const { type, process, time, f, key, value } of events) {
+  for (const { type, process, time, f, key, value, id } of events) {
     if (typeof process !== 'number' || !processes.has(process)) continue;
     if (type === 'info') processes.add(process + count);
     if (type === 'invoke')
-      operations.push({ client: process % count, atNs: time, f, key: key as number, value });
+      operations.push({
+        client: process % count,
+        atNs: time,
+        f,
+        key: key as number,
+        value,
+        ...given({ id }),
+      });
   }
   return withOperations(plan as ExplicitPlan, operations);
 }

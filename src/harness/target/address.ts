@@ -81,6 +81,10 @@ const HOST_PORT = /^(?:\[([^\s[\]]+)\]|([^\s[\]]+?))(?::(\d+))?$/;
 const PAIR_HINT =
   'Give the client host and port of each node (10.0.0.1:2379,10.0.0.2:2379), or a URL (postgres://app@db1,db2/shop).';
 
+export function findDefaultPort(scheme: string): number | undefined {
+  return SCHEMES.get(scheme.toLowerCase())?.port;
+}
+
 export function isUrl(address: string | undefined): address is string {
   return address?.includes('://') === true;
 }

@@ -95,7 +95,10 @@ function resolveCredentials(url: AddressUrl): Pick<UrlSettings, 'user' | 'passwo
   return { user: url.user ?? user, password };
 }
 
-async function readCertificates(flags: UrlFlags, isTls: boolean): Promise<TlsSettings | undefined> {
+export async function readCertificates(
+  flags: UrlFlags,
+  isTls: boolean,
+): Promise<TlsSettings | undefined> {
   if ((flags.cert === undefined) !== (flags.key === undefined))
     throw new UserError(
       '--cert and --key must be given together.',

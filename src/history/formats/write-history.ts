@@ -4,7 +4,7 @@
  * tools ignore.
  */
 import type { Value } from '../../base/operation.ts';
-import type { FinalSample, History, HistoryEvent, NemesisEvent } from '../event.ts';
+import type { FinalSample, History, HistoryEvent, NemesisEvent, ObserverEvent } from '../event.ts';
 import { edn, fromJson, keyword } from './write-edn.ts';
 
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
@@ -13,13 +13,16 @@ export type OutputFormat = (typeof FORMATS)[number];
 /** Yields the serialized history in chunks. */
 export function* serializeHistory(source: History, format: OutputFormat): Iterable<string> {
   const history = format === 'jsonl' ? source : withTransactions(source);
-  const { header, events, nemesis, final = [] } = history;
+  const { header, events, nemesis, final = [], observer = [] } = history;
   const nonClientEvents = mergeByIndex(nemesis, final.map(toNemesisEvent));
   const hasKeys = events.some((event) => event.key !== undefined);
   switch (format) {
     case 'jsonl':
       yield `${JSON.stringify(header)}\n`;
-      for (const event of mergeByIndex(events, mergeByIndex(nemesis, final)))
+      for (const event of mergeByIndex(
+        mergeByIndex(events, observer),
+        mergeByIndex(nemesis, final),
+      ))
         yield `${JSON.stringify(event)}\n`;
       return;
     case 'edn':
@@ -65,7 +68,7 @@ function toNemesisEvent({ index, time, f, process: _, ...value }: FinalSample): 
   return { index, time, f, process: 'nemesis', type: 'info', value } as unknown as NemesisEvent;
 }
 
-type IndexedEvent = HistoryEvent | NemesisEvent | FinalSample;
+type IndexedEvent = HistoryEvent | NemesisEvent | FinalSample | ObserverEvent;
 
 /** Merges two sequences by event index. */
 function* mergeByIndex<A extends IndexedEvent, B extends IndexedEvent>(

@@ -26,6 +26,8 @@ import { describeDeferred, describeOnlineViolation } from '../online-check-text.
 import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
 import { runLinks } from './run-links.ts';
+import { listServiceFaults } from '../service-faults.ts';
+import { isAssertion } from '../assertion-text.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {
@@ -115,12 +117,16 @@ function explainVerdict(verdict: VerdictDocument): string {
     return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
   if (verdict.anomalies[0]?.type === 'invariant-violation')
     return 'The transactions violated one of their invariants, which the isolation level may well allow.';
+  if (verdict.anomalies[0]?.type === 'assertion')
+    return 'The state of a key contradicts what the test requires of the actions on it.';
   if (valid === false)
     return 'The history violates the guarantees of the system. The evidence below is sufficient to show this.';
   if (verdict.proved === false)
     return 'No violation was found, but the checker could not prove that there is none.';
   if (weak === true)
     return `No violation was found, but the test was weak: ${explainWeakness(verdict)}.`;
+  if (verdict.properties?.some(isAssertion) === true)
+    return 'Every assertion held, and each was able to reject an altered copy of what was observed.';
   return consistency !== undefined || onlyProperties === true || ops === 0
     ? 'The history is consistent with the guarantees of the system.'
     : 'The operations can be ordered so that each takes effect between its invocation and its response and every result is correct. Clients cannot distinguish the replicas from a single copy.';
@@ -155,6 +161,7 @@ function runFacts(results: Results): Line[] {
     ['updates', describeUpdates(results)],
     ['longest faults', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
+    ...labelRows('services', listServiceFaults(results)),
     ['upgrade', describeUpgrade(results)],
     ['observed', describeOnlineViolation(results)],
     ['at the end', describeDeferred(results)],

@@ -5,9 +5,9 @@ import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { rememberSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { EngineDriver } from '../docker/engine-driver.ts';
+import { EngineDriver, ERASE } from '../docker/engine-driver.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
-import { LABEL } from '../docker/labels.ts';
+import { LABEL, labelFlags } from '../docker/labels.ts';
 import type { Tunnel } from '../docker/tunnel.ts';
 import type { Command, Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
 import { PEER_PORT } from '../ports.ts';
@@ -77,6 +77,28 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     }
     this.#requested.add(node);
     return (this.#started ??= this.track(() => this.#startProject()));
+  }
+
+  /** Gives a stopped service a new container, and empties the volumes that no other service writes to. */
+  erase(node: NodeName): Promise<void> {
+    return this.track(async () => {
+      const mounts = await this.#listMounts([...this.containers.keys()]);
+      const others = [...mounts].flatMap(([name, its]) => (name === node ? [] : its));
+      const isOwn = ({ Type, RW, Name }: ContainerMount): boolean =>
+        Type === 'volume' && RW && !others.some((each) => each.Name === Name && each.RW);
+      for (const { Name } of mounts.get(node)?.filter(isOwn) ?? []) {
+        const flags = ['--rm', '--network', 'none', '--user', '0:0', ...labelFlags(this.labels)];
+        const mount = ['--volume', `${Name}:/volume`, '--workdir', '/volume'];
+        const program = ['--entrypoint', INSIDE.node, this.config.options.image, '-e', ERASE];
+        await this.engine.step(`erase the data of ${node}`, [
+          'run',
+          ...flags,
+          ...mount,
+          ...program,
+        ]);
+      }
+      await this.#replaceContainer(`erase ${node}`, node);
+    });
   }
 
   /** Connects to the port that `--address` names, or else to the service's first declared port. */
@@ -158,13 +180,12 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
         text: `${node} has no volume, so its upgrade discards its files`,
       });
     this.#copy = withImage(this.#copy as Project, node, image);
-    await this.#compose(`upgrade ${node}`, [
-      'up',
-      '--no-start',
-      '--no-deps',
-      '--force-recreate',
-      node,
-    ]);
+    await this.#replaceContainer(`upgrade ${node}`, node);
+  }
+
+  #replaceContainer(action: string, node: NodeName): Promise<void> {
+    const flags = ['--no-start', '--no-deps', '--no-build', '--force-recreate'];
+    return this.#compose(action, ['up', ...flags, node]);
   }
 
   async #listMounts(services: readonly string[]): Promise<Map<string, ContainerMount[]>> {

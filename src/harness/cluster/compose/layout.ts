@@ -7,6 +7,7 @@ import { applyScope, type FaultScope, matchNodes } from '../../roles/scope.ts';
 import type { HostPort } from '../../target/address.ts';
 import { gatherServiceEvidence } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
+import { withApplication } from '../../roles/application.ts';
 
 export interface Layout extends NodeGroups {
   /** The services that another one waits for to complete. They run once and are not nodes. */
@@ -47,10 +48,9 @@ export function planLayout(
     throw new UserError(`--address names the service ${repeated.name} more than once.`);
   for (const { name, port } of endpoints) rejectPublishedPort(name, project.services[name], port);
   const members = nodes.flatMap((node) => evidence.filter(({ name }) => name === node));
-  const inferred = inferRoles(
-    members,
-    endpoints.map(({ name }) => name),
-  );
+  const names = endpoints.map(({ name }) => name);
+  const roles = inferRoles(members, names);
+  const inferred = scope.test === undefined ? roles : withApplication(roles, members, names);
   return { ...applyScope(inferred, scope, jobs), jobs, endpoints, warnings: warnOfIpv6(project) };
 }
 

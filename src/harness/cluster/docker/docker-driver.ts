@@ -21,7 +21,7 @@ import { PEER_PORT } from '../ports.ts';
 import { type ClientRoute, directRoute } from './client-route.ts';
 import { type ContainerSpec, createFlags, programFlags } from './container-flags.ts';
 import { createNetwork, type Network } from './create-network.ts';
-import { EngineDriver, type EngineOptions } from './engine-driver.ts';
+import { ERASE, EngineDriver, type EngineOptions } from './engine-driver.ts';
 import { SOURCE } from './image/program-files.ts';
 import { INSIDE, insideCommand, insideEntry, LAUNCHER } from './inside-paths.ts';
 import type { Hub } from './inside/hub.ts';
@@ -37,8 +37,6 @@ export interface DockerOptions extends EngineOptions {
   /** The memory limit of each node, if any, in Docker's notation (`256m`). */
   readonly memory?: string;
 }
-
-const ERASE = `for (const name of fs.readdirSync('.')) fs.rmSync(name, { recursive: true })`;
 
 export default function createDriver(config: DriverConfig<DockerOptions>, emit: Emit): Driver {
   return new DockerDriver(config, emit);

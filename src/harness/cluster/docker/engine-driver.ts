@@ -32,6 +32,9 @@ export interface EngineOptions {
   readonly image: string;
 }
 
+/** The script that empties the working directory. */
+export const ERASE = `for (const name of fs.readdirSync('.')) fs.rmSync(name, { recursive: true })`;
+
 export abstract class EngineDriver<Options extends EngineOptions, C extends Container> {
   protected readonly config: DriverConfig<Options>;
   protected readonly context: ContainerContext;
@@ -72,6 +75,10 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
       ['exec', '--interactive', '--user', '0:0', this.sandbox(node), ...argv],
       { input },
     );
+  }
+
+  execInside(node: NodeName, argv: readonly string[]): Promise<string> {
+    return this.engine.call(['exec', this.container(node).name, ...argv]);
   }
 
   async disk(node: NodeName, request: DiskRequest): Promise<DiskResult> {

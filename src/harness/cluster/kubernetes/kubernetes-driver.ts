@@ -78,6 +78,18 @@ class KubernetesDriver implements Driver {
     return this.#find(node)?.exec(argv, input) ?? '';
   }
 
+  execInside(node: NodeName, argv: readonly string[]): Promise<string> {
+    const { pod, spec } = this.#find(node) ?? {};
+    const command = [
+      'exec',
+      pod?.metadata.name ?? node,
+      `--container=${spec?.container}`,
+      '--',
+      ...argv,
+    ];
+    return this.#context.namespace.kubectl.run(`run a command in ${node}`, command);
+  }
+
   forward(client: Socket, node: NodeName): void {
     const host = this.#resolve(node);
     const port = this.#context.options.layout.endpoints.find(({ name }) => name === node)?.port;

@@ -7,6 +7,7 @@ import type { Layout } from '../compose/layout.ts';
 import { selectsPod } from './containers.ts';
 import { type Member, type PodName, toEvidence } from './members.ts';
 import type { ApiObject } from './objects.ts';
+import { withApplication } from '../../roles/application.ts';
 
 export interface Inventory {
   readonly members: readonly Member[];
@@ -32,10 +33,11 @@ export function planLayout(inventory: Inventory, scope: FaultScope, address = ''
     .filter(({ template }) => addressed.some((service) => selectsPod(service, template)))
     .map(({ name }) => name);
   const spare = scope.spare?.filter((name) => !services.includes(name));
-  const roles = applyScope(inferRoles(groups.flat(), [...names, ...backends], groups), {
-    ...scope,
-    spare,
-  });
+  const entries = [...names, ...backends];
+  const ofStore = inferRoles(groups.flat(), entries, groups);
+  const inferred =
+    scope.test === undefined ? ofStore : withApplication(ofStore, groups.flat(), entries);
+  const roles = applyScope(inferred, { ...scope, spare });
   const warnings = describeContainers(
     inventory.members.filter(({ name }) => roles.aimed.includes(name)),
   );

@@ -142,6 +142,15 @@ export class Cluster {
     return this.driver.signal(this.#member(node).node, 'kill');
   }
 
+  /** Runs a command in a member's container or, if it has none, in its network and its data directory. */
+  execInside(node: NodeName, argv: readonly string[]): Promise<string> {
+    const { dataDir } = this.#member(node);
+    return (
+      this.driver.execInside?.(node, argv) ??
+      this.driver.exec(node, ['sh', '-c', 'cd "$0" && exec "$@"', dataDir, ...argv])
+    );
+  }
+
   /** Shuts a member down, and makes its later starts use the new build. */
   async replace(node: NodeName): Promise<boolean> {
     const member = this.#member(node);
@@ -205,7 +214,7 @@ export class Cluster {
   /** Restarts a member with an empty data directory, as if it had lost its disk. */
   wipe(node: NodeName): Promise<void> {
     return this.#mutex.run('members', async () => {
-      await this.#erase([this.#member(node).node]);
+      await this.erase([this.#member(node).node]);
       await this.restart(node);
     });
   }
@@ -214,7 +223,7 @@ export class Cluster {
   refound(target: Target, onErased: () => void): Promise<readonly NodeInfo[]> {
     return this.#mutex.run('members', async () => {
       const nodes = this.#current().map(({ node }) => node);
-      await this.#erase(nodes);
+      await this.erase(nodes);
       onErased();
       this.left.clear();
       this.founders = nodes;
@@ -289,7 +298,7 @@ export class Cluster {
   }
 
   /** Stops members and empties their data directories. */
-  async #erase(nodes: readonly NodeName[]): Promise<void> {
+  async erase(nodes: readonly NodeName[]): Promise<void> {
     const hint = 'Stop it with hermes cluster down, and start a new one.';
     if (this.driver.erase === undefined)
       throw new UserError('the data of this kind of cluster cannot be erased.', hint);

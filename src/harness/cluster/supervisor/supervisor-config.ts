@@ -89,6 +89,10 @@ export interface ControlCalls {
   keep: { args: Record<never, never>; result: void };
   /** Runs a command in a member's network namespace, and returns its stdout. */
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };
+  /** Runs a command beside a member's process, with its files, and returns its stdout. */
+  execInside: { args: { node: NodeName; argv: readonly string[] }; result: string };
+  /** Removes the files of a member that is down. */
+  erase: { args: { node: NodeName }; result: void };
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */
   inject: { args: { fault: Fault }; result: FaultReport };
   undo: { args: { id: number }; result: FaultReport };

@@ -132,6 +132,8 @@ export class Supervisor {
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
+      execInside: ({ node, argv }) => cluster.execInside(node, argv),
+      erase: ({ node }) => cluster.erase([node]),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),
       awaitReadiness: ({ ms }) => cluster.driver.awaitReadiness?.(ms),

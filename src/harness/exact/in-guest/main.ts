@@ -75,7 +75,9 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     throw new Error('the run did not end');
   }, plan.timeLimitMs + OVERTIME_MS);
   const workload = plan.workload.module ?? plan.workload.name;
-  const setup = await first.derive({ ...first.request, ...plan.checkFlags, workload });
+  const setup = plan.workload.isTest
+    ? first
+    : await first.derive({ ...first.request, ...plan.checkFlags, workload });
   // A target that does not isolate its runs was set up before the snapshot, under the cluster's name.
   const run = setup.isolatesRuns ? 'run' : CLUSTER;
   const system = await setup.open(plan, { ...opening, run, sharedWith: CLUSTER });
@@ -106,8 +108,10 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
 }
 
 /** Completes the history file, whose last lines are still buffered, and opens the shell. */
-function stop(cluster: System, { header: first, events, nemesis, final = [] }: History): never {
-  const lines = [first, ...[...events, ...nemesis, ...final].toSorted((a, b) => a.index - b.index)];
+function stop(cluster: System, history: History): never {
+  const { header: first, events, nemesis, final = [], observer = [] } = history;
+  const all = [...events, ...nemesis, ...final, ...observer];
+  const lines = [first, ...all.toSorted((a, b) => a.index - b.index)];
   const text = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   writeFileSync(directory.history, text);
   send({ type: 'stopped', history: text.toString('utf8', files.sentBytes('history.jsonl')) });

@@ -1,0 +1,33 @@
+/** Decides how long to keep observing after the last fault. */
+import type { Settlement } from '../../checkers/assertions/observations.ts';
+
+/** What is known after a round in which every key was observed. Times are relative to the end of the faults and the load. */
+export interface Round {
+  /** When the round began, which is how long every key has had at least. */
+  readonly waitedMs: number;
+  /** When a change of a state was last observed, or 0 if none was. */
+  readonly changedMs: number;
+  /** Whether an `eventually` assertion does not hold yet. */
+  readonly isPending: boolean;
+}
+
+const DEFAULT_SETTLE_MS = 60_000;
+const QUIET_MS = 3000;
+/** Without a declared `settle`, hermes waits for this long at most while the system works off a backlog. */
+const MAX_WAIT_MS = 300_000;
+
+/** Returns the outcome, or undefined if another round is needed. `declaredMs` is the test's `settle`. */
+export function decideSettlement(
+  { waitedMs, changedMs, isPending }: Round,
+  declaredMs: number | undefined,
+): Settlement['outcome'] | undefined {
+  const settleMs = declaredMs ?? DEFAULT_SETTLE_MS;
+  // A duplicate can be late too, so a declared time is waited out even if everything already holds.
+  if (waitedMs < (isPending ? settleMs : (declaredMs ?? 0))) return undefined;
+  // An accusation needs a longer silence than a pass, because a slow system may only be between two steps.
+  const quietMs = isPending ? settleMs / 3 : Math.min(QUIET_MS, settleMs / 3);
+  if (waitedMs - changedMs >= quietMs) return 'settled';
+  const limitMs =
+    declaredMs === undefined ? MAX_WAIT_MS : declaredMs + (isPending ? 0 : 2 * quietMs);
+  return waitedMs >= limitMs ? 'changing' : undefined;
+}
