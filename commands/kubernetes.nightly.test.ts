@@ -421,6 +421,12 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     expect(notes.join().includes('can reach other namespaces')).toBe(!isEnforced);
   });
 
+  test('--allow-outbound accepts a host in another namespace', async () => {
+    const manifests = toStatefulSet(1, [{ ...REDIS, env: [{ name: 'A', value: 'a.absent.svc' }] }]);
+    const flags = '--address redis://db-0 --nemesis none --ops 20 --allow-outbound';
+    expect((await fuzz(dir, flags, manifests)).notes.join()).toContain('--allow-outbound is set');
+  });
+
   test('kills the server instead of the first container', async () => {
     const idle = {
       name: 'first',
@@ -493,7 +499,8 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
       nodes: [`db-${id}`],
     }));
     const flags = `--namespace ${namespace} --selector app=db --address redis://db-0 --yes`;
-    const { notes } = await fuzz(dir, `${flags} --nemesis ${writeNemesis(dir, kills)}`);
+    const { notes, valid } = await fuzz(dir, `${flags} --nemesis ${writeNemesis(dir, kills)}`);
+    expect(valid).toBe('unknown');
     expect(notes.join()).toMatch(/no further fault was injected.*db-1 as ready/);
     expect(await getReadiness(namespace, 'app=db')).toBe('true false true');
   });

@@ -111,7 +111,7 @@ export const PLAN_OPTIONS = {
     flag: 'yes',
     type: BOOLEAN,
     group: 'KUBERNETES',
-    help: 'inject faults into running pods without asking',
+    help: 'do not ask before faulting running pods, or before starting a copy that is not isolated',
   },
   profiles: {
     flag: 'profile',
@@ -131,8 +131,7 @@ export const PLAN_OPTIONS = {
     flag: 'allow-outbound',
     type: BOOLEAN,
     group: 'YOUR CLUSTER',
-    help: 'let the services reach the host and the Internet',
-    dependsOn: ['compose'],
+    help: 'let the services or pods of the copy reach the host, other namespaces and the Internet',
   },
   address: {
     flag: 'address',

@@ -26,6 +26,7 @@ import {
   notServed,
   notUpgraded,
   notWritable,
+  podsNotRecovered,
   portTaken,
   type RecoveryEvents,
   wrongResponse,
@@ -108,6 +109,7 @@ export function decideRunVerdict(
   if (run.violation !== undefined) return { ...common, valid: 'unknown', ...checkersDisagree(run) };
   const reason =
     notUpgraded(run) ??
+    podsNotRecovered(run) ??
     notRecovered(run) ??
     notWritable(run) ??
     notServed(run) ??

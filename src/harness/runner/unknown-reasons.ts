@@ -213,3 +213,14 @@ export function notUpgraded({ faults }: FaultEvents): UnknownReason | undefined 
     detail: { missing: ['upgrade'] },
   };
 }
+
+/** The final reads may succeed through a Service although a pod stays unready. */
+export function podsNotRecovered({ faults }: FaultEvents): UnknownReason | undefined {
+  const last = faults.find(({ unrecovered }) => unrecovered);
+  if (last === undefined) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `The faults stopped after a ${last.fault.kind} fault: ${last.error}. Repair the pods before the next run.`,
+    detail: { nodes: last.nodes.map((node) => [node, 'unready']) },
+  };
+}
