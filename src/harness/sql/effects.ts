@@ -31,9 +31,8 @@ export class Effects {
 
   async execute(statement: BoundStatement, send: Execute): Promise<SqlRows> {
     const { line, code } = statement;
-    const { indirectLines, hasCounters } = this.#workspace;
-    const isIndirect =
-      indirectLines.has(line) && !/^(?:BEGIN$|START|SET TRANSACTION|LOCK)/i.test(code);
+    const { indirectWrites, hasCounters } = this.#workspace;
+    const isIndirect = indirectWrites.has(code);
     if (isIndirect && !hasCounters) this.#pendingLines.push(line);
     else if (isIndirect) this.#baseline ??= { line, count: await this.#count() };
     const result = await send(statement);

@@ -3,12 +3,15 @@ import { listAllStatements, type Script } from './script.ts';
 import type { Dialect } from './sql-access.ts';
 import { scriptError, type Statement } from './statement.ts';
 import {
+  BEGIN,
   DATABASE_STATEMENT,
   listClauses,
   listQualifiers,
   listTargets,
+  SETS_LATER_LEVEL,
   SETS_LEVEL,
   SETS_SEARCH_PATH,
+  SETTING,
   WRITE,
 } from './statement-kinds.ts';
 
@@ -56,6 +59,7 @@ export function isSkipped({ code }: Statement, dialect: Dialect): boolean {
 export function rejectUnsupported(script: Script): void {
   const { file, dialect, setup } = script;
   const inSetup = new Set(setup);
+  rejectLateLevel(script);
   for (const statement of listAllStatements(script)) {
     const { code, line } = statement;
     const reject = (message: string, hint: string): never => {
@@ -74,6 +78,25 @@ export function rejectUnsupported(script: Script): void {
       reject(
         'the statement acts on the whole server, where hermes could not undo it',
         'Remove it from the file. If the test needs it, run it yourself beforehand.',
+      );
+  }
+}
+
+/** In a script that is one transaction, no later one follows a statement that chooses the level too late. */
+function rejectLateLevel({ file, dialect, transactions }: Script): void {
+  for (const commands of transactions.values()) {
+    const statements = commands.filter((command) => command.type === 'sql');
+    if (statements.some(({ code }) => BEGIN.test(code))) continue;
+    const start = statements.findIndex(({ code }) => !SETTING[dialect].test(code));
+    const late = statements.find(
+      ({ code }, i) => start >= 0 && i > start && SETS_LATER_LEVEL[dialect].test(code),
+    );
+    if (late !== undefined)
+      throw scriptError(
+        file,
+        late.line,
+        'the transaction has already begun, so its level cannot change',
+        'Move the statement to the start of the script.',
       );
   }
 }

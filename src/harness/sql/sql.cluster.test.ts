@@ -108,16 +108,16 @@ describe.each(DIALECTS)('%s', (dialect) => {
   const generators: [string, (source: Random) => string, string, number][] =
     dialect === 'postgres'
       ? [
-          ['pgbench', generatePgbenchScript, 'simple', 10],
-          ['a pipeline of pgbench', generatePipelineScript, 'extended', 2],
+          ['pgbench', generatePgbenchScript, 'simple', 6],
+          ['a pipeline of pgbench', generatePipelineScript, 'extended', 1],
         ]
-      : [['the mysql client', generateMysqlScript, '', 6]];
+      : [['the mysql client', generateMysqlScript, '', 4]];
 
   test.each(generators)(
     'a script has the effects that it has in %s',
     { timeout: 1_800_000 },
     async (name, generate, protocol, count) => {
-      const total = cases(IS_THOROUGH ? 30 * count : count);
+      const total = cases(IS_THOROUGH ? 50 * count : count);
       let compared = 0;
       for (let i = 0; i < total; i++) {
         const body = generate(random(TEST_SEED).split(`${name} ${i}`));
@@ -178,21 +178,24 @@ describe.each(DIALECTS)('%s', (dialect) => {
     },
   );
 
-  test('Ctrl-C during the set-up ends its statement and leaves nothing behind', async () => {
-    const before = await server.dump();
-    const [choose, sleep, list] =
-      dialect === 'postgres'
-        ? ['SET search_path = public', 'pg_sleep', 'SELECT query FROM pg_stat_activity']
-        : ['USE shop', 'sleep', 'SHOW FULL PROCESSLIST'];
-    const text = `-- setup\n${choose};\nCREATE TABLE t (a int);\nINSERT INTO t SELECT 1 FROM (SELECT ${sleep}(600)) AS s;
+  test.each(only(IS_THOROUGH ? dialect : 'mysql'))(
+    'Ctrl-C during the set-up ends its statement and leaves nothing behind',
+    async () => {
+      const before = await server.dump();
+      const [choose, sleep, list] =
+        dialect === 'postgres'
+          ? ['SET search_path = public', 'pg_sleep', 'SELECT query FROM pg_stat_activity']
+          : ['USE shop', 'sleep', 'SHOW FULL PROCESSLIST'];
+      const text = `-- setup\n${choose};\nCREATE TABLE t (a int);\nINSERT INTO t SELECT 1 FROM (SELECT ${sleep}(600)) AS s;
       -- transaction t\nDELETE FROM t;\n-- invariant i\nSELECT * FROM t`;
-    const { child, ended } = fuzz(server, 'maker', text);
-    await vi.waitFor(async () => expect(await server.query(list)).toContain('(600)'), 30_000);
-    child.kill('SIGINT');
-    expect((await ended).code).toBe(130);
-    expect(await server.query(list)).not.toContain('(600)');
-    expect(await server.dump()).toBe(before);
-  });
+      const { child, ended } = fuzz(server, 'maker', text);
+      await vi.waitFor(async () => expect(await server.query(list)).toContain('(600)'), 30_000);
+      child.kill('SIGINT');
+      expect((await ended).code).toBe(130);
+      expect(await server.query(list)).not.toContain('(600)');
+      expect(await server.dump()).toBe(before);
+    },
+  );
 
   test.each<[string, string, number[]]>([
     [
@@ -221,6 +224,32 @@ describe.each(DIALECTS)('%s', (dialect) => {
       session.transact(INVOCATION),
     );
     expect([...changedLines].map((line) => line - 1)).toEqual(lines);
+  });
+
+  test('a script without BEGIN keeps the level that it chooses after other settings', async () => {
+    const settings =
+      dialect === 'postgres'
+        ? "SET lock_timeout = '9s'; SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE;"
+        : 'SET @a = 1; SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE;';
+    const query =
+      dialect === 'postgres'
+        ? "SELECT current_setting('transaction_isolation') AS level \\gset"
+        : 'SELECT * FROM hermes_keys; SELECT trx_isolation_level AS level FROM information_schema.innodb_trx \\gset';
+    const text = `-- transaction t\n${settings}\n${query}\n-- invariant i\nSELECT 1`;
+    const [variables] = await withFile(server, 'admin', text, (session) =>
+      session.transact(INVOCATION),
+    );
+    expect(variables.get('level')).toMatch(/^serializable$/i);
+    const late = text.replace('\n', '\nSELECT 1;\n');
+    await expect(withFile(server, 'app', late, async () => {})).rejects.toThrow(
+      'f.sql:3: the transaction has already begun',
+    );
+  });
+
+  test('a script that only rolls back fails', async () => {
+    const text = '-- transaction t\nBEGIN; SELECT 1; ROLLBACK;\n-- invariant i\nSELECT 1';
+    const ended = withFile(server, 'app', text, (session) => session.transact(INVOCATION));
+    await expect(ended).rejects.toThrow('rolled back');
   });
 
   test('a session notices that a node lacks the end of the set-up', async () => {

@@ -1,4 +1,5 @@
 /** Recognizes statements by their `code`, which is on one line and has no comments. */
+import type { Dialect } from './sql-access.ts';
 
 export const IDENTIFIER = String.raw`"[^"]+"|\x60[^\x60]+\x60|(?!\d+\b)[\w$\u0080-\uffff]+`;
 
@@ -8,9 +9,16 @@ export const END =
   /^(?:COMMIT|END|(ROLLBACK|ABORT))(?: WORK| TRANSACTION)?(?: AND NO CHAIN|( AND CHAIN))?(?: NO RELEASE)?$/i;
 /** The statements that report how many rows they changed. */
 export const WRITE = /^(?:INSERT|UPDATE|DELETE|REPLACE|MERGE|COPY \S+ ?(?:\(.*\) ?)?FROM)\b/i;
-/** The statements that choose the isolation level of later transactions, in PostgreSQL and in MySQL. */
-export const SETS_DEFAULT_LEVEL =
-  /^(?:SET (?:SESSION )?SESSION CHARACTERISTICS .*ISOLATION|SET (?:SESSION )?default_transaction_isolation)/i;
+/** The statements that change only the session, and need no transaction. */
+export const SETTING: Readonly<Record<Dialect, RegExp>> = {
+  postgres: /^SET (?!LOCAL |CONSTRAINTS |(?:SESSION )?TRANSACTION)/i,
+  mysql: /^(?:USE\b|SET (?!STATEMENT )[^(]*$)/i,
+};
+/** The statements that choose the isolation level of later transactions, but not of the current one. */
+export const SETS_LATER_LEVEL: Readonly<Record<Dialect, RegExp>> = {
+  postgres: /^SET .*(?:CHARACTERISTICS .*ISOLATION|default_transaction_isolation)/i,
+  mysql: /^SET .*(?:ISOLATION LEVEL|(?:tx|transaction)_isolation|TRANSACTION READ)/i,
+};
 export const SETS_LEVEL =
   /^(?:SET|ALTER DATABASE)\b.*(?:ISOLATION LEVEL|(?:tx|transaction)_isolation)/i;
 export const SETS_SEARCH_PATH = /\bsearch_path\b|\bSET (?:SESSION |LOCAL )?SCHEMA\b/i;

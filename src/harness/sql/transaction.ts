@@ -10,7 +10,7 @@ import {
 } from './sandbox/sandbox.ts';
 import type { Dialect, SqlClient, SqlRows } from './sql-access.ts';
 import { type BoundStatement, withLiterals } from './statement.ts';
-import { BEGIN, END, SETS_DEFAULT_LEVEL, SETS_LEVEL, SETS_SEARCH_PATH } from './statement-kinds.ts';
+import { BEGIN, END, SETS_LATER_LEVEL, SETS_SEARCH_PATH, SETTING } from './statement-kinds.ts';
 
 /**
  * Runs one step of a transaction, which is a statement or the commit. `statements` are what a person would type for it.
@@ -98,15 +98,15 @@ export class Transaction {
       return rows;
     }
     if (BEGIN.test(code)) {
-      // In MySQL, BEGIN commits whatever precedes it.
-      const rows = await (dialect === 'mysql'
-        ? end('autocommit', () => execute(statement))
-        : execute(statement));
+      // In MySQL, BEGIN commits the open transaction.
+      const commits = dialect === 'mysql' && this.#state !== 'idle';
+      const rows = await (commits ? end('commit', () => execute(statement)) : execute(statement));
       await this.#enter('open');
       return rows;
     }
-    this.#ownsLevel ||= SETS_DEFAULT_LEVEL.test(code);
+    this.#ownsLevel ||= SETS_LATER_LEVEL[dialect].test(code);
     this.#ownsPath ||= /^SET (?!LOCAL)/i.test(code) && SETS_SEARCH_PATH.test(code);
+    if (this.#state === 'idle' && SETTING[dialect].test(code)) return execute(statement);
     if (this.#state === 'idle') return end('autocommit', () => execute(statement));
     const rows = await execute(statement);
     this.#batch = batch;
@@ -123,8 +123,11 @@ export class Transaction {
   /** PostgreSQL needs a transaction for every statement, because the search path is local to it. */
   #needsBegin({ code }: BoundStatement): boolean {
     if (this.#state !== 'idle' || BEGIN.test(code) || END.test(code)) return false;
-    if (this.#options.dialect === 'postgres') return !SETS_DEFAULT_LEVEL.test(code);
-    return this.#isImplicit && !SETS_LEVEL.test(code) && !/^SET (?:\w+ )?TRANSACTION\b/i.test(code);
+    const { dialect, script } = this.#options;
+    const choosesLevel = script.some((each) => SETS_LATER_LEVEL[dialect].test(each.code));
+    // The level must be chosen before the transaction begins, and other settings may precede that statement.
+    if (choosesLevel && SETTING[dialect].test(code) && !MANAGES_SESSION.test(code)) return false;
+    return dialect === 'postgres' || this.#isImplicit;
   }
 
   #formatBegin(): string {

@@ -10,7 +10,7 @@ import { findEscape, isSkipped } from './scope.ts';
 import type { Script } from './script.ts';
 import type { SqlAccess, SqlClient } from './sql-access.ts';
 import { bindKey } from './statement.ts';
-import { countWrites, listIndirectLines } from './writes.ts';
+import { countWrites, listIndirectWrites } from './writes.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const RETRY_DELAY_MS = 200;
@@ -20,8 +20,8 @@ export class Workspace {
   readonly sandbox: Sandbox;
   /** The table that has a row for each key that was set up, and the negative number of the current set-up. */
   readonly keysTable: string;
-  readonly indirectLines: ReadonlySet<number>;
-  /** Whether the server has the counters that show the changes of those lines. */
+  readonly indirectWrites: ReadonlySet<string>;
+  /** Whether the server has the counters that show the changes of those statements. */
   hasCounters = false;
   /** The number of times that the set-up has begun. */
   generation = 0;
@@ -31,7 +31,7 @@ export class Workspace {
     this.context = { script, access, node, name };
     this.sandbox = chooseSandbox(this.context);
     this.keysTable = `${name}.hermes_keys`;
-    this.indirectLines = listIndirectLines(script);
+    this.indirectWrites = listIndirectWrites(script);
   }
 
   /** It cannot be interrupted, because `drop` would then miss what the server creates afterwards. */

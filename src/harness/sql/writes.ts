@@ -29,8 +29,8 @@ export async function countWrites(client: SqlClient, dialect: Dialect): Promise<
   return rows.reduce((sum, row) => sum + Number(row.at(-1)), 0);
 }
 
-/** Returns the lines of the statements whose changes only the server's counters can show. */
-export function listIndirectLines(script: Script): Set<number> {
+/** Returns the `code` of the statements whose changes only the server's counters can show. */
+export function listIndirectWrites(script: Script): Set<string> {
   const targets = script.setup.flatMap(({ code }) => listTargets(code));
   const routines = new Set(
     targets.flatMap((target) => listNames(ROUTINE.exec(target)?.[1] ?? '').at(-1)?.name ?? []),
@@ -42,7 +42,11 @@ export function listIndirectLines(script: Script): Set<number> {
     INDIRECT.test(code.replace(/^(?:INSERT|REPLACE)[^(]*/i, '')) ||
     (redirects && WRITE.test(code)) ||
     listNames(code).some(({ name }) => routines.has(name));
-  return new Set(listStatements(script).flatMap((each) => (isIndirect(each) ? [each.line] : [])));
+  return new Set(
+    listStatements(script)
+      .filter(isIndirect)
+      .map(({ code }) => code),
+  );
 }
 
 /** Returns the lines that write only to tables that no invariant reads, so that they cannot violate one. */
@@ -57,9 +61,9 @@ export function listUnobservedLines(script: Script): number[] {
     const [, table] = SINGLE_TABLE.exec(code) ?? [];
     return table !== undefined && !observed.has(normalizeName(table));
   };
-  const indirect = listIndirectLines(script);
+  const indirect = listIndirectWrites(script);
   const byLine = Map.groupBy(listStatements(script), ({ line }) => line);
   return [...byLine].flatMap(([line, statements]) =>
-    !indirect.has(line) && statements.every(isUnobserved) ? [line] : [],
+    statements.every((each) => !indirect.has(each.code) && isUnobserved(each)) ? [line] : [],
   );
 }

@@ -23,6 +23,8 @@ import {
 const GRANT = 'Grant the user ALL ON `hermes\\_%`.*';
 /** With a binary log, only an administrator may create a trigger or a function. */
 const NEEDS_SUPER = 1419;
+/** The events of a dump would not run on such a server anyway. */
+const EVENTS_DISABLED = 1577;
 const OPTION_PREVENTS_STATEMENT = 1290;
 
 export class MysqlDatabases implements Sandbox {
@@ -78,6 +80,7 @@ export class MysqlDatabases implements Sandbox {
     this.selection = `USE ${name}`;
     return runSetup(this.#context, this, client, statements, async (statement) => {
       const rows = await this.send(client, statement).catch(async (error: unknown) => {
+        if (getErrorCode(error) === EVENTS_DISABLED) return { rows: [], changed: 0 };
         if (getErrorCode(error) !== NEEDS_SUPER || this.#account === undefined) throw error;
         return this.#defineAsAdmin(await connect(), client, statement);
       });
@@ -114,8 +117,11 @@ export class MysqlDatabases implements Sandbox {
     await this.#createLogin(connect, admin).catch((error: Error) => {
       // The servers that hermes starts have neither accounts nor data of the user.
       const isDisposable = node.dataDir !== '' && node.service === undefined;
-      if (isDisposable && getErrorCode(error) === OPTION_PREVENTS_STATEMENT) return;
-      const remedy = `${GRANT} WITH GRANT OPTION, and CREATE USER ON *.*.`;
+      const hasNoAccounts = getErrorCode(error) === OPTION_PREVENTS_STATEMENT;
+      if (isDisposable && hasNoAccounts) return;
+      const remedy = hasNoAccounts
+        ? 'Use a server that checks privileges, or --target mariadb.'
+        : `${GRANT} WITH GRANT OPTION, and CREATE USER ON *.*.`;
       throw cannotIsolate(script, escape, 'under a restricted login', error.message, remedy);
     });
   }
