@@ -16,6 +16,7 @@ const fuzz = {
   'time-limit': text,
   report: { type: 'boolean', allowNo: true },
   keep: { type: 'boolean' },
+  model: text,
   store: text,
 } as const;
 const known = {
@@ -54,6 +55,11 @@ test.each(['--nodes 5', '--nodes=5', '-n n1', '-nn1', '--node n1'])(
 test('an alias or a negation of a flag also overrides the config file', async () => {
   const content = { fuzz: { runs: 3, report: true } };
   expect(await added(content, '--test-count 2 --no-report')).toEqual([]);
+});
+
+test('applies a model to a run only if it is in the section of the command', async () => {
+  expect(await added({ model: 'queue' })).toEqual([]);
+  expect(await added({ fuzz: { model: 'queue' } })).toEqual(['--model=queue']);
 });
 
 test('accepts the alias of a flag as a key', async () => {

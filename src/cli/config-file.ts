@@ -34,6 +34,12 @@ export interface Invocation {
   readonly flags: Flags;
 }
 
+/** At the top level, these flags describe the files that `check` reads, and would override the model of a run's workload. */
+const SECTION_ONLY: Readonly<Record<string, readonly string[]>> = {
+  fuzz: ['checker', 'model'],
+  hunt: ['checker', 'model'],
+};
+
 /** Returns the arguments that the file adds to the command line. Throws a `UserError` if the file is invalid. */
 export async function readConfigArguments(
   file: string,
@@ -70,7 +76,8 @@ export async function readConfigArguments(
       );
     }
     const canonical = resolveAlias(flag, invocation.flags);
-    if (canonical in invocation.flags && !flagValues.has(canonical))
+    const isMeant = !SECTION_ONLY[invocation.id]?.includes(canonical);
+    if (isMeant && canonical in invocation.flags && !flagValues.has(canonical))
       flagValues.set(canonical, value);
   }
   return toDefaultArguments(file, flagValues, invocation);
