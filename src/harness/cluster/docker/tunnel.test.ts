@@ -37,6 +37,15 @@ test('delivers a large response in full before closing, while another connection
   stalled.destroy();
 });
 
+test('delivers the response to a client that has closed its side', async () => {
+  const respond = (socket: Socket): void => {
+    socket.allowHalfOpen = true;
+    socket.resume().once('end', () => setTimeout(() => socket.end('late'), 20));
+  };
+  const { dial } = await tunnelTo(await listen(respond));
+  expect(String(await buffer(dial().end('request')))).toBe('late');
+});
+
 test('reports the dial before a greeting that arrives in the same chunk', async () => {
   const [forth, sent, back] = [new PassThrough(), new PassThrough(), new PassThrough()];
   void serveTunnel(forth, sent);

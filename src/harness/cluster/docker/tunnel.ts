@@ -88,11 +88,11 @@ export function serveTunnel(readable: Readable, writable: Writable): Promise<voi
  * resets as an attack and close the session, and client timeouts under faults would trigger that.
  */
 function join(socket: Socket, stream: Duplex): void {
+  socket.allowHalfOpen = true;
   socket.on('error', () => {});
   stream.on('error', () => {});
   socket.pipe(stream);
-  stream.pipe(socket, { end: false });
-  stream.once('end', () => socket.destroySoon());
+  stream.pipe(socket);
   stream.once('close', () => socket.destroySoon());
   socket.once('close', () => stream.unpipe(socket).end().resume());
 }

@@ -6,6 +6,8 @@ type Destination = NetConnectOpts | (() => Socket);
 
 /** Forwards `incoming` to the first destination that accepts the connection, or closes it if none does. */
 export function forward(incoming: Socket, [destination, ...others]: readonly Destination[]): void {
+  // A client may close its side after its last request, and still wait for the response.
+  incoming.allowHalfOpen = true;
   incoming.on('error', () => incoming.destroy()).pause();
   if (destination === undefined || incoming.destroyed) return void incoming.destroy();
   const outgoing = typeof destination === 'function' ? destination() : connect(destination);
