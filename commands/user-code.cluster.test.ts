@@ -138,3 +138,13 @@ test.each([
   const { stdout } = await run('--address', address, '--workload', name, '--print-plan');
   expect(stdout).toContain(`expects ${check} (`);
 });
+
+test('a client may read 0 from a counter that no add has reached', async () => {
+  const options = { nodes: 1, ops: 30, concurrency: 1, nemesis: ['none'], seed: 1 };
+  const { verdict } = await fuzz({
+    ...options,
+    target: 'examples/counter/target.ts',
+    store: directory,
+  });
+  expect(verdict.valid).toBe(true);
+});

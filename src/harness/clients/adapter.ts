@@ -32,3 +32,21 @@ export function withAdapters(system: ClientSystem, createAdapter: () => Adapter)
     },
   };
 }
+
+/**
+ * Returns the adapter that all clients share if every key is a counter. A client may report an absent counter as 0, but
+ * the register model equates the two only on a key that has an `add`.
+ */
+export function adaptCounters(mix: Readonly<Record<string, number>>): (() => Adapter) | undefined {
+  const updates = Object.keys(mix).filter((f) => f !== 'read' && mix[f] !== 0);
+  if (updates.join() !== 'add') return undefined;
+  const existing = new Set<number>();
+  return () => ({
+    request: (op) => op,
+    complete({ f, key }, outcome) {
+      if (outcome.type !== 'ok' || existing.has(key)) return outcome;
+      if (f === 'add') existing.add(key);
+      return f === 'read' && outcome.value === 0 ? { ...outcome, value: null } : outcome;
+    },
+  });
+}

@@ -11,7 +11,12 @@ import {
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { random } from '../../base/random.ts';
-import { type Adapter, type ClientSystem, withAdapters } from '../clients/adapter.ts';
+import {
+  type Adapter,
+  adaptCounters,
+  type ClientSystem,
+  withAdapters,
+} from '../clients/adapter.ts';
 import { ClientPool } from '../clients/client-pool.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import { KeyPool } from '../clients/key-pool.ts';
@@ -145,7 +150,9 @@ export class Runner {
       revision,
     };
     this.#state = workload.init(workloadOptions);
-    this.#createAdapter = workload.adapter?.bind(workload, workloadOptions);
+    this.#createAdapter =
+      workload.adapter?.bind(workload, workloadOptions) ??
+      (workload.name === 'rmw' ? adaptCounters(mix) : undefined);
     this.#clientSystem = this.#createAdapter ? withAdapters(system, this.#createAdapter) : system;
     this.#clients = new ClientPool({
       system: this.#clientSystem,
