@@ -136,6 +136,7 @@ function postgres(mode: string): Target {
     // The files of user tables are numbered from 16384.
     dataFiles: ['data/base/*/16[3-9][0-9][0-9]', 'data/pg_wal/0*'],
     failoverMs: 1_000, // There is no failover: the primary is restarted.
+    fixedLeader: true,
     survives: { data: 'disk' },
     knobs: () => KNOBS,
     program: (node) => program(node, mode === 'synchronous'),

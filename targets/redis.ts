@@ -59,6 +59,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     ports: ['sentinel'],
     dataFiles: ['appendonlydir/*.aof', 'appendonlydir/*.rdb'],
     failoverMs: 3_000,
+    fixedLeader: mode === NO_FAILOVER.name,
     survives: { data: 'disk' },
     knobs: () => KNOBS,
     program: (node) => ({

@@ -448,7 +448,12 @@ export type SystemEvent =
       readonly means?: string | undefined;
     }
   /** The process that ran the system has exited, so later events say nothing about the system. */
-  | { readonly type: 'gone'; readonly text: string; readonly log: readonly string[] };
+  | {
+      readonly type: 'gone';
+      readonly text: string;
+      readonly log: readonly string[];
+      readonly hint?: string;
+    };
 
 /** A client's connection to one node. */
 export interface Session {

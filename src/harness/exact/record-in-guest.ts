@@ -90,7 +90,8 @@ export async function recordInGuest(run: RunToRecord): Promise<Recording> {
           `If the guest lacks a file of this machine, add it with --guest-file PATH. Its console is in ${directory.dir}/console.log.`,
         );
       const [text, log] = [error.message, consoleLines(error.console).slice(-CONSOLE_LINES)];
-      ending = { gone: { type: 'gone', text, log, timeNs: follower.progress.timeNs } };
+      const hint = `Its console is in ${directory.dir}/console.log.`;
+      ending = { gone: { type: 'gone', text, log, hint, timeNs: follower.progress.timeNs } };
     } else if (error === options.interrupt.reason && follower.last) ending = { interrupted: true };
     else throw error;
   }

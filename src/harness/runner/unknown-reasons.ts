@@ -109,11 +109,14 @@ export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
 }
 
 /** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
-export function supervisorExited({ text, log, timeNs }: SupervisorExit): UnknownReason {
+export function supervisorExited({ text, log, timeNs, hint }: SupervisorExit): UnknownReason {
+  const advice =
+    hint ??
+    'Check whether it was killed or the machine ran out of memory, then run the seed again.';
   const last = log.at(-1);
   return {
     reason: 'holder-gone',
-    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. Check whether it was killed or the machine ran out of memory, then run the seed again.`,
+    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. ${advice}`,
     detail: { log },
   };
 }
