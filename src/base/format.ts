@@ -32,3 +32,8 @@ export function capitalize(text: string): string {
   if (/^n\d/.test(text)) return text;
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 }
+
+/** Joins words as in `a, b and c`. */
+export function joinList(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}

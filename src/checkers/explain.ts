@@ -1,6 +1,10 @@
 /** Formats a verdict as text, without the history, for use in test failure messages. */
-import type { Verdict } from './verdict.ts';
+import { truncate } from '../base/truncate.ts';
+import { findAssertionDetail, formatCall } from './assertions/evidence.ts';
+import type { Anomaly, Verdict } from './verdict.ts';
 import { explainWeakness } from './weak.ts';
+
+const MAX_LINE_LENGTH = 600;
 
 /** Explains a verdict in one line, or with one paragraph per anomaly that lists the events involved. */
 export function explain(verdict: Verdict): string {
@@ -13,12 +17,23 @@ export function explain(verdict: Verdict): string {
     case 'unknown':
       return `unknown (${verdict.reason}): ${verdict.why}`;
     case false:
-      return verdict.anomalies
-        .map(({ type, key, why, operations: events }) => {
-          const keyText = key === undefined ? '' : ` on key ${key}`;
-          const eventsText = events.length === 0 ? '' : `\n  events: ${events.join(', ')}`;
-          return `invalid: ${type}${keyText}\n  ${why}${eventsText}`;
-        })
-        .join('\n');
+      return verdict.anomalies.map(explainAnomaly).join('\n');
   }
+}
+
+function explainAnomaly(anomaly: Anomaly): string {
+  const { type, key, why } = anomaly;
+  const keyText = key === undefined ? '' : ` on key ${key}`;
+  return [`invalid: ${type}${keyText}`, why, ...listEvidence(anomaly)].join('\n  ');
+}
+
+/** Returns the evidence that an anomaly carries itself, which for most of them is only the indices of their events. */
+function listEvidence(anomaly: Anomaly): string[] {
+  const detail = findAssertionDetail(anomaly);
+  if (detail === undefined)
+    return anomaly.operations.length === 0 ? [] : [`events: ${anomaly.operations.join(', ')}`];
+  return [
+    ...detail.calls.map((call) => `id ${call.id}, ${formatCall(call).join(': ')}`),
+    `state of ${detail.name}: ${JSON.stringify(detail.state)}`,
+  ].map((line) => truncate(line, MAX_LINE_LENGTH));
 }

@@ -1,19 +1,23 @@
 /** Formats the results of a test's assertions, and the evidence for a violated one. */
-import { count, plural } from '../base/format.ts';
+import { count, joinList, plural } from '../base/format.ts';
 import type { Json } from '../base/operation.ts';
 import { truncate } from '../base/truncate.ts';
 import { wrap } from '../base/wrap.ts';
-import type { AssertionDetail } from '../checkers/assertions/evidence.ts';
+import {
+  type CitedCall,
+  findAssertionDetail,
+  formatCall,
+  type NearestFault,
+} from '../checkers/assertions/evidence.ts';
 import { ASSERTION_KINDS } from '../checkers/assertions/observations.ts';
-import type { Call } from '../checkers/calls.ts';
 import type { Anomaly, PropertyResult } from '../checkers/verdict.ts';
 import { formatFault } from '../harness/nemesis/fault-text.ts';
 import { aligned, COLUMNS, type Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 
-const MAX_OPERATIONS = 24;
+const MAX_STATE_LINES = 24;
 const MAX_STATE_LENGTH = 600;
-const MAX_CELL_LENGTH = 36;
+const MAX_CELL_LENGTH = 44;
 const BLOCK_WIDTH = COLUMNS - 4;
 
 export function isAssertion({ demands }: PropertyResult): boolean {
@@ -34,30 +38,30 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
   ];
 }
 
-/** Returns the detail of a violated assertion, and undefined for any other anomaly. */
-export function findAssertionDetail({ type, detail }: Anomaly): AssertionDetail | undefined {
-  const isOwn = type === 'assertion' && typeof detail?.['observedNs'] === 'number';
-  return isOwn ? (detail as AssertionDetail) : undefined;
-}
-
-/** Returns no lines for other anomalies. `calls` must include the operations of the anomaly's key. */
-export function assertionLines(anomaly: Anomaly, calls: readonly Call[]): string[] {
+/** Returns no lines for other anomalies. */
+export function assertionLines(anomaly: Anomaly): string[] {
   const detail = findAssertionDetail(anomaly);
   if (detail === undefined) return [];
-  const cited = new Set(anomaly.operations);
-  const own = calls.filter(({ invoke }) => cited.has(invoke.index));
-  const { name, state, observedNs, fault } = detail;
+  const { name, state, observedNs, calls, fault, otherFaults = [] } = detail;
+  const omitted = anomaly.operations.length - calls.length;
+  const faults = [
+    ...(fault === undefined ? [] : [describeNearest(fault, calls)]),
+    ...(otherFaults.length === 0
+      ? []
+      : [`Before the observation, there was also ${joinList(otherFaults.map(describeFault))}.`]),
+  ];
   const paragraph = (text: string): string[] => wrap(text, COLUMNS - 2).map((line) => `  ${line}`);
   const block = (lines: readonly string[]): string[] =>
     lines.map((line) => `    ${line}`.trimEnd());
   return [
     ...paragraph(`${anomaly.why} These are the operations on ${name}:`),
     '',
-    ...block(formatOperations(own, fault?.inFlight ?? [])),
+    ...block(formatCalls(calls, fault?.inFlight ?? [])),
+    ...block(omitted > 0 ? [`and ${plural(omitted, 'earlier operation')}`] : []),
     '',
     ...paragraph(`Its state at ${formatSeconds(observedNs)} s was:`),
     ...block(formatState(state)),
-    ...(fault === undefined ? [] : ['', ...paragraph(describeFault(fault, own))]),
+    ...(faults.length === 0 ? [] : ['', ...paragraph(faults.join(' '))]),
   ];
 }
 
@@ -72,60 +76,41 @@ function formatState(state: Json): string[] {
       MAX_STATE_LENGTH,
     ),
   );
-  const omitted = lines.length - MAX_OPERATIONS;
+  const omitted = lines.length - MAX_STATE_LINES;
   return [
-    ...lines.slice(0, MAX_OPERATIONS),
+    ...lines.slice(0, MAX_STATE_LINES),
     ...(omitted > 0 ? [`and ${count(omitted)} more`] : []),
   ];
 }
 
-function formatOperations(calls: readonly Call[], inFlight: readonly number[]): string[] {
-  const shown = calls.filter(
-    ({ invoke }, i) => i >= calls.length - MAX_OPERATIONS || inFlight.includes(invoke.index),
-  );
-  const rows = shown.map((call) => {
-    const { invoke, end } = call;
-    return [
-      `${inFlight.includes(invoke.index) ? '*' : ''}${invoke.id ?? ''}`,
-      formatSeconds(invoke.time),
-      end === undefined ? '' : formatSeconds(end.time),
-      invoke.node ?? '',
-      `${invoke.f}${formatValue(invoke.value)}`,
-      describeOutcome(call),
-    ];
-  });
-  const omitted = calls.length - shown.length;
-  return [
-    ...aligned([['id', 'from s', 'to s', 'service', 'action', 'outcome'], ...rows], [0, 1, 2]),
-    ...(omitted > 0 ? [`and ${plural(omitted, 'earlier operation')}`] : []),
-  ];
+function formatCalls(calls: readonly CitedCall[], inFlight: readonly number[]): string[] {
+  const rows = calls.map((call) => [
+    `${inFlight.includes(call.index) ? '*' : ''}${call.id ?? ''}`,
+    formatSeconds(call.fromNs),
+    call.toNs === null ? '' : formatSeconds(call.toNs),
+    call.service,
+    ...formatCall(call).map((text) => truncate(text, MAX_CELL_LENGTH)),
+  ]);
+  return aligned([['id', 'from s', 'to s', 'service', 'action', 'outcome'], ...rows], [0, 1, 2]);
 }
 
-function describeOutcome({ end }: Call): string {
-  if (end?.type === 'ok') return `ok${formatValue(end.f === 'read' ? end.value : end.result)}`;
-  const outcome = end?.type === 'fail' ? 'failed' : 'indeterminate';
-  return truncate(`${outcome}: ${end?.error ?? 'no response'}`, MAX_CELL_LENGTH);
-}
-
-function formatValue(value: Json | undefined): string {
-  return value === undefined || value === null
-    ? ''
-    : ` ${truncate(JSON.stringify(value), MAX_CELL_LENGTH)}`;
-}
-
-function describeFault(
-  { kind, value, fromNs, toNs, inFlight }: NonNullable<AssertionDetail['fault']>,
-  calls: readonly Call[],
-): string {
+function describeFault({ kind, value, fromNs, toNs }: NearestFault): string {
   const { nodes, links, shape = '', params = {} } = value;
   const fault = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
-  const span = `from ${formatSeconds(fromNs)} s${toNs === null ? '' : ` to ${formatSeconds(toNs)} s`}`;
-  const marked = calls.filter(({ invoke }) => inFlight.includes(invoke.index));
+  const ofOne = shape === 'one' && nodes.length === 1 && `a ${kind} of ${nodes[0]}`;
+  const name = kind === 'custom' ? `"${shape}"` : ofOne || formatFault(fault, []);
+  const end = toNs === null ? '' : ` to ${formatSeconds(toNs)} s`;
+  return `${name} from ${formatSeconds(fromNs)} s${end}`;
+}
+
+function describeNearest(fault: NearestFault, calls: readonly CitedCall[]): string {
+  const { inFlight } = fault;
+  const marked = calls.filter(({ index }) => inFlight.includes(index));
   const flight =
     marked.length === 0
       ? 'No operation on this key was in flight when it began.'
-      : `When it began, ${marked.map(({ invoke }) => `${invoke.f} ${invoke.id}`).join(' and ')} ${marked.length === 1 ? 'was' : 'were'} in flight (*).`;
-  return `The nearest fault was ${formatFault(fault, [])}, ${span}. ${flight}`;
+      : `When it began, ${joinList(marked.map(({ action, id }) => `${action} ${id}`))} ${marked.length === 1 ? 'was' : 'were'} in flight (*).`;
+  return `The nearest fault was ${describeFault(fault)}. ${flight}`;
 }
 
 function formatSeconds(ns: number): string {

@@ -194,14 +194,13 @@ export function isNonlinearizable({ type }: Pick<Anomaly, 'type'>): boolean {
 
 function anomalyLines(anomaly: Anomaly, history: History): string[] {
   const lines = [`✘ invalid   ${headline(anomaly)}`, ''];
-  const txns = [...transactionLines(anomaly), ...violationLines(anomaly)];
+  const txns = [
+    ...transactionLines(anomaly),
+    ...violationLines(anomaly),
+    ...assertionLines(anomaly),
+  ];
   if (txns.length > 0) return [...lines, ...txns, ''];
   const operations = collectOperations(anomaly, history);
-  const assertion = assertionLines(
-    anomaly,
-    operations.map(({ call }) => call),
-  );
-  if (assertion.length > 0) return [...lines, ...assertion, ''];
   if (operations.length > 0 && operations.length <= DRAWN_MAX)
     lines.push(...timeline(operations), '');
   if (operations.some((o) => o.optional) && operations.length <= DRAWN_MAX)

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { describeError, WorkloadError } from '../client-error.ts';
 import { UserError } from '../user-error.ts';
 
-/** This module is three levels below the package, both in the source and in the bundle. */
-const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url));
+/** A source map attributes the frames of the bundle in `dist` to the sources beside it. */
+const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url)).replace(/dist[\\/]$/, '');
 const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
 
 interface Frame {
@@ -52,8 +52,8 @@ function listFrames(thrown: unknown): Frame[] {
 }
 
 function findOwner(path: string): Frame['owner'] {
-  const [directory = ''] = relative(PACKAGE, path).split(/[\\/]/);
-  if (['src', 'dist'].includes(directory) && !path.endsWith('.test.ts')) return 'hermes';
+  const isOwn = /^(?:dist[\\/])?src[\\/]/.test(relative(PACKAGE, path));
+  if (isOwn && !path.endsWith('.test.ts')) return 'hermes';
   return /[\\/]node_modules[\\/]/.test(path) ? 'library' : 'user';
 }
 

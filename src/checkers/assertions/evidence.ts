@@ -14,11 +14,28 @@ export type AssertionDetail = {
   readonly state: Json;
   readonly observedNs: number;
   readonly violatingKeys: number;
+  /** The key's last calls, and the earlier ones that were in flight when `fault` began. */
+  readonly calls: readonly CitedCall[];
   /** The fault nearest to the key's operations, and those of them that were in flight when it took effect. */
   readonly fault?: NearestFault;
+  /** The other faults between the key's first operation and the observation, the earliest first. */
+  readonly otherFaults?: readonly NearestFault[];
 };
 
-interface NearestFault {
+export interface CitedCall {
+  readonly index: number;
+  readonly id: number | null;
+  readonly service: string;
+  readonly action: string;
+  readonly input: Json;
+  readonly outcome: 'ok' | 'failed' | 'indeterminate';
+  /** The result, or else the error. */
+  readonly result: Json;
+  readonly fromNs: number;
+  readonly toNs: number | null;
+}
+
+export interface NearestFault {
   readonly kind: string;
   readonly value: NemesisEvent['value'];
   readonly fromNs: number;
@@ -28,6 +45,8 @@ interface NearestFault {
 
 /** A background job may be processed, and a fault may be noticed, about this long after its cause. */
 const NEAR_NS = 5e9;
+const MAX_OTHER_FAULTS = 3;
+const MAX_CITED_CALLS = 24;
 
 /** Returns why the observation does not show a key at rest, which is what an assertion may assume. */
 export function verifyObservation(
@@ -54,14 +73,19 @@ export function describeViolation(
   const { kind, name, violations } = violation;
   const first = violations.reduce((a, b) => (kind === 'eventually' && b.key < a.key ? b : a));
   const calls = callsOf(first).filter(({ invoke }) => invoke.time <= first.time);
-  const fault = findNearestFault(history.nemesis, calls, first.time);
+  const faults = findFaults(history.nemesis, calls, first.time);
+  const cited = calls.filter(
+    ({ invoke }, i) =>
+      i >= calls.length - MAX_CITED_CALLS || faults.fault?.inFlight.includes(invoke.index),
+  );
   const detail: AssertionDetail = {
     kind,
     name: first.value.name,
     state: first.value.state,
     observedNs: first.time,
     violatingKeys: violations.length,
-    ...(fault && { fault }),
+    calls: cited.map(cite),
+    ...faults,
   };
   const keys = plural(violations.length, 'key');
   const waited = duration(findSettlement(history)?.waitedMs ?? 0);
@@ -73,20 +97,60 @@ export function describeViolation(
   return { type: 'assertion', form: name, key: first.key, why, operations, detail };
 }
 
-function findNearestFault(
+/** Returns the detail of a violated assertion, and undefined for any other anomaly. */
+export function findAssertionDetail({ type, detail }: Anomaly): AssertionDetail | undefined {
+  const isOwn = type === 'assertion' && Array.isArray(detail?.['calls']);
+  return isOwn ? (detail as AssertionDetail) : undefined;
+}
+
+/** Formats a call as its action with its input, and its outcome. */
+export function formatCall({ action, input, outcome, result }: CitedCall): [string, string] {
+  const format = (value: Json): string => (value === null ? '' : ` ${JSON.stringify(value)}`);
+  return [
+    action + format(input),
+    outcome === 'ok' ? `ok${format(result)}` : `${outcome}: ${result as string}`,
+  ];
+}
+
+function cite({ invoke, end }: Call): CitedCall {
+  const { index, id = null, node = '', f, value, time } = invoke;
+  const call = {
+    index,
+    id,
+    service: node,
+    action: f,
+    input: value,
+    fromNs: time,
+    toNs: end?.time ?? null,
+  };
+  if (end?.type === 'ok')
+    return { ...call, outcome: 'ok', result: (f === 'read' ? end.value : end.result) ?? null };
+  const outcome = end?.type === 'fail' ? 'failed' : 'indeterminate';
+  return { ...call, outcome, result: end?.error ?? 'no response' };
+}
+
+/** Of the faults that overlap the operations, the longest counts as the nearest. */
+function findFaults(
   events: readonly NemesisEvent[],
   calls: readonly Call[],
   observedNs: number,
-): NearestFault | undefined {
+): Pick<AssertionDetail, 'fault' | 'otherFaults'> {
   const firstNs = calls[0]?.invoke.time ?? observedNs;
   const lastNs = calls.reduce((max, { end }) => Math.max(max, end?.time ?? observedNs), firstNs);
   const distance = ({ fromNs, toNs }: NearestFault): number =>
     Math.max(0, fromNs - lastNs, firstNs - (toNs ?? Infinity));
-  return events
+  const length = ({ fromNs, toNs }: NearestFault): number => (toNs ?? observedNs) - fromNs;
+  const earlier = events
     .filter(({ f, time }) => f.startsWith('start ') && time <= observedNs)
-    .flatMap((start) => describeFault(start, events, calls) ?? [])
-    .filter((fault) => distance(fault) <= NEAR_NS)
-    .toSorted((a, b) => distance(a) - distance(b) || b.inFlight.length - a.inFlight.length)[0];
+    .flatMap((start) => describeFault(start, events, calls) ?? []);
+  const [fault] = earlier
+    .filter((each) => distance(each) <= NEAR_NS)
+    .toSorted((a, b) => distance(a) - distance(b) || length(b) - length(a));
+  const others = earlier.filter((each) => each !== fault && (each.toNs ?? Infinity) >= firstNs);
+  return {
+    ...(fault && { fault }),
+    ...(others.length > 0 && { otherFaults: others.slice(0, MAX_OTHER_FAULTS) }),
+  };
 }
 
 /** Returns undefined for a fault that had no effect. */

@@ -7,6 +7,7 @@ import { type Call, isPut, isIndeterminate } from '../calls.ts';
 import { type Conflict, type Interleaved, isObservation } from './conflict.ts';
 import { ValueIndex } from '../value-index.ts';
 import { replacedValues } from './weaken.ts';
+import { joinList } from '../../base/format.ts';
 
 /**
  * Explains a conflict in one paragraph. The conflict refers to indices in `calls`. If `calls` is a subset of the key's
@@ -289,10 +290,4 @@ function formatGap(earlier: Call, later: Call): string {
 /** Formats a duration such as `812.114 ms`. Durations below a microsecond are given in nanoseconds. */
 function formatDuration(ns: number): string {
   return ns !== 0 && ns < 1000 ? `${ns} ns` : `${(ns / 1e6).toFixed(3)} ms`;
-}
-
-function joinList(items: readonly string[]): string {
-  return items.length < 2
-    ? items.join('')
-    : `${items.slice(0, -1).join(', ')} and ${items.at(-1) ?? ''}`;
 }

@@ -26,6 +26,7 @@ import {
 } from '../../harness/shrink/shrink-plan.ts';
 import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { writeReport } from '../../report/html/read-report.ts';
+import { assertionLines } from '../../report/assertion-text.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
@@ -155,13 +156,16 @@ export class RealTrial implements Trial {
       diagramRun({ run: into.dir, store: into.dir, svg, ...range }),
     );
     const text = join(into.dir, 'diagram.txt');
-    await writeFile(text, `${diagram?.text ?? ''}\n${why}\n`);
+    // The diagram shows no state, which is the evidence for an assertion.
+    const assertion = anomalies.slice(0, 1).flatMap(assertionLines);
+    const drawn = assertion.length > 0 ? `${assertion.join('\n')}\n` : (diagram?.text ?? '');
+    await writeFile(text, `${drawn}\n${why}\n`);
     const { file: report } = await writeReport(into.dir, { store: into.dir, out: undefined });
     return {
       reproduction,
       steps: null,
       why,
-      diagram: diagram?.text ?? '',
+      diagram: drawn,
       files: { plan: into.plan, history: into.history, text, ...(diagram && { svg }), report },
     };
   }

@@ -7,7 +7,7 @@ import { rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { selectBySignature } from '../../checkers/signature.ts';
+import { getSignature, selectBySignature } from '../../checkers/signature.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
@@ -154,9 +154,12 @@ async function searchReal(
   const isParallel = canRunInParallel(recorded.plan);
   if (!isParallel && (request.jobs ?? 1) > 1)
     request.note('  --jobs is ignored, because all candidates use the same nodes or hosts');
+  const assertion =
+    anomaly === 'assertion' ? recorded.anomalies.find(({ type }) => type === anomaly) : undefined;
   const trial = new RealTrial(anomaly, {
     setup: request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes)),
-    signature: request.signature,
+    // Different assertions are different failures, although their anomalies have one type.
+    signature: request.signature ?? (assertion && getSignature(assertion)),
     perform: request.perform,
     store: join(output.dir, 'tries'),
     tries,

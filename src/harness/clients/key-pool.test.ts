@@ -25,3 +25,15 @@ test('retires a key after its quota of operations', () => {
   });
   expect(keys).toEqual([0, 0, 0, 0, 1, 1, 1, 1, 2, 2]);
 });
+
+test('a refund returns a key that its quota has retired, but no other', () => {
+  const pool = new KeyPool({ keys: 1, opsPerKey: 2, distribution: 'uniform' });
+  pool.recordInvocation(0);
+  pool.recordInvocation(0);
+  expect([pool.at(0), pool.remaining(0)]).toEqual([1, 0]);
+  pool.refund(0);
+  expect([pool.at(0), pool.remaining(0)]).toEqual([0, 1]);
+  pool.retire(0);
+  pool.refund(0);
+  expect(pool.remaining(0)).toBe(0);
+});

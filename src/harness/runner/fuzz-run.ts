@@ -217,7 +217,10 @@ async function conclude(
     services: plan.services,
     outage: findLongOutage(plan, history.events, runRecord.faults),
     outlastMs: plan.outlastMs,
-    needsContention: context.workload.needsContention,
+    // With one operation per key, the user relies on the faults alone.
+    needsContention:
+      context.workload.needsContention === true &&
+      (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
     canFailOver:
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       context.subject.target.fixedLeader !== true,

@@ -1,5 +1,5 @@
 /** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
-import { count } from '../../base/format.ts';
+import { count, joinList } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../cluster/port-in-use.ts';
 import { nameKind } from '../nemesis/fault.ts';
@@ -140,10 +140,6 @@ export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownRe
     why: `${joinList(states)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
     detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
   };
-}
-
-function joinList(words: readonly string[]): string {
-  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
 export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason | undefined {

@@ -5,7 +5,7 @@ import { MASK, redact } from '../../base/secrets.ts';
 
 /** An idempotency key is not a credential, so a plain `key` does not match. */
 const SECRET_NAME =
-  /auth|cookie|passw|secret|credential|signature|session|jwt|(?<!fenc\w*|page|next|continuation)[-_]?token$|(?:api|access|private)[-_]?key/i;
+  /auth|cookie|passw|secret|credential|signature|session|jwt|(?<!(?:fenc\w*|page|next|continuation)[-_]?)token$|(?:api|access|private)[-_]?key/i;
 const SECRET_FIELD =
   /^(?:authorization|(?:set-)?cookie|password|jwt|token|\w*secret|(?:access|refresh|id|auth|session)[-_]?token|(?:x-)?api[-_]?key)$/i;
 const WORD = /[\w.~+/%-]+=*/g;

@@ -59,11 +59,19 @@ export async function adoptTest(test: Test): Promise<LoadedTest> {
   );
   if (file === undefined || !isUnchanged) return { ...described, module: undefined };
   const source = await readFile(file).catch(() => '');
-  const isExported = /^export\s+default\b/m.test(String(source));
+  if (!exportsItsOnlyTest(String(source))) return { ...described, module: undefined };
   const sha256 = createHash('sha256').update(source).digest('hex');
-  if (!isExported) return { ...described, module: undefined };
   const savedOptions = describeTest(members as unknown as Test, file, file).options;
   return { ...described, savedOptions, module: { path: file, sha256 } };
+}
+
+/** Reads the source, because importing a file that a test runner has loaded would run its other code again. */
+function exportsItsOnlyTest(source: string): boolean {
+  const isDirect = /^export default defineTest\b/m.test(source);
+  const isNamed = /^(?:export )?const (\w+)\b.*= defineTest\b[^]*^export default \1\b/m.test(
+    source,
+  );
+  return (isDirect || isNamed) && source.match(/\bdefineTest\s*[(<]/g)?.length === 1;
 }
 
 function describeTest(

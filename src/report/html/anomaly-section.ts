@@ -66,7 +66,7 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const totalOperations = detail['of'];
   const chart = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);
-  const violation = [...violationLines(anomaly), ...assertionLines(anomaly, operations)];
+  const violation = [...violationLines(anomaly), ...assertionLines(anomaly)];
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
     ${isNonlinearizable(anomaly) && anomaly.form !== undefined && html`<p>Anomaly: <b>${anomaly.form}</b></p>`}

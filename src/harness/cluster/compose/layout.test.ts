@@ -236,3 +236,41 @@ describe('flags', () => {
     );
   });
 });
+
+const built = (command: string): Service => ({
+  build: { context: '/app' },
+  command: command.split(' '),
+});
+
+test.each<[string, Sketch, string, string, string]>([
+  [
+    'workers that share an image with the API',
+    { 'api1 api2': 'shop node api.js', 'mail1 mail2': 'shop node mail.js', db: 'postgres' },
+    'api*',
+    'api1 api2 | mail1 mail2 | *db',
+    'api1 api2 mail1 mail2',
+  ],
+  [
+    'an application behind a proxy',
+    {
+      lb: { image: 'nginx', environment: { UPSTREAMS: 'blue green' } },
+      'blue green': 'acme/shop',
+      cache: 'redis',
+      grafana: 'grafana/grafana',
+    },
+    'lb',
+    'blue | green | *cache, grafana (bystander), lb (proxy)',
+    'blue green',
+  ],
+  [
+    'a database that the project builds, and a worker that is named after it',
+    { web: built('python web.py'), 'redis-worker': 'other', db: { build: { context: '/db' } } },
+    'web',
+    '*db | web | redis-worker',
+    'web redis-worker',
+  ],
+])('a test tells the application from its dependencies: %s', (_, sketch, host, roles, own) => {
+  const scope = { test: 'shop.hermes.ts' };
+  expect(summarize(sketch, host, scope)).toBe(roles);
+  expect(layout(sketch, host, scope).application?.join(' ')).toBe(own);
+});
