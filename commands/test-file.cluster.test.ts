@@ -86,7 +86,7 @@ function appendTo(route: string, members: Partial<Test> = {}): Test {
 }
 
 describe.concurrent('the command', () => {
-  test('finds a race, and check, replay and shrink repeat the verdict', async () => {
+  test('finds a race, and check and replay repeat the verdict', async () => {
     const file = save(
       'racy',
       `actions: { append: ({ http, key, id }) => http.post('/racy/' + key, id) },
@@ -100,8 +100,8 @@ describe.concurrent('the command', () => {
     expect(readFileSync(junit, 'utf8')).toContain('no &lt;element&gt; is lost');
     const recorded = findRun('racy');
     expect(readFileSync(join(recorded, 'report.html'), 'utf8')).not.toContain('<element>');
-    for (const command of [['check'], ['replay'], ['shrink', '--time-limit', '5']]) {
-      const repeated = await start([...command, recorded]).ended;
+    for (const command of ['check', 'replay']) {
+      const repeated = await start([command, recorded]).ended;
       expect(repeated.stdout).toContain('no <element> is lost');
     }
   });

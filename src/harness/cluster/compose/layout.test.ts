@@ -267,7 +267,7 @@ test.each<[string, Sketch, string, string, string]>([
     { web: built('python web.py'), 'redis-worker': 'other', db: { build: { context: '/db' } } },
     'web',
     '*db | web | redis-worker',
-    'web redis-worker',
+    'redis-worker web',
   ],
 ])('a test tells the application from its dependencies: %s', (_, sketch, host, roles, own) => {
   const scope = { test: 'shop.hermes.ts' };
