@@ -2,6 +2,7 @@
 import type { HistoryHeader } from '../history/event.ts';
 import { PROPERTIES, findProperty } from './properties/properties.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
+import { SUITE } from './suite/suite-events.ts';
 
 /** The default checkers. Each runs only if the history contains data that it applies to. */
 export const DEFAULT_CHECKERS: readonly string[] = ['linearizable', 'elle', 'divergent'];
@@ -14,6 +15,7 @@ export const CHECKER_NAMES: readonly string[] = [
   ...DEFAULT_CHECKERS,
   LINEARIZABLE_UPDATES,
   ASSERTIONS,
+  SUITE,
   ...PROPERTIES.map(({ name }) => name),
 ];
 

@@ -30,6 +30,8 @@ import { unknownVerdict } from './undecided.ts';
 import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
 import { checkAssertions } from './assertions/check-assertions.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
+import { checkSuite } from './suite/check-suite.ts';
+import { SUITE } from './suite/suite-events.ts';
 
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
   /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
@@ -119,6 +121,7 @@ function listBuiltInChecks(
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
   if (checkers.includes(ASSERTIONS)) checks.push(() => checkAssertions(history));
+  if (checkers.includes(SUITE)) checks.push(() => checkSuite(history));
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
   return checks;
 }

@@ -72,6 +72,8 @@ export interface PropertyResult {
   readonly demands: string;
   /** The property's metrics by name. Names that end in `Ms` are in milliseconds. */
   readonly figures: Readonly<Record<string, number>>;
+  /** What the property is in a test suite. If it is `unknown`, it was not reached, which does not prevent a pass. */
+  readonly inSuite?: 'command' | 'assertion';
 }
 
 export interface VerdictBase {

@@ -22,6 +22,7 @@ export type OptionFlags<Table extends OptionTable> = {
 const GROUPS = [
   'SYSTEM',
   'YOUR CLUSTER',
+  'TEST SUITE',
   'KUBERNETES',
   'CLUSTER',
   'WORKLOAD',

@@ -15,6 +15,7 @@ import type { Anomaly } from '../checkers/verdict.ts';
 import type { History } from '../history/event.ts';
 import type { SqlAccess } from './sql/sql-access.ts';
 import type { ObservedRun, Observer } from './runner/observer.ts';
+import type { RunningSuite } from './runner/running-suite.ts';
 
 /** The address at which clients reach a node. */
 export interface Endpoint {
@@ -364,6 +365,8 @@ export interface RuntimeOptions {
   readonly disks?: 'mounted' | 'plain' | undefined;
   /** The new build of a rolling upgrade: an image, or the target configured with another executable. */
   readonly upgrade?: { readonly image: string } | { readonly target: Target } | undefined;
+  /** The seed of the random numbers that the programs of a test suite draw. */
+  readonly seed?: number | undefined;
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
@@ -479,6 +482,8 @@ export interface System {
   readonly firstId?: number;
   /** Creates the observer of a run whose state is checked by assertions. */
   createObserver?(run: ObservedRun): Observer;
+  /** The test suite that runs inside the services. */
+  readonly suite?: RunningSuite;
   /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */

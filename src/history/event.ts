@@ -122,6 +122,11 @@ export interface ObserverEvent {
   readonly time: number;
 }
 
+/** Returns whether a history has observer events. In any other, `observer` is the name of an ordinary process. */
+export function hasObserver(header: Readonly<Record<string, unknown>> | undefined): boolean {
+  return (header?.['assertions'] ?? header?.['suite']) !== undefined;
+}
+
 export interface History<V = Value> {
   readonly header: HistoryHeader;
   /** The invocations and completions of client operations, in index order. */

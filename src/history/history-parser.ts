@@ -9,13 +9,14 @@ import { isTooDeep } from './bracket-scanner.ts';
 import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
 import { EventNormalizer } from './normalize/event-normalizer.ts';
 import type { LocatedRecord } from './normalize/untimed.ts';
-import type {
-  FinalSample,
-  History,
-  HistoryEvent,
-  HistoryHeader,
-  NemesisEvent,
-  ObserverEvent,
+import {
+  type FinalSample,
+  hasObserver,
+  type History,
+  type HistoryEvent,
+  type HistoryHeader,
+  type NemesisEvent,
+  type ObserverEvent,
 } from './event.ts';
 import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
@@ -283,7 +284,7 @@ export class HistoryParser implements RecordSink {
           ),
       );
     else if (json['process'] === 'final') this.#final.push(this.#sample(json));
-    else if (json['process'] === 'observer' && this.#header?.['assertions'] !== undefined)
+    else if (json['process'] === 'observer' && hasObserver(this.#header))
       this.#observer.push(
         observerEvent(json) ?? this.#reject('an observation needs "f" and an object as "value".'),
       );

@@ -10,13 +10,14 @@ import { copySorted } from '../base/json.ts';
 import type { NodeName, Op, Outcome, Value } from '../base/operation.ts';
 import type { UserError } from '../base/user-error.ts';
 import { type BatchWriter, openWriter } from './batch-writer.ts';
-import type {
-  FinalSample,
-  History,
-  HistoryEvent,
-  HistoryHeader,
-  NemesisEvent,
-  ObserverEvent,
+import {
+  type FinalSample,
+  hasObserver,
+  type History,
+  type HistoryEvent,
+  type HistoryHeader,
+  type NemesisEvent,
+  type ObserverEvent,
 } from './event.ts';
 
 export interface RecorderOptions {
@@ -79,7 +80,7 @@ export class Recorder {
       events: this.#events,
       nemesis: this.#nemesis,
       final: this.#final,
-      ...('assertions' in header && { observer: this.#observer }),
+      ...(hasObserver(header) && { observer: this.#observer }),
     };
   }
 

@@ -80,7 +80,10 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   ]),
 };
 
-test.each([...new Set([...OBJECTS.keys(), ...CHECKER_NAMES])])(
+// These checkers read observer events, which only the format of hermes has.
+const CONVERTIBLE = CHECKER_NAMES.filter((name) => name !== 'assertions' && name !== 'suite');
+
+test.each([...new Set([...OBJECTS.keys(), ...CONVERTIBLE])])(
   'every format keeps the verdicts of %s',
   async (title) => {
     const object = OBJECTS.get(title);

@@ -4,16 +4,19 @@ import type { PropertyResult } from '../checkers/verdict.ts';
 import type { Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 import { describeAssertion, isAssertion } from './assertion-text.ts';
+import { describeValidSuite, suiteLines } from './suite-text.ts';
 
 /** Returns a line per property, with its name and metrics. */
 export function propertyLines(properties: readonly PropertyResult[] = []): Line[] {
-  return properties.flatMap((property): Line[] => {
+  const lines = properties.flatMap((property): Line[] => {
+    if (property.inSuite !== undefined) return [];
     if (isAssertion(property)) return describeAssertion(property);
     const { name, valid, figures } = property;
     const metricTexts = formatMetrics(figures);
     const metricsText = metricTexts.length === 0 ? '' : `: ${metricTexts.join(', ')}`;
     return [['property', `${verdictSign(valid).sign} ${name}${metricsText}`]];
   });
+  return [...lines, ...suiteLines(properties)];
 }
 
 /**
@@ -43,10 +46,12 @@ function formatMetric(metricName: string, n: number): string {
 
 /** Describes a valid verdict for a history that was checked only by property checkers such as `set` or `bank`. */
 export function describeValidProperties(
-  properties: readonly PropertyResult[],
+  all: readonly PropertyResult[],
   operations: number,
   keys: number,
 ): string {
+  const properties = all.filter(({ inSuite }) => inSuite === undefined);
+  if (properties.length === 0 && all.length > 0) return describeValidSuite(operations);
   const committed = properties.find(({ name }) => name === 'invariants')?.figures['committed'];
   if (committed !== undefined) return `no violation found in ${plural(committed, 'transaction')}`;
   if (properties.some(isAssertion))

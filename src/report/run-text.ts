@@ -8,7 +8,7 @@ import { describePlacement } from '../harness/regions/regions.ts';
 import type { Results } from '../harness/runner/results.ts';
 import type { KindAvailability } from '../harness/runner/availability.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
-import { aligned, type Line, wantsColor, withText } from './text.ts';
+import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
 
@@ -74,11 +74,6 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
   ]);
 }
 
-/** Labels the first of several rows. */
-export function labelRows(label: string, rows: readonly string[]): Line[] {
-  return rows.map((row, i) => [i === 0 ? label : '', row]);
-}
-
 /** Returns a directory with a trailing slash, as a relative path if it is below the working directory. */
 export function formatDirectory(dir: string): string {
   const path = relative('.', dir);
@@ -112,6 +107,8 @@ function describeTest(results: Results): string {
       : services.kubernetes
         ? 'on Kubernetes'
         : 'a Compose project';
+  if (results.suite === 'commands')
+    return `the suite of ${where}, up to ${plural(clients, 'command')} at a time, ${duration(durationMs)}`;
   if (results.isTest && results.runtime.startsWith('address '))
     return `a running service, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
   const name = [system, build?.version].filter(Boolean).join(' ');
@@ -152,7 +149,8 @@ function shownOutcomes({ outcomes }: Results): (keyof typeof OUTCOME_LABELS)[] {
  */
 function outcomeTable(results: Results): string[] {
   const entries = Object.entries(results.operations);
-  if (entries.length === 0) return [];
+  // The verdict lists the commands of a suite.
+  if (entries.length === 0 || results.suite === 'commands') return [];
   const header = ['outcome', ...entries.map(([f]) => f)];
   const rows = shownOutcomes(results).map((outcome) => [
     OUTCOME_LABELS[outcome],
@@ -274,9 +272,9 @@ function describeRecovery(kind: KindAvailability): string {
 }
 
 /** Describes the longest time for which the clients of a running node got no response. */
-export function describeOutage({ service }: Results): string | undefined {
+export function describeOutage({ service, suite }: Results): string | undefined {
   const { longestGapMs, longestGapNode } = service;
-  return longestGapMs === 0
+  return longestGapMs === 0 || suite === 'commands'
     ? undefined
     : `clients of ${longestGapNode} were not served for up to ${duration(longestGapMs)}`;
 }

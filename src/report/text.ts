@@ -60,3 +60,8 @@ export function aligned(
     right.includes(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0);
   return rows.map((row) => row.map(padCell).join('  ').trimEnd());
 }
+
+/** Labels the first of several rows. */
+export function labelRows(label: string, rows: readonly string[]): Line[] {
+  return rows.map((row, i) => [i === 0 ? label : '', row]);
+}

@@ -21,6 +21,7 @@ import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
 import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
 import { assertionLines } from './assertion-text.ts';
+import { SUITE_CAVEAT, suiteFailureLines } from './suite-text.ts';
 
 export interface VerdictTextInput {
   readonly verdict: Verdict;
@@ -93,6 +94,7 @@ export function describeValid(summary: ValidSummary): string {
 
 function validLines(verdict: Valid): string[] {
   const lines: Line[] = [...modelLines(verdict.consistency), ...propertyLines(verdict.properties)];
+  if (verdict.properties?.some(({ inSuite }) => inSuite)) lines.push(['caveat', SUITE_CAVEAT]);
   if (verdict.weak === true) lines.push(['weak', explainWeakness(verdict)]);
   return [`✔ ${validLabel(verdict)}   ${describeValid(verdict)}`, ...lines.flatMap(labelled)];
 }
@@ -178,6 +180,8 @@ export function headline({ type, form, key, detail }: Anomaly): string {
       return `the invariant ${form} was violated`;
     case 'assertion':
       return `the assertion "${form}" was violated`;
+    case 'failed-command':
+      return `the command ${form} failed`;
     case 'outage':
       return `no client was served for ${duration(Number(detail?.['outageMs']))}`;
     case 'panic':
@@ -198,6 +202,7 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
     ...transactionLines(anomaly),
     ...violationLines(anomaly),
     ...assertionLines(anomaly),
+    ...suiteFailureLines(anomaly, history),
   ];
   if (txns.length > 0) return [...lines, ...txns, ''];
   const operations = collectOperations(anomaly, history);

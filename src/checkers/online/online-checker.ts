@@ -25,6 +25,7 @@ import { OnlineTransactions } from './online-transactions.ts';
 import { OnlineUpdates } from './online-updates.ts';
 import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
 import { ASSERTIONS } from '../assertions/observations.ts';
+import { SUITE } from '../suite/suite-events.ts';
 
 export interface OnlineProgress {
   /** The number of events checked so far, and the number waiting for an open operation to complete. */
@@ -115,7 +116,7 @@ function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | 
     return 'weaker consistency models are checked only on the whole history';
   if (check === 'elle') return isTransactional ? new OnlineTransactions(model) : undefined;
   if (isWatched(check)) return new OnlineProperty(check, header);
-  if (check === 'divergent' || check === ASSERTIONS) return undefined;
+  if (check === 'divergent' || check === ASSERTIONS || check === SUITE) return undefined;
   if (check !== 'linearizable' && check !== LINEARIZABLE_UPDATES)
     return 'checking requires the whole history';
   if (isTransactional) return undefined;

@@ -1,4 +1,4 @@
-import { count, plural } from '../../base/format.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import { formatGroups, listNodes } from '../../harness/nemesis/groups.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { describePlacement } from '../../harness/regions/regions.ts';
@@ -27,8 +27,12 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
     'hermes fuzz',
     seeds,
     `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
-    `${workload.name} on ${plural(workload.keys, 'key')}`,
-    `${plural(clients.count, 'client')}, ${limit}`,
+    ...(plan.suite?.mode === 'commands'
+      ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
+      : [
+          `${workload.name} on ${plural(workload.keys, 'key')}`,
+          `${plural(clients.count, 'client')}, ${limit}`,
+        ]),
   ].join(' · ');
 }
 
@@ -40,6 +44,7 @@ export function describeUserCluster({
   expect,
   checks,
   workload,
+  suite,
 }: Plan): string[] {
   if ((flags ?? services) === undefined) return [];
   const {
@@ -62,7 +67,9 @@ export function describeUserCluster({
     ['copied', copied.length === 0 ? '' : `${copied.join(' ')} (the originals stay unchanged)`],
     [
       'expects',
-      workload.isTest ? '' : (expect?.join(', ') ?? `${promises} (change with --expect)`),
+      workload.isTest || suite?.mode === 'commands'
+        ? ''
+        : (expect?.join(', ') ?? `${promises} (change with --expect)`),
     ],
   ];
   return rows

@@ -87,7 +87,7 @@ export function progressLine(plan: Plan, progress: Progress): string {
     `  ${formatSeconds(progress.timeNs)}`,
     `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
     ...outcomeTexts(tally.outcomes).filter(
-      (text) => !plan.workload.isTest || text !== 'mismatch 0',
+      (text) => !(plan.workload.isTest ?? plan.suite?.mode === 'commands') || text !== 'mismatch 0',
     ),
     ...(onlineCheck === undefined ? [] : [onlineCheck]),
     ...phase,
@@ -153,6 +153,7 @@ export const PHASES = {
   healing: 'healing all faults',
   rejoining: 'waiting until every node serves',
   reading: 'reading every key on every node',
+  ending: 'running the ending of the suite',
   observing: 'observing every key until its state has settled',
   writing: 'waiting until the cluster accepts a write',
   comparing: 'comparing the replicas',
@@ -167,6 +168,10 @@ export function activeFaults({ faults }: Progress): Progress['faults'] {
 }
 
 /** If the load ends with the schedule, as in a rolling upgrade, the number of operations has no known total. */
-export function formatInvoked({ ops, upgrade, untilHealed }: Plan, { tally }: Progress): string {
-  return `${count(tally.invoked)} ${(upgrade ?? untilHealed) === undefined ? `of ${count(ops)}` : 'invoked'}`;
+export function formatInvoked(
+  { ops, upgrade, untilHealed, suite }: Plan,
+  { tally }: Progress,
+): string {
+  const isCounted = (upgrade ?? untilHealed) === undefined && suite?.mode !== 'commands';
+  return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;
 }

@@ -27,6 +27,7 @@ import {
 import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { writeReport } from '../../report/html/read-report.ts';
 import { assertionLines } from '../../report/assertion-text.ts';
+import { suiteFailureLines } from '../../report/suite-text.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
@@ -97,7 +98,10 @@ export class RealTrial implements Trial {
     const plans = new Map(
       candidates
         // Clients cannot observe an anomaly without any operations.
-        .filter(({ operations }) => operations.length > 0 || INTERNAL_ANOMALIES.has(this.#anomaly))
+        .filter(
+          ({ operations, suite }) =>
+            operations.length > 0 || suite !== undefined || INTERNAL_ANOMALIES.has(this.#anomaly),
+        )
         .map((plan) => [JSON.stringify(plan), plan] as const)
         .filter(([text]) => !this.#passing.has(text)),
     );
@@ -157,7 +161,9 @@ export class RealTrial implements Trial {
     );
     const text = join(into.dir, 'diagram.txt');
     // The diagram shows no state, which is the evidence for an assertion.
-    const assertion = anomalies.slice(0, 1).flatMap(assertionLines);
+    const assertion = anomalies
+      .slice(0, 1)
+      .flatMap((anomaly) => [...assertionLines(anomaly), ...suiteFailureLines(anomaly, history)]);
     const drawn = assertion.length > 0 ? `${assertion.join('\n')}\n` : (diagram?.text ?? '');
     await writeFile(text, `${drawn}\n${why}\n`);
     const { file: report } = await writeReport(into.dir, { store: into.dir, out: undefined });
@@ -234,7 +240,8 @@ function runCandidate(
     store,
     keep: 'never',
     allowMissingFaults: true,
-    stopOnViolation: true,
+    // A suite may violate another assertion before the one that is being shrunk.
+    stopOnViolation: plan.suite === undefined,
     check: { timeLimitS: 60, memoryMb: undefined },
     trace: 'if possible',
     // An interrupted run would still heal its faults and read every key.

@@ -154,8 +154,9 @@ async function searchReal(
   const isParallel = canRunInParallel(recorded.plan);
   if (!isParallel && (request.jobs ?? 1) > 1)
     request.note('  --jobs is ignored, because all candidates use the same nodes or hosts');
-  const assertion =
-    anomaly === 'assertion' ? recorded.anomalies.find(({ type }) => type === anomaly) : undefined;
+  const assertion = ['assertion', 'failed-command'].includes(anomaly)
+    ? recorded.anomalies.find(({ type }) => type === anomaly)
+    : undefined;
   const trial = new RealTrial(anomaly, {
     setup: request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes)),
     // Different assertions are different failures, although their anomalies have one type.

@@ -37,6 +37,8 @@ export interface Driver {
   exec(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
   /** Runs a command inside a running member's container, like `exec`. It is omitted if members have no containers. */
   execInside?(node: NodeName, argv: readonly string[]): Promise<string>;
+  /** The object whose methods run a test suite in the members, if the cluster has one. */
+  readonly suite?: object | undefined;
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
   link?(from: NodeName, to: NodeName): Promise<Address>;
   readonly proxy?: Links | undefined;
@@ -69,7 +71,10 @@ export type CreateDriver<Options> = (
   emit: Emit,
 ) => Driver | Promise<Driver>;
 
-export interface DriverConfig<Options = unknown> extends Pick<RuntimeOptions, 'links' | 'disks'> {
+export interface DriverConfig<Options = unknown> extends Pick<
+  RuntimeOptions,
+  'links' | 'disks' | 'seed'
+> {
   /** The cluster's directory. */
   readonly dir: string;
   readonly logDir: string;

@@ -59,10 +59,10 @@ export async function openCluster(
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
-  const { name, nodes, basePort, links, disks, regions } = options;
+  const { name, nodes, basePort, links, disks, regions, seed } = options;
   const dir = clusterDir(name);
   const config = {
-    ...{ ...settings, name, dir, nodes, basePort, links, disks, regions },
+    ...{ ...settings, name, dir, nodes, basePort, links, disks, regions, seed },
     ports: settings.layout === undefined ? target.ports : undefined,
     // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),

@@ -7,7 +7,7 @@ import { countRaces } from '../clients/count-races.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { FaultResult, Results } from '../runner/results.ts';
-import type { Features, GroupStatus, RunClass } from './hunt-result.ts';
+import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
 
 export interface FinishedRun {
   readonly plan: Plan;
@@ -41,6 +41,7 @@ export interface CountedRun {
   readonly exposures: number;
   readonly races: number;
   readonly leaderChanges: number | null;
+  readonly reached?: Coverage['reached'];
 }
 
 export type ClassifiedRun = WastedRun | CountedRun;
@@ -72,7 +73,9 @@ export function classifyRun(
   );
   const [fromNs = 0, toNs = Infinity] = [history.nemesis[0]?.time, history.nemesis.at(-1)?.time];
   const lateSuccesses = successes.filter(({ time }) => time >= fromNs && time <= toNs).length;
-  if (verdict.valid === true && lateSuccesses < Math.min(MIN_SUCCESSES, plan.ops / 10))
+  // One command may do the work of a whole run, so the checker of a suite decides whether it made progress.
+  const minimum = plan.suite?.mode === 'commands' ? 0 : Math.min(MIN_SUCCESSES, plan.ops / 10);
+  if (verdict.valid === true && lateSuccesses < minimum)
     return {
       class: 'wasted',
       cause: NO_PROGRESS,
@@ -106,7 +109,13 @@ export function classifyRun(
     exposures: verdict.valid === 'unknown' ? 0 : effective.length,
     races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
+    ...(plan.suite && { reached: countReached(verdict) }),
   };
+}
+
+function countReached({ properties = [] }: Verdict): Record<string, number> {
+  const ofSuite = properties.filter(({ inSuite }) => inSuite !== undefined);
+  return Object.fromEntries(ofSuite.map(({ name, valid }) => [name, Number(valid !== 'unknown')]));
 }
 
 /** Returns the number of leader changes, or of view changes if there is no leader, or null if neither is known. */

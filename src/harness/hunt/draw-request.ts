@@ -8,6 +8,7 @@ import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { KnobSetting } from '../subject.ts';
 import { drawTestRequest } from './draw-test.ts';
+import { drawSuiteRequest } from './draw-suite.ts';
 
 /** Everything that a hunt may vary, as plain data. */
 export interface SearchSpace {
@@ -78,6 +79,8 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
   if (fixed.test !== undefined) return drawTestRequest(source, fixed);
+  if (fixed.suite === true && fixed.address === undefined)
+    return drawSuiteRequest(source, fixed, space.workloads[0]?.modes[0]?.faults ?? []);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
   const settings = applyKnobs(drawKnobs(source.split('knobs'), space), fixed);

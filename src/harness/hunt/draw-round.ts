@@ -39,8 +39,7 @@ const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 /** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
-  if (space.simulated || fixed.test !== undefined || fixed.nemesis?.includes('none') === false)
-    return [];
+  if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
   const contended = [...modes.keys()].flatMap((mode) => {
@@ -97,13 +96,18 @@ function listBasicRounds(
   return [...shared, ...alone, ...(knobs.length > 0 ? draw(defaults, REPEATED_CRASHES) : [])];
 }
 
+/** The ending of a suite needs a run that is neither shared nor cut short by adaptive faults. */
+function hasSingleRuns({ simulated, fixed }: SearchSpace): boolean {
+  return simulated || fixed.test !== undefined || fixed.suite === true;
+}
+
 function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boolean {
   return words.every((word) => faults.includes(word.replace(/:.*/, '')));
 }
 
 /** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
 export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
-  if (space.simulated || space.fixed.test !== undefined) return [drawRequest(seed, space)];
+  if (hasSingleRuns(space)) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
   const cluster = previous === undefined ? space : onCluster(space, previous);
   const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);

@@ -131,6 +131,8 @@ export interface Coverage {
   readonly needsFaults?: boolean;
   /** The number of leader or view changes, or null if the system reports neither. */
   readonly leaderChanges: number | null;
+  /** For each assertion and command of a test suite, the number of runs that reached or completed it. */
+  readonly reached?: Readonly<Record<string, number>>;
   /** The number of wasted runs by cause. */
   readonly wasted: Readonly<Record<string, number>>;
   /** What was not tested, such as `workload lock` or `fault power`, with the reason. */

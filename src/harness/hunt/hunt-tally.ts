@@ -62,6 +62,7 @@ export function tallyRun(
       exposures,
       races,
       leaderChanges,
+      ...given({ reached: run.reached }),
     },
   };
 }
@@ -136,6 +137,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     ...given({ needsFaults: a.needsFaults ?? b.needsFaults }),
     leaderChanges:
       a.leaderChanges === null ? b.leaderChanges : a.leaderChanges + (b.leaderChanges ?? 0),
+    ...((a.reached ?? b.reached) && { reached: addCounts(a.reached ?? {}, b.reached ?? {}) }),
     wasted: addCounts(a.wasted, b.wasted),
     skipped: [...a.skipped, ...b.skipped.filter((each) => !isListed(each))],
   };

@@ -19,6 +19,7 @@ import { loadWorkload, WORKLOADS } from '../plan/user-modules.ts';
 import { canCheck } from '../runner/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
 import type { Skipped } from './hunt-result.ts';
+import { findSuiteMode } from '../plan/plan-suite.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -34,7 +35,8 @@ type SurveyedMode = ModeChoice & {
 /** Throws a `UserError` if no workload can check the system. */
 export async function surveySystem(setup: TestSetup): Promise<Survey> {
   const { context, isolatesRuns } = setup;
-  if (context.test !== undefined) return surveyTest(setup.request, context);
+  if (context.test !== undefined || findSuiteMode(setup.request) === 'commands')
+    return surveyTest(setup.request, context);
   const { checkers, model, workload: named } = setup.request;
   // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
   const request = {
@@ -86,7 +88,7 @@ export async function surveySystem(setup: TestSetup): Promise<Survey> {
   };
 }
 
-/** A test file is its only workload, and chooses its own faults. */
+/** A test file or a suite is the only workload, and has its own default faults. */
 function surveyTest(request: PlanRequest, context: PlanContext): Survey {
   const { name, mix } = context.workload;
   const faults = [...new Set(makePlan(request, 0, context).faults.map(({ kind }) => kind))];

@@ -22,6 +22,8 @@ export interface NodeGroups {
   readonly data?: readonly NodeName[];
   /** For a test file, the services of the application itself, as opposed to its dependencies. */
   readonly application?: readonly NodeName[];
+  /** For a test suite, the words of each service's label that excludes it from faults. */
+  readonly exclusions?: Readonly<Record<NodeName, readonly string[]>>;
   /** This is present if the nodes are pods. */
   readonly kubernetes?: {
     /** Whether the pods were already running, so that they and their data outlive the run. */

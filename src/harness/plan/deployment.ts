@@ -24,6 +24,7 @@ import { observeGroups } from './observe-groups.ts';
 import type { Plan } from './plan.ts';
 import { isOnKubernetes, type PlanRequest } from './plan-request.ts';
 import type { Subject } from '../subject.ts';
+import { COMMANDS_NODE } from './plan-suite.ts';
 
 export interface OpenOptions {
   /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
@@ -152,7 +153,7 @@ async function deployLayout(
   const { endpoints, ...services } = layout;
   return {
     ...(await deployOn(runtime, target, listNodes(layout))),
-    nodes: endpoints.map(({ name }) => name),
+    nodes: endpoints.length === 0 ? [COMMANDS_NODE] : endpoints.map(({ name }) => name),
     services: { ...services, copied },
   };
 }
@@ -181,6 +182,7 @@ async function deployOn(
         basePort: undefined,
         links: 'proxy',
         regions: plan.regions,
+        seed: plan.seed,
         logDir,
         disks: disks ?? neededDisks(plan, runTarget),
         upgrade,

@@ -42,6 +42,8 @@ import {
   TEST_OPS_PER_SECOND,
 } from './plan-test.ts';
 import { parseDuration } from '../test-file/define-test.ts';
+import { applyExclusions } from '../roles/suite-roles.ts';
+import { planSuite, withSuiteDefaults } from './plan-suite.ts';
 
 const DEFAULT_NODES = 5;
 const DEFAULT_CLIENTS = 5;
@@ -73,7 +75,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const { subject, regions } = context;
   const defaults = { ...subject.target.defaults, ...context.workload.defaults };
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
-  const request = withBugDefaults(withoutSecrets(rawRequest), bugs);
+  const request = withSuiteDefaults(withBugDefaults(withoutSecrets(rawRequest), bugs));
   const nodes =
     context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
   const scale = requirePositive(
@@ -84,7 +86,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const isTest = context.test !== undefined;
   const testNemesis = planTestNemesis(request, context, nodes, random(seed));
   const nemesis = testNemesis ?? planNemesis(request, bugs, context, nodes, count, random(seed));
-  const drawn = nemesis.schedule.faults;
+  const drawn = applyExclusions(nemesis.schedule.faults, context.services?.exclusions);
+  const suite = planSuite(request, planFailover(request, context));
   const { upgrade } = context;
   const hasPods = context.services?.kubernetes !== undefined;
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
@@ -93,6 +96,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
   const faults = untilHealed && hasPods && !isTimed ? separateFaults(drawn) : drawn;
   const isOpenEnded = upgrade !== undefined || untilHealed;
+  const isTimeBound = (isTest || suite?.mode === 'commands') && request.timeLimitS !== undefined;
   // The steps of an upgrade have no fixed times to which bursts could be tied.
   const testRate = faults.length > 0 ? TEST_OPS_PER_SECOND : FAULTLESS_TEST_OPS_PER_SECOND;
   const steadyRate = isTest ? testRate : isOpenEnded ? OPS_PER_SECOND : undefined;
@@ -127,7 +131,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ revision: subject.revision }),
     ...expectations,
     ...(request.objects && { objects: listObjectFlags(request.objects) }),
-    checks: listChecks(expectations, workload),
+    checks: listChecks({ ...expectations, suite }, workload),
     ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
@@ -137,6 +141,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       exact: context.exact,
       hosts,
       flags: planFlags(request),
+      suite,
       services: context.services,
     }),
     nodes,
@@ -172,7 +177,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     },
     // The load of an upgrade ends with its schedule.
     ops:
-      (isOpenEnded || (isTest && request.timeLimitS !== undefined)) && request.ops === undefined
+      (isOpenEnded || isTimeBound) && request.ops === undefined
         ? UNLIMITED_OPS
         : planOps(
             request,
@@ -240,6 +245,7 @@ function planClientTimeout(request: PlanRequest, context: PlanContext): number {
 function planFlags(request: PlanRequest): Plan['flags'] {
   const { address, compose, profiles, setup, allowOutbound, aim, spare, dockerHost } = request;
   const { kubernetes, context, namespace, selector, agentImage } = request;
+  const { suite, template, assertions } = request;
   if ((compose ?? context) === undefined && !isUrl(address)) return undefined;
   return {
     ...(isUrl(address) ? toStoredFlags({ ...request, address }) : { address }),
@@ -253,6 +259,9 @@ function planFlags(request: PlanRequest): Plan['flags'] {
       aim,
       spare,
       dockerHost,
+      suite,
+      template,
+      assertions,
     }),
   };
 }

@@ -11,6 +11,7 @@ import type { Regions } from '../regions/regions.ts';
 import type { Upgrade } from '../target.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
+import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 
 export interface Plan {
   readonly format: 'hermes-plan/1';
@@ -71,7 +72,16 @@ export interface Plan {
     | 'aim'
     | 'spare'
     | 'dockerHost'
+    | 'suite'
+    | 'template'
+    | 'assertions'
   >;
+  /** The settings of a test suite. Its ending starts `recoveryMs` after the services have recovered from the faults. */
+  readonly suite?: {
+    readonly mode: SuiteMode;
+    readonly timeoutMs: number;
+    readonly recoveryMs: number;
+  };
   /** The services of a Compose project, and the host paths that they see a copy of. */
   readonly services?: NodeGroups & {
     readonly jobs: readonly string[];

@@ -11,12 +11,15 @@ import { isOnKubernetes, type PlanRequest, withoutSecrets } from './plan-request
 import { usedOperations } from './plan-workload.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
+import { findSuiteMode, SUITE_TARGET } from './plan-suite.ts';
 
 /** The `--target` names that select the built-in store. `replica` occurs in older plans. */
 const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
 
 export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   const { system, protocol, client, address } = request;
+  if (findSuiteMode(request) === 'commands')
+    return wrapTarget({ value: SUITE_TARGET, module: undefined }, request);
   if (system !== undefined && !BUILT_IN_STORE.includes(system))
     return wrapTarget(await loadTarget(system, request.objects), request);
   rejectServerFlags(request);

@@ -7,12 +7,15 @@ import { type LoadedWorkload, loadWorkload, WORKLOADS } from './user-modules.ts'
 import { applyCheckFlags } from './workload-checks.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 import type { Subject } from '../subject.ts';
+import { SUITE_WORKLOAD } from '../suite/suite-workload.ts';
+import { findSuiteMode } from './plan-suite.ts';
 
 /** Returns the workload of a run, with the checks that the request selects. */
 export async function resolveWorkload(
   request: PlanRequest,
   subject: Subject,
 ): Promise<LoadedWorkload> {
+  if (findSuiteMode(request) === 'commands') return { value: SUITE_WORKLOAD, module: undefined };
   return applyCheckFlags(await selectWorkload(request, subject), request);
 }
 

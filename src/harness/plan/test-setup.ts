@@ -32,6 +32,7 @@ import type { Subject } from '../subject.ts';
 import { listNodes } from '../nemesis/groups.ts';
 import { type LoadedTest, loadTest } from '../test-file/load-test.ts';
 import { resolveTestSubject, resolveTestWorkload } from '../test-file/resolve-test.ts';
+import { findSuiteMode, rejectSuiteConflicts } from './plan-suite.ts';
 
 export interface TestSetup {
   readonly request: PlanRequest;
@@ -53,6 +54,7 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
     request.setup,
     ...(request.args ?? []),
   ]);
+  rejectSuiteConflicts(request);
   const build = await buildInfo();
   const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
   const test =
@@ -115,6 +117,8 @@ async function createSetup(
       subject.isolatesRuns === true &&
       starter !== undefined &&
       client === undefined &&
+      // A process reports each assertion only once.
+      findSuiteMode(request) === undefined &&
       !deployment.services?.kubernetes?.existing,
     async derive(other) {
       const derived = await resolveWithCluster(other, clusterFlags);
@@ -148,8 +152,14 @@ async function createSetup(
         plan.client === undefined
           ? runTarget
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
-      const open = (target: Target): Promise<System> =>
-        deployment.open(plan, target, { ...options, run, sharedWith, upgrade: replacement });
+      const open = async (target: Target): Promise<System> => {
+        const settings = { ...options, run, sharedWith, upgrade: replacement };
+        const system = await deployment.open(plan, target, settings);
+        const { suite } = plan;
+        if (suite === undefined) return system;
+        const { attachSuite } = await import('../suite/open-suite.ts');
+        return attachSuite(system, { ...plan, suite }, settings);
+      };
       if (test !== undefined) {
         const { openWithTest } = await import('../test-file/open-test.ts');
         const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);

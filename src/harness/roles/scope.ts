@@ -11,6 +11,7 @@ export interface FaultScope {
   readonly groups?: readonly string[] | undefined;
   /** If a test file is given, the subject is an application rather than a store. */
   readonly test?: string | undefined;
+  readonly suite?: boolean | undefined;
 }
 
 /**
@@ -58,6 +59,7 @@ export function applyScope(
     reasons: Object.fromEntries(reasons),
     data: inferred.data ?? [],
     ...(inferred.application && { application: inferred.application }),
+    ...(inferred.exclusions && { exclusions: inferred.exclusions }),
     ...(inferred.kubernetes && { kubernetes: inferred.kubernetes }),
   };
 }

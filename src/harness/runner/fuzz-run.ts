@@ -41,6 +41,7 @@ import { makeResults, type Results } from './results.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { listWarnings } from '../plan/plan-warnings.ts';
+import { withoutClients } from '../roles/suite-roles.ts';
 
 export interface FuzzRunOptions extends StopSignals {
   readonly store: string;
@@ -120,7 +121,8 @@ export async function fuzzRun(
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   await writePlan(directory, plan);
   const warnings = collectWarnings(plan, setup);
-  observer.onPlan?.(plan, directory, warnings);
+  // The faults of a suite are planned again once its clients are known, so its warnings appear only with the verdict.
+  observer.onPlan?.(plan, directory, plan.flags?.suite ? [] : warnings);
   const startupSignal = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
   // A simulated node writes the virtual time into each line itself, and a guest watches its own logs.
@@ -139,7 +141,7 @@ export async function fuzzRun(
       onPhase: (phase) => observer.onPhase?.(phase),
       signal: startupSignal,
     });
-    const planned = options.plan === undefined ? await replan(started) : started;
+    const planned = options.plan === undefined ? await replan(started, system) : started;
     return await conclude(await recordRun(system, planned), planned, system);
   } catch (error) {
     await (options.shared?.release() ?? system?.stop());
@@ -163,18 +165,24 @@ function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
   return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
 }
 
-/** Plans the faults again if the started cluster has other groups than its files suggested. */
-async function replan(run: Run): Promise<Run> {
+/** Plans the faults again if the services of the started cluster have other roles than its files suggested. */
+async function replan(run: Run, { suite }: System): Promise<Run> {
   const { request, context, observeGroups } = run.setup;
-  const groups = run.plan.faults.length === 0 ? undefined : await observeGroups?.(run.name);
-  if (groups === undefined || context.services === undefined) return run;
-  const plan = makePlan(request, run.plan.seed, {
-    ...context,
-    services: { ...context.services, groups },
-  });
+  if (run.plan.faults.length === 0 || context.services === undefined) return run;
+  const groups = await observeGroups?.(run.name);
+  const clients = request.aim === undefined ? (suite?.clients ?? []) : [];
+  const regrouped = groups === undefined ? context.services : { ...context.services, groups };
+  const services = withoutClients(regrouped, clients);
+  if (services === context.services) return run;
+  const plan = makePlan(request, run.plan.seed, { ...context, services });
   await writePlan(run.directory, plan);
-  const change = `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`;
-  return { ...run, plan, warnings: [change, ...collectWarnings(plan, run.setup)] };
+  const changes = [
+    groups &&
+      `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`,
+    services !== regrouped &&
+      `the clients of the suite (${clients.join(', ')}) lose links, but get no other faults unless --aim names them`,
+  ].filter((change) => typeof change === 'string');
+  return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, run.setup)] };
 }
 
 /** Checks a recording, stops its system and writes the results. A guest has already stopped its own system. */

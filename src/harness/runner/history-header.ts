@@ -12,8 +12,13 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import { copySorted } from '../../base/json.ts';
 import type { Plan } from '../plan/plan.ts';
+import { SUITE } from '../../checkers/suite/suite-events.ts';
 
-type Expectations = Pick<Plan, 'mode' | 'expect' | 'checkFlags'>;
+type Expectations = Pick<Plan, 'mode' | 'expect' | 'checkFlags'> & {
+  readonly suite?: Plan['suite'];
+};
+
+type Checks = Pick<HistoryHeader, 'checks' | 'consistencyModels'>;
 
 /** The checkers that fail on stale reads, and that therefore run only if the consistency mode promises them. */
 const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
@@ -22,14 +27,20 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
   'counter',
 ]);
 
+function selectChecks(plan: Expectations, workload: Workload): Checks {
+  const selected = selectWorkloadChecks(plan, workload);
+  if (plan.suite === undefined) return selected;
+  return { ...selected, checks: [...(selected.checks ?? []), SUITE] };
+}
+
 /**
  * Returns the workload's checks. A mode that is weaker than linearizability is checked only for what it promises:
  * consistency models for transactions, and checkers for single operations.
  */
-function selectChecks(
+function selectWorkloadChecks(
   { mode, expect, checkFlags }: Expectations,
   { checks: declared, needs, model }: Workload,
-): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
+): Checks {
   const checks = declared.map(toHeaderName);
   const expected = expect ?? mode?.promises;
   if (expected === undefined) return { checks };
@@ -111,6 +122,7 @@ export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader,
     ...given({ model: model && toHeaderName(model), initial: copySorted(initial), elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),
+    ...(plan.suite && { [SUITE]: plan.suite.mode }),
     seed: plan.seed,
     nodes: plan.nodes,
   };

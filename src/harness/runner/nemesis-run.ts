@@ -42,7 +42,7 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
    * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
    */
   waits: 'trigger' | 'idle' | undefined;
-  /** Whether the fault started late, because running pods were still recovering. */
+  /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
   postponed: boolean;
   cutShort: boolean;
   /** Whether the next fault in the sequence has been scheduled. */
@@ -95,6 +95,10 @@ function initialState(fault: Fault): FaultState {
   };
 }
 
+function isActive({ state }: FaultState): boolean {
+  return state !== 'planned' && state !== 'off';
+}
+
 export class NemesisRun {
   readonly #options: NemesisRunOptions;
   readonly #entries: FaultState[];
@@ -103,6 +107,8 @@ export class NemesisRun {
   readonly #outlivesRun: boolean;
   #startNs = 0;
   #stopped = false;
+  /** The number of current suspensions. It is undefined until the first one. */
+  #suspensions: number | undefined;
   #done = false;
   /** Whether the ineffective kinds have already been retried. */
   #retried: boolean;
@@ -188,6 +194,19 @@ export class NemesisRun {
       if (entry.state === 'on') this.#end(entry);
     }
     this.#checkDone();
+  }
+
+  /** Heals the active faults, and postpones the others until the returned function is called. */
+  suspend(): () => void {
+    this.#suspensions = (this.#suspensions ?? 0) + 1;
+    for (const entry of this.#entries.filter(isActive)) {
+      entry.cutShort = true;
+      this.#end(entry);
+    }
+    return () => {
+      this.#suspensions = (this.#suspensions ?? 1) - 1;
+      this.#beginWaiting();
+    };
   }
 
   /** Stops injecting, healing and reporting, because the system no longer exists. */
@@ -276,13 +295,24 @@ export class NemesisRun {
    * data, which the schedule was built to prevent. Sequences are meant to overlap.
    */
   #beginIfIdle(entry: FaultState): void {
-    const isIdle = this.#entries.every(({ state }) => state === 'planned' || state === 'off');
-    if (isIdle || entry.fault.sequence !== undefined) this.#begin(entry);
+    if (!this.#entries.some(isActive) || entry.fault.sequence !== undefined) this.#begin(entry);
+  }
+
+  #beginWaiting(): void {
+    const next = this.#entries.find(({ waits }) => waits === 'idle');
+    if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
+  }
+
+  /** After a suspension the faults are off schedule, so they no longer overlap. */
+  #mustPostpone(): boolean {
+    if (this.#suspensions !== undefined)
+      return this.#suspensions > 0 || this.#entries.some(isActive);
+    return this.#outlivesRun && this.#entries.some(({ state }) => state === 'stopping');
   }
 
   #begin(entry: FaultState): void {
     if (entry.state !== 'planned') return;
-    if (this.#outlivesRun && this.#entries.some(({ state }) => state === 'stopping')) {
+    if (this.#mustPostpone()) {
       entry.waits = 'idle';
       entry.postponed = true;
       return;
@@ -338,8 +368,7 @@ export class NemesisRun {
         return this.stop();
       }
       this.#continueSequence(entry);
-      const next = this.#entries.find(({ waits }) => waits === 'idle');
-      if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
+      this.#beginWaiting();
       this.#checkDone();
     });
   }

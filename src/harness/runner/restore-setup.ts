@@ -25,6 +25,7 @@ export type SetupPlan = Pick<
   | 'services'
   | 'exact'
   | 'checkFlags'
+  | 'suite'
 > & {
   readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module' | 'isTest'>>;
 };
@@ -39,8 +40,11 @@ export async function restoreSetup(
   yes?: boolean,
 ): Promise<TestSetup> {
   // A URL selects the client, and a running Compose project remembers its own.
+  const isSuite = plan.suite?.mode === 'commands';
   const hasClient =
-    isUrl(plan.flags?.address) || (plan.services !== undefined && plan.flags === undefined);
+    isSuite ||
+    isUrl(plan.flags?.address) ||
+    (plan.services !== undefined && plan.flags === undefined);
   const builtIn = hasClient ? undefined : builtInSystem(plan);
   const needsNoTarget =
     hasClient ||
@@ -59,6 +63,7 @@ export async function restoreSetup(
     bugs: plan.bugs,
     nodes: plan.nodes.length,
     [plan.workload?.isTest ? 'test' : 'workload']: plan.workload?.module ?? plan.workload?.name,
+    ...(isSuite && { workload: undefined }),
     system: system ?? plan.target?.path ?? builtIn,
     [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,

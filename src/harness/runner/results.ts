@@ -27,6 +27,7 @@ import {
 } from '../../checkers/analyze/verdict-document.ts';
 import type { UpdateCounts } from './count-updates.ts';
 import { measureFaultMs } from './weak-run.ts';
+import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 
 export interface FaultResult
   extends
@@ -82,6 +83,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly workload: string;
   /** Set if the workload is a test file. */
   readonly isTest?: true;
+  /** How a test suite took part in the run. */
+  readonly suite?: SuiteMode;
   readonly clients: number;
   readonly durationMs: number;
   /** Whether the user stopped the run early. */
@@ -170,7 +173,7 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
     seed: plan.seed,
     workload: plan.workload.name,
-    ...given({ isTest: plan.workload.isTest }),
+    ...given({ isTest: plan.workload.isTest, suite: plan.suite?.mode }),
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
     protocol: plan.protocol,

@@ -43,6 +43,7 @@ export type Phase =
   | 'observing'
   | 'writing'
   | 'comparing'
+  | 'ending'
   | 'done';
 
 /** A snapshot of a run in progress, which views poll. */
@@ -61,7 +62,7 @@ export interface Progress {
 export interface RunRecord {
   readonly faults: readonly FaultRecord[];
   readonly tally: Tally;
-  /** It is absent if the guest that performed the run was lost. */
+  /** It is absent if the guest that performed the run was lost, or if the operations are the commands of a suite. */
   readonly updates?: UpdateCounts;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number | undefined;

@@ -89,7 +89,10 @@ export function decideRunVerdict(
       : [internalAnomaly(run.broken)]),
     ...(options.outage === undefined ? [] : [options.outage]),
   ];
-  if (anomalies.length > 0) return { ...common, valid: false, anomalies };
+  // A crash makes the commands of a suite fail too, so it is reported before them.
+  const rank = ({ type }: Anomaly): number => Number(type === 'failed-command');
+  if (anomalies.length > 0)
+    return { ...common, valid: false, anomalies: anomalies.toSorted((a, b) => rank(a) - rank(b)) };
   if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };
   const dataLoss = allLost(run);
   const stuck =

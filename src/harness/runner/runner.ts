@@ -52,6 +52,8 @@ import { countUpdates } from './count-updates.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Observer } from './observer.ts';
+import type { SuiteControls } from './running-suite.ts';
+import { withCommands } from '../suite/suite-workload.ts';
 
 export interface RunnerOptions {
   readonly plan: Plan;
@@ -125,13 +127,15 @@ export class Runner {
   #observer: Observer | undefined;
   #clientBug: Error | undefined;
   #stopping = false;
+  /** Whether the run was stopped because of a failure in its suite. */
+  #hasSuiteFailed = false;
   #end: ((runRecord: RunRecord) => void) | undefined;
 
   constructor(options: RunnerOptions) {
     const { plan, system, recorder } = options;
     const workload =
       (plan.workload.module ?? plan.workload.isTest) === undefined
-        ? options.workload
+        ? withCommands(options.workload, system.suite?.next)
         : guardWorkload(options.workload, (error) => this.#abort(error));
     this.#options = { ...options, workload };
     this.#leader = new LeaderPoll(system);
@@ -167,10 +171,7 @@ export class Runner {
       pacing: plan.clients.pacing,
       races: plan.clients.races,
       colliding: plan.clients.colliding,
-      isFaulty: () =>
-        this.#nemesis.records.some(
-          ({ startNs, stopNs }) => startNs !== undefined && stopNs === undefined,
-        ),
+      isFaulty: () => this.#isFaulty(),
       faults: plan.faults,
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
@@ -258,9 +259,39 @@ export class Runner {
     this.#sampleAll();
     this.#observer = this.#createObserver();
     if (plan.faults.length > 0 && this.#nemesis.isFollower !== true) this.#leader.start();
+    system.suite?.start(this.#createSuiteControls());
     this.#clients.start();
     this.#nemesis.start();
     system.at(clock.systemNs(plan.timeLimitMs * MS), () => this.#stopWork());
+  }
+
+  #isFaulty(): boolean {
+    return this.#nemesis.records.some(
+      ({ startNs, stopNs }) => startNs !== undefined && stopNs === undefined,
+    );
+  }
+
+  #createSuiteControls(): SuiteControls {
+    const { recorder, clock, stopOnViolation } = this.#options;
+    return {
+      recorder,
+      nowNs: () => clock.nowNs(),
+      // After a crash, the remaining commands would fail only because of it.
+      isHurried: () =>
+        this.#interrupted ||
+        this.#hasSuiteFailed ||
+        this.#violation?.stopped === true ||
+        this.#crashes.length > 0,
+      firstFaultNs: () => recorder.history.nemesis[0]?.time,
+      isFaulty: () => this.#isFaulty(),
+      suspendFaults: () => this.#nemesis.suspend?.() ?? (() => {}),
+      stop: () => this.#stopWork(),
+      onFailure: () => {
+        this.#hasSuiteFailed = stopOnViolation === true;
+        if (this.#hasSuiteFailed) this.#stopWork();
+      },
+      note: (text) => this.#notes.push(text),
+    };
   }
 
   #createObserver(): Observer | undefined {
@@ -333,6 +364,9 @@ export class Runner {
     this.#stopping = true;
     this.#clients.stop();
     this.#nemesis.stop();
+    system.suite?.stop();
+    // A suite ends its commands itself, in its own time.
+    if (system.suite?.next !== undefined) return this.#healWhenDone();
     const lingerNs = plan.clients.timeoutMs * MS + LINGER_NS;
     system.at(system.nowNs() + lingerNs, () => this.#healAfterInjections(INJECTION_NS));
   }
@@ -348,7 +382,8 @@ export class Runner {
   }
 
   #healWhenDone(): void {
-    if (this.#clientsDone && this.#nemesisDone) this.#heal();
+    const hasLoad = this.#options.system.suite?.isSelfDriven === true && !this.#stopping;
+    if (this.#clientsDone && this.#nemesisDone && !hasLoad) this.#heal();
   }
 
   #enter(phase: Phase): void {
@@ -361,6 +396,7 @@ export class Runner {
     this.#enter('healing');
     this.#clients.close();
     const { system } = this.#options;
+    system.suite?.stop();
     system.at(system.nowNs() + SETTLE_NS, () => this.#startFinalPhases());
   }
 
@@ -387,9 +423,17 @@ export class Runner {
       enter: (phase) => this.#enter(phase),
       recordStatus: (node, status) => this.#recordStatus(node, status),
       note: (text) => this.#notes.push(text),
-      finish: (notServed) => this.#finish(notServed),
+      finish: (notServed) => this.#endSuite(() => this.#finish(notServed)),
     });
     this.#finalPhases.start();
+  }
+
+  /** The ending of a suite may destroy data, so it follows the final reads. */
+  #endSuite(done: () => void): void {
+    const { suite } = this.#options.system;
+    if (suite === undefined || this.#phase === 'done') return done();
+    this.#enter('ending');
+    suite.conclude(done);
   }
 
   #finish(notServed: readonly FailedRead[]): void {
@@ -398,10 +442,13 @@ export class Runner {
     this.#leader.stop();
     this.#observer?.close();
     const { system, recorder, workload } = this.#options;
+    system.suite?.close();
     const record: RunRecord = {
       faults: this.#nemesis.records,
       tally: this.#tally,
-      updates: countUpdates(recorder.history.events, workload),
+      ...(system.suite?.next === undefined && {
+        updates: countUpdates(recorder.history.events, workload),
+      }),
       leaderChanges: countReportedChanges(this.#changes) ?? this.#leader.changes,
       notRecovered: this.#finalPhases?.notRecovered ?? [],
       notServed,

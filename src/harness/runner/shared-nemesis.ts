@@ -10,6 +10,8 @@ export interface RunNemesis extends Pick<
 > {
   /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
   ready?(): Promise<void>;
+  /** Only a run that has the cluster to itself can suspend the faults. */
+  suspend?: NemesisRun['suspend'];
   /** Whether another run observes the cluster on behalf of this one. */
   readonly isFollower?: boolean;
 }

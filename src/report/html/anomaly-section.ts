@@ -19,6 +19,7 @@ import { describeStates, walkSection } from './walk-section.ts';
 import { type Window, type WindowOperation, selectWindow } from './window.ts';
 import { type WindowContext, windowFigure, windowLegend, windowScale } from './window-figure.ts';
 import { assertionLines } from '../assertion-text.ts';
+import { suiteFailureLines } from '../suite-text.ts';
 
 /** The number of anomalies shown in full. The rest get one line each. */
 const MAX_DETAILED = 8;
@@ -66,7 +67,11 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const totalOperations = detail['of'];
   const chart = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);
-  const violation = [...violationLines(anomaly), ...assertionLines(anomaly)];
+  const violation = [
+    ...violationLines(anomaly),
+    ...suiteFailureLines(anomaly),
+    ...assertionLines(anomaly),
+  ];
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
     ${isNonlinearizable(anomaly) && anomaly.form !== undefined && html`<p>Anomaly: <b>${anomaly.form}</b></p>`}

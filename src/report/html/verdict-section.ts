@@ -8,7 +8,7 @@ import type { Results } from '../../harness/runner/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
-import { type Line, withText } from '../text.ts';
+import { labelRows, type Line, withText } from '../text.ts';
 import {
   leadersText,
   logRows,
@@ -17,7 +17,6 @@ import {
   describeOutage,
   describeUpdates,
   describeUpgrade,
-  labelRows,
   listReactions,
 } from '../run-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
@@ -28,6 +27,7 @@ import type { ReportInput } from './report-input.ts';
 import { runLinks } from './run-links.ts';
 import { listServiceFaults } from '../service-faults.ts';
 import { isAssertion } from '../assertion-text.ts';
+import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {
@@ -117,6 +117,8 @@ function explainVerdict(verdict: VerdictDocument): string {
     return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
   if (verdict.anomalies[0]?.type === 'invariant-violation')
     return 'The transactions violated one of their invariants, which the isolation level may well allow.';
+  if (verdict.anomalies[0] !== undefined && findSuiteDetail(verdict.anomalies[0]) !== undefined)
+    return 'A program inside the services reported that one of its own checks failed.';
   if (verdict.anomalies[0]?.type === 'assertion')
     return 'The state of a key contradicts what the test requires of the actions on it.';
   if (valid === false)
@@ -125,6 +127,8 @@ function explainVerdict(verdict: VerdictDocument): string {
     return 'No violation was found, but the checker could not prove that there is none.';
   if (weak === true)
     return `No violation was found, but the test was weak: ${explainWeakness(verdict)}.`;
+  if (verdict.properties?.some(({ inSuite }) => inSuite) === true)
+    return `No violation was found, but ${SUITE_CAVEAT}.`;
   if (verdict.properties?.some(isAssertion) === true)
     return 'Every assertion held, and each was able to reject an altered copy of what was observed.';
   return consistency !== undefined || onlyProperties === true || ops === 0

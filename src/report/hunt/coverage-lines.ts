@@ -1,9 +1,10 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
 import type { FeatureKind, HuntResult } from '../../harness/hunt/hunt-result.ts';
-import { describeRaces, labelRows } from '../run-text.ts';
-import { type Line, withText } from '../text.ts';
+import { describeRaces } from '../run-text.ts';
+import { labelRows, type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';
+import { SUITE_CAVEAT } from '../suite-text.ts';
 
 /** The number of entries of a list that are shown without `--verbose`. */
 const MAX_ENTRIES = 6;
@@ -18,7 +19,9 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     leaderChanges,
     wasted,
     skipped,
+    reached,
   } = result.coverage;
+  const unreached = Object.keys(reached ?? {}).filter((name) => reached?.[name] === 0);
   const abbreviate = (entries: readonly string[]): readonly string[] =>
     verbose || entries.length <= MAX_ENTRIES + 1
       ? entries
@@ -61,8 +64,14 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
       'leaders',
       leaderChanges === null ? undefined : plural(leaderChanges, 'leader or view change'),
     ],
+    ['suite', reached && describeReached(Object.keys(reached).length, unreached.length)],
+    ...labelRows('not reached', abbreviate(unreached)),
     ...labelRows('skipped', abbreviate(skippedRows)),
   ]);
+}
+
+function describeReached(total: number, unreached: number): string {
+  return `${count(total - unreached)} of ${count(total)} assertions and commands were reached; ${SUITE_CAVEAT}`;
 }
 
 function mostFrequentFirst(counts: Readonly<Record<string, number>>): [string, number][] {

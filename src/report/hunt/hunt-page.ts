@@ -8,7 +8,7 @@ import { type Html, html, type Part } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';
 import { formatRunDate } from '../html/verdict-section.ts';
-import { labelRows } from '../run-text.ts';
+import { labelRows } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { formatElapsed } from './elapsed.ts';

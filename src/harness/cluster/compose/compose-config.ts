@@ -17,5 +17,7 @@ export interface ComposeConfig {
   readonly allowOutbound: boolean;
   /** The shell command of `--setup`, which runs in `cwd`. */
   readonly setup: string | undefined;
+  /** Whether the services get the files and variables through which they report assertions. */
+  readonly hasSuite?: boolean;
   readonly cwd: string;
 }

@@ -27,6 +27,7 @@ export interface ComposeSettings extends FaultScope, DryRun {
   readonly compose: readonly string[];
   readonly address?: string | undefined;
   readonly profiles?: readonly string[] | undefined;
+  readonly assertions?: boolean | undefined;
   readonly setup?: string | undefined;
   readonly allowOutbound?: boolean | undefined;
   readonly dockerHost?: string | undefined;
@@ -55,13 +56,14 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
   const [, socket] = /^unix:\/\/(.+)$/.exec(engine.address.url) ?? [];
   rejectUnsupported(original, { socket, resolve: resolveLinks });
   const project = expandReplicas(original);
-  if (settings.address === undefined)
+  if (settings.address === undefined && settings.suite !== true)
     throw new UserError(
       '--compose needs --address, which says where clients connect.',
       `For example: --address 'postgres://app@db*:5432/shop'. The services are: ${Object.keys(project.services).join(', ')}.`,
     );
   const evidence = gatherServiceEvidence(project);
-  const layout = planLayout(project, parseAddressList(settings.address).hosts, settings, evidence);
+  const hosts = settings.address === undefined ? [] : parseAddressList(settings.address).hosts;
+  const layout = planLayout(project, hosts, settings, evidence);
   const findUpgrade = async (_: unknown, to: string): Promise<Upgrade> => {
     const selection = selectUpgraded(project, layout, to);
     return { ...(await inspectUpgrade(engine, to, settings)), ...selection };
@@ -83,6 +85,7 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
         ...{ engine: engine.address, image, command, project, layout, cwd: process.cwd() },
         allowOutbound: settings.allowOutbound === true,
         setup: settings.setup,
+        hasSuite: settings.suite === true || settings.assertions === true,
         secrets: listSecrets(),
       } satisfies ComposeConfig,
     };

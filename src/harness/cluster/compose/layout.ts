@@ -8,6 +8,7 @@ import type { HostPort } from '../../target/address.ts';
 import { gatherServiceEvidence } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
 import { withApplication } from '../../roles/application.ts';
+import { withSuiteRoles } from '../../roles/suite-roles.ts';
 
 export interface Layout extends NodeGroups {
   /** The services that another one waits for to complete. They run once and are not nodes. */
@@ -50,7 +51,10 @@ export function planLayout(
   const members = nodes.flatMap((node) => evidence.filter(({ name }) => name === node));
   const names = endpoints.map(({ name }) => name);
   const roles = inferRoles(members, names);
-  const inferred = scope.test === undefined ? roles : withApplication(roles, members, names);
+  const tested = scope.test === undefined ? roles : withApplication(roles, members, names);
+  const inferred = scope.suite
+    ? withSuiteRoles(tested, (node) => project.services[node]?.labels)
+    : tested;
   return { ...applyScope(inferred, scope, jobs), jobs, endpoints, warnings: warnOfIpv6(project) };
 }
 

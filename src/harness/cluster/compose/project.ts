@@ -21,6 +21,7 @@ export interface Service {
   readonly entrypoint?: readonly string[] | null;
   readonly command?: readonly string[] | null;
   readonly environment?: Readonly<Record<string, string | null>>;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly cap_add?: readonly string[];
   readonly container_name?: string;
   readonly hostname?: string;

@@ -55,7 +55,7 @@ export function createObjectHandler(object: object): Handler {
 
 /** Returns a stub for the object that the peer serves with `createObjectHandler`. `local` overrides its properties. */
 export function createRemote<T>(
-  rpc: () => Rpc,
+  rpc: () => { call(op: string, args: unknown): Promise<unknown> },
   local: object = {},
   path: string[] = [],
 ): Remote<T> {

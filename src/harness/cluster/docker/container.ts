@@ -42,6 +42,9 @@ export abstract class Container {
   #onDie: (code: number) => void = () => {};
   #exitedAt = '0';
   #expected = false;
+  /** The number of signals and changes of state so far, and of the signals that are being sent. */
+  #disturbances = 0;
+  #pendingSignals = 0;
 
   constructor(context: ContainerContext, node: NodeName, name: string) {
     this.context = context;
@@ -53,7 +56,23 @@ export abstract class Container {
   /** Logs the output of the incarnation that has just started, and resolves at its end. `since` is the engine's time. */
   protected abstract follow(since: string): Promise<unknown>;
 
-  async signal(signal: Signal): Promise<boolean> {
+  signal(signal: Signal): Promise<boolean> {
+    this.#disturbances += 1;
+    this.#pendingSignals += 1;
+    return this.#send(signal).finally(() => (this.#pendingSignals -= 1));
+  }
+
+  /**
+   * Returns a function that tells whether the container has been running ever since this call. The engine's events arrive
+   * too late for that, so every signal counts from the moment at which it is requested.
+   */
+  watchDisturbances(): () => boolean {
+    const wasRunning = this.state === 'running' && this.#pendingSignals === 0;
+    const before = this.#disturbances;
+    return () => wasRunning && this.#disturbances === before;
+  }
+
+  async #send(signal: Signal): Promise<boolean> {
     const { engine } = this.context;
     if (this.state === 'down') return false;
     if (signal === 'pause' || signal === 'resume') {
@@ -98,6 +117,7 @@ export abstract class Container {
 
   protected setState(state: ProcessState): void {
     this.state = state;
+    this.#disturbances += 1;
     this.context.emit({ type: 'state', node: this.node, state, pid: this.pid });
   }
 

@@ -10,7 +10,7 @@ import { FaultEngine } from '../../nemesis/engine.ts';
 import type { NodeInfo, SystemEvent, Target } from '../../target.ts';
 import { nameOfSpec, restoreTarget } from '../../target/restore-target.ts';
 import type { TargetSecret } from '../../target/target-spec.ts';
-import { createHandler, type Methods, Rpc } from '../control/rpc.ts';
+import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -133,6 +133,7 @@ export class Supervisor {
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),
+      suite: ({ method, args }) => createObjectHandler(cluster.driver.suite ?? {})(method, args),
       erase: ({ node }) => cluster.erase([node]),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),

@@ -25,6 +25,8 @@ const ENTRIES = [
   'harness/cluster/docker/inside/by-hand',
   'harness/cluster/disk/main',
   'harness/cluster/clock/main',
+  'harness/suite/inside/agent',
+  'harness/suite/inside/terminate',
 ] as const;
 
 /** A stub at the former path of the entry point, which users' copies of an earlier `docker/compose.yaml` still use. */

@@ -1,0 +1,119 @@
+/** Draws the verdict from the recorded commands and assertions of a test suite. */
+import { plural } from '../../base/format.ts';
+import type { History } from '../../history/event.ts';
+import type { PropertyResult, Verdict } from '../verdict.ts';
+import { listFailures } from './failures.ts';
+import {
+  type Doubt,
+  listSuiteEvents,
+  parseCommandKind,
+  runsUnderFaults,
+  SUITE,
+  type SuiteMode,
+  type Timed,
+} from './suite-events.ts';
+
+interface RecordedSuite {
+  readonly mode: SuiteMode;
+  /** The names of the template's commands. */
+  readonly names: readonly string[];
+  readonly commands: readonly Timed<'command'>[];
+  readonly assertions: readonly Timed<'assert'>[];
+}
+
+export function checkSuite(history: History): Verdict {
+  const suite: RecordedSuite = {
+    mode: history.header[SUITE] as SuiteMode,
+    names: listSuiteEvents(history, 'template')[0]?.commands ?? [],
+    commands: listSuiteEvents(history, 'command'),
+    assertions: listSuiteEvents(history, 'assert'),
+  };
+  const base = {
+    checker: SUITE,
+    operations: suite.mode === 'commands' ? suite.commands.length : 0,
+    keys: 0,
+    properties: [...summarizeCommands(suite), ...summarizeAssertions(suite)],
+    onlyProperties: true as const,
+  };
+  const anomalies = listFailures(history);
+  if (anomalies.length > 0) return { ...base, valid: false, anomalies };
+  const doubt =
+    listSuiteEvents(history, 'doubt')[0] ?? findUnstarted(suite) ?? findIdleness(suite, history);
+  if (doubt !== undefined)
+    return { ...base, valid: 'unknown', reason: doubt.reason, why: doubt.why };
+  const weaknesses = listSuiteEvents(history, 'weakness').map(({ why }) => why);
+  if (base.properties.length === 0) weaknesses.push('no service reported an assertion');
+  if (weaknesses.length === 0) return { ...base, valid: true };
+  return { ...base, valid: true, weak: true, weakReason: weaknesses.join('; ') };
+}
+
+function summarizeCommands({ names, commands }: RecordedSuite): PropertyResult[] {
+  return names.map((name) => {
+    const count = (outcome: string): number =>
+      commands.filter((each) => each.name === name && each.outcome === outcome).length;
+    const figures = { ok: count('ok'), failed: count('failed'), interrupted: count('interrupted') };
+    const valid = figures.failed === 0 && (figures.ok > 0 || 'unknown');
+    return { name, valid, demands: 'exits with 0', figures, inSuite: 'command' };
+  });
+}
+
+/** Only the failures are counted, because an SDK reports no more than the first pass of each process. */
+function summarizeAssertions({ assertions }: RecordedSuite): PropertyResult[] {
+  return Array.from(
+    Map.groupBy(assertions, ({ message }) => message),
+    ([name, reports]): PropertyResult => {
+      const violations = reports.filter(({ outcome }) => outcome === 'violated');
+      const failed = violations.length;
+      return {
+        name,
+        valid: failed === 0 && (reports.some(({ outcome }) => outcome === 'held') || 'unknown'),
+        demands: (violations[0] ?? reports[0])?.kind ?? '',
+        figures: failed > 0 ? { failed } : {},
+        inSuite: 'assertion',
+      };
+    },
+  );
+}
+
+function findUnstarted({ commands }: RecordedSuite): Doubt | undefined {
+  const hasSucceeded = new Set(
+    commands.flatMap((each) => (each.outcome === 'ok' ? each.name : [])),
+  );
+  const command = commands.find(
+    ({ name, outcome }) => outcome === 'unstarted' && !hasSucceeded.has(name),
+  );
+  if (command === undefined) return undefined;
+  return {
+    reason: 'no-response',
+    why: `${command.name} could not be started in ${command.service}: ${command.error}. A command must be a binary, or a script with Unix line endings whose first line names an installed interpreter.`,
+  };
+}
+
+/** Returns a doubt if the suite checked nothing once the faults had begun. */
+function findIdleness(suite: RecordedSuite, history: History): Doubt | undefined {
+  const [end] = listSuiteEvents(history, 'end');
+  if (end === undefined)
+    return { reason: 'not-served', why: 'The run ended before the suite did.' };
+  const faultNs = history.nemesis[0]?.time;
+  const period = faultNs === undefined ? '' : ' after the first fault';
+  const nothing = (why: string): Doubt => ({ reason: 'nothing-to-check', why });
+  if (suite.names.some((name) => runsUnderFaults(parseCommandKind(name) ?? 'first'))) {
+    const drivers = suite.commands.filter(({ kind }) => runsUnderFaults(kind));
+    return drivers.some(({ outcome, timeNs }) => outcome === 'ok' && timeNs >= (faultNs ?? 0))
+      ? undefined
+      : nothing(
+          `No driver or anytime_ command completed${period} (${plural(drivers.length, 'run')} in all), so the suite checked too little. A command must exit; if it needs longer, raise --suite-timeout.`,
+        );
+  }
+  const hasEnding = suite.commands.some(({ kind }) => kind !== 'first');
+  if (suite.mode !== 'commands' || hasEnding) return undefined;
+  if (!suite.assertions.some(({ kind }) => kind === 'always' || kind === 'unreachable'))
+    return nothing(
+      'No service has a command in /opt/antithesis/test/v1/TEMPLATE/ or reported an "always" or "unreachable" assertion, so nothing could have failed.',
+    );
+  return end.activeNs >= (faultNs ?? 0)
+    ? undefined
+    : nothing(
+        `The suite has no commands, and its services reported nothing${period}. If its workload starts late, raise --time-limit.`,
+      );
+}
