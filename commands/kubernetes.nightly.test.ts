@@ -504,4 +504,51 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     expect(notes.join()).toMatch(/no further fault was injected.*db-1 as ready/);
     expect(await getReadiness(namespace, 'app=db')).toBe('true false true');
   });
+
+  test('a test file aims its faults at the application, and can run commands in pods', async () => {
+    const server = `const sums = {};
+      require('http').createServer(({ method, url }, response) =>
+        response.end(String((sums[url] = (sums[url] ?? 0) + (method === 'POST'))))).listen(80);`;
+    const labels = { app: 'api' };
+    const metadata = { name: 'api' };
+    const containers = [
+      { name: 'api', image: DEFAULT_AGENT_IMAGE, command: [INSIDE.node, '-e', server] },
+    ];
+    const template = { metadata: { labels }, spec: { containers } };
+    const manifests = [
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata,
+        spec: { selector: labels, ports: [{ port: 80 }] },
+      },
+      {
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata,
+        spec: { selector: { matchLabels: labels }, template },
+      },
+    ].map((object) => `---\n${JSON.stringify(object)}\n`);
+    const run = (faults: string): Promise<Results> => {
+      const file = join(dir, 'sums.hermes.ts');
+      writeFileSync(
+        file,
+        `export default { address: 'http://api:80', ${faults}
+          actions: { add: ({ http, key }) => http.post(key) },
+          observe: ({ http, key }) => http.get(key),
+          always: { 'no addition is lost': ({ ok, state }) => state >= ok.length } };`,
+      );
+      return fuzz(dir, file, manifests.join(''));
+    };
+    // The default faults include a kill, which loses the sums.
+    const lost = await run('');
+    expect(lost, lost.why).toMatchObject({
+      valid: false,
+      anomalies: [{ form: 'no addition is lost' }],
+    });
+    const start = `({ exec }) => exec('api*', ['${INSIDE.node}', '-p', 'os.hostname()'])`;
+    const inspected = await run(`timeLimit: 5, faults: [{ name: 'inspect', start: ${start} }],`);
+    expect(inspected, inspected.why).toMatchObject({ valid: true });
+    expect(inspected.faults[0]?.details?.[0]).toMatch(/^"api-/);
+  });
 });

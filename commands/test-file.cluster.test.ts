@@ -119,7 +119,7 @@ describe.concurrent('the command', () => {
     expect(code).toBe(1);
     expect(unwrap(stdout)).toContain('The nearest fault was "drop writes"');
     expect(isDropping).toBe(false);
-    const [, prefix] = /operations on\s+(\S+)-\d+:/.exec(stdout) as string[];
+    const [, prefix] = /\((\S+)-\d+\):/.exec(stdout) as string[];
     expect([...lists.keys()].filter((key) => key.startsWith(prefix as string))).toEqual([]);
   });
 

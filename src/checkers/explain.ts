@@ -34,6 +34,6 @@ function listEvidence(anomaly: Anomaly): string[] {
     return anomaly.operations.length === 0 ? [] : [`events: ${anomaly.operations.join(', ')}`];
   return [
     ...detail.calls.map((call) => `id ${call.id}, ${formatCall(call).join(': ')}`),
-    `state of ${detail.name}: ${JSON.stringify(detail.state)}`,
+    ...('state' in detail ? [`state of ${detail.name}: ${JSON.stringify(detail.state)}`] : []),
   ].map((line) => truncate(line, MAX_LINE_LENGTH));
 }

@@ -80,7 +80,11 @@ export abstract class HermesCommand extends Command {
     const file = argv[at];
     if (file === undefined) return argv;
     const added = toDefaultArguments(file, await readTestFlags(file), invocation);
-    return this.#addArguments([file, ...argv.toSpliced(at, 1)], file, added);
+    const rest = argv.toSpliced(at, 1);
+    // This default is not written in the file, so no error should attribute it to the file.
+    const isImplicit = (word: string): boolean => word === '--stop-on-violation';
+    const explicit = added.filter((word) => !isImplicit(word));
+    return this.#addArguments([file, ...added.filter(isImplicit), ...rest], file, explicit);
   }
 
   async #withConfig(argv: string[]): Promise<string[]> {

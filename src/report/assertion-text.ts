@@ -42,7 +42,9 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
 export function assertionLines(anomaly: Anomaly): string[] {
   const detail = findAssertionDetail(anomaly);
   if (detail === undefined) return [];
-  const { name, state, observedNs, calls, fault, otherFaults = [] } = detail;
+  const { kind, name, state, observedNs, calls, fault, otherFaults = [] } = detail;
+  const time = `${formatSeconds(observedNs)} s`;
+  const when = kind === 'eventually' ? `from ${time} on` : `at ${time}`;
   const omitted = anomaly.operations.length - calls.length;
   const faults = [
     ...(fault === undefined ? [] : [describeNearest(fault, calls)]),
@@ -54,13 +56,13 @@ export function assertionLines(anomaly: Anomaly): string[] {
   const block = (lines: readonly string[]): string[] =>
     lines.map((line) => `    ${line}`.trimEnd());
   return [
-    ...paragraph(`${anomaly.why} These are the operations on ${name}:`),
+    ...paragraph(`${anomaly.why} These are the operations on key ${anomaly.key} (${name}):`),
     '',
     ...block(formatCalls(calls, fault?.inFlight ?? [])),
     ...block(omitted > 0 ? [`and ${plural(omitted, 'earlier operation')}`] : []),
-    '',
-    ...paragraph(`Its state at ${formatSeconds(observedNs)} s was:`),
-    ...block(formatState(state)),
+    ...(state === undefined
+      ? []
+      : ['', ...paragraph(`Its state ${when} was:`), ...block(formatState(state))]),
     ...(faults.length === 0 ? [] : ['', ...paragraph(faults.join(' '))]),
   ];
 }
@@ -84,6 +86,7 @@ function formatState(state: Json): string[] {
 }
 
 function formatCalls(calls: readonly CitedCall[], inFlight: readonly number[]): string[] {
+  const hasServices = new Set(calls.map(({ service }) => service)).size > 1;
   const rows = calls.map((call) => [
     `${inFlight.includes(call.index) ? '*' : ''}${call.id ?? ''}`,
     formatSeconds(call.fromNs),
@@ -91,7 +94,11 @@ function formatCalls(calls: readonly CitedCall[], inFlight: readonly number[]): 
     call.service,
     ...formatCall(call).map((text) => truncate(text, MAX_CELL_LENGTH)),
   ]);
-  return aligned([['id', 'from s', 'to s', 'service', 'action', 'outcome'], ...rows], [0, 1, 2]);
+  const table = [['id', 'from s', 'to s', 'service', 'action', 'outcome'], ...rows];
+  return aligned(
+    table.map((row) => (hasServices ? row : row.toSpliced(3, 1))),
+    [0, 1, 2],
+  );
 }
 
 function describeFault({ kind, value, fromNs, toNs }: NearestFault): string {

@@ -62,7 +62,8 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
       'skipped',
       results.skipped.map(({ kind, reason }) => `${kind}: ${reason}`),
     ),
-    ['outage', describeOutage(results)],
+    // The measure leaves out the nodes that a fault affects, which for an application are the only ones.
+    ['outage', results.isTest ? undefined : describeOutage(results)],
     ...(verbose ? detailLines(results) : []),
     ['notes', results.notes.join('; ') || undefined],
     ['not removed', results.left.join('; ') || undefined],

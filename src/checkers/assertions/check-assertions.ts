@@ -82,7 +82,7 @@ function assess(
   const assessment = { kind, name, violations: isEarly ? [] : firsts };
   const crashed = relevant.find(({ value }) => value.errors?.[name] !== undefined);
   if (crashed !== undefined) {
-    const { errors, state, name: key } = crashed.value;
+    const { errors, state = null, name: key } = crashed.value;
     const why = `${errors?.[name]}. The state of ${key} was ${JSON.stringify(state).slice(0, 200)}.`;
     return { ...assessment, doubt: { reason: 'crashed-check', why } };
   }

@@ -11,7 +11,7 @@ export type AssertionDetail = {
   readonly kind: AssertionKind;
   /** The key as the test's functions received it. */
   readonly name: string;
-  readonly state: Json;
+  readonly state?: Json;
   readonly observedNs: number;
   readonly violatingKeys: number;
   /** The key's last calls, and the earlier ones that were in flight when `fault` began. */
@@ -73,6 +73,7 @@ export function describeViolation(
   const { kind, name, violations } = violation;
   const first = violations.reduce((a, b) => (kind === 'eventually' && b.key < a.key ? b : a));
   const calls = callsOf(first).filter(({ invoke }) => invoke.time <= first.time);
+  const { state } = first.value;
   const faults = findFaults(history.nemesis, calls, first.time);
   const cited = calls.filter(
     ({ invoke }, i) =>
@@ -81,7 +82,7 @@ export function describeViolation(
   const detail: AssertionDetail = {
     kind,
     name: first.value.name,
-    state: first.value.state,
+    ...(state !== undefined && { state }),
     observedNs: first.time,
     violatingKeys: violations.length,
     calls: cited.map(cite),

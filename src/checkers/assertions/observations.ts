@@ -15,7 +15,8 @@ export type AssertionKind = (typeof ASSERTION_KINDS)[number];
 export interface RecordedObservation {
   /** The key as the test's functions received it. */
   readonly name: string;
-  readonly state: Json;
+  /** It is absent if the test observes no state. */
+  readonly state?: Json;
   readonly startNs: number;
   /** The number of operations on the key that the assertions saw. */
   readonly operations: number;

@@ -27,6 +27,7 @@ import { listenToSignals } from '../fuzz/signals.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
 import type { HuntView } from './hunt-view.ts';
 import { WorkerPool } from './worker-pool.ts';
+import { MIN_TEST_RUNS } from '../../harness/hunt/draw-test.ts';
 
 export interface HuntOptions extends Pick<
   LoopOptions,
@@ -53,7 +54,7 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
   const { request, store, shard, known, seed = freshSeed() } = options;
   checkStoreWritable(store);
   const setup = await prepareTest(request);
-  const { space: whole, skipped } = await surveySystem(setup);
+  const { space: whole, skipped } = await surveySystem(setup, options.budgetMs);
   const space = request.exact ? limitToGuests(whole, random(seed)) : whole;
   // Planning one run reports invalid flags before anything starts.
   const trial = drawRequest(seed, space);
@@ -98,7 +99,12 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
   const snapshot = (finished = false): HuntResult => {
     const conclusion = conclude({
       ...loop.tally,
-      coverage: { ...loop.tally.coverage, skipped, needsFaults },
+      coverage: {
+        ...loop.tally.coverage,
+        skipped,
+        needsFaults,
+        ...(space.test && { minRuns: MIN_TEST_RUNS }),
+      },
     });
     const { groups, runs } = conclusion;
     const isMostlyWasted = runs.wasted > countUseful(runs);

@@ -7,8 +7,8 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { KnobSetting } from '../subject.ts';
-import { drawTestRequest } from './draw-test.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
+import { drawTestRequest, type TestSpace } from './draw-test.ts';
 
 /** Everything that a hunt may vary, as plain data. */
 export interface SearchSpace {
@@ -25,6 +25,7 @@ export interface SearchSpace {
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Readonly<Record<string, readonly KnobSetting[]>>;
+  readonly test?: TestSpace;
 }
 
 export interface WorkloadChoice {
@@ -78,9 +79,9 @@ export const MIN_ROUND_S = 15;
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
-  if (fixed.test !== undefined) return drawTestRequest(source, fixed);
   if (fixed.suite === true && fixed.address === undefined)
     return drawSuiteRequest(source, fixed, space.workloads[0]?.modes[0]?.faults ?? []);
+  if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
   const settings = applyKnobs(drawKnobs(source.split('knobs'), space), fixed);

@@ -129,6 +129,8 @@ export interface Coverage {
   readonly races?: number;
   /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
   readonly needsFaults?: boolean;
+  /** The number of runs that a pass needs, if it is not the usual one. */
+  readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */
   readonly leaderChanges: number | null;
   /** For each assertion and command of a test suite, the number of runs that reached or completed it. */

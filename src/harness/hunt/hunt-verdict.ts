@@ -43,6 +43,7 @@ function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally):
 
 function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   const counted = countUseful(runs);
+  const { minRuns = MIN_RUNS } = coverage;
   if (runs.wasted > counted) {
     const [[cause] = []] = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a);
     return `${runs.wasted} of ${plural(runs.wasted + counted, 'run')} tested nothing. The most frequent cause was: ${cause}.`;
@@ -53,13 +54,9 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
     return "In some runs, the cluster did not recover after the faults were healed. Read the nodes' logs, or accept the signatures with --known.";
-  if (
-    coverage.needsFaults === true &&
-    counted >= MIN_RUNS &&
-    coverage.faults.effective < MIN_FAULTS
-  )
+  if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
-  return counted < MIN_RUNS
-    ? `${plural(counted, 'run')} finished, but a hunt needs ${MIN_RUNS} to pass. Allow more time with --for.`
+  return counted < minRuns
+    ? `${plural(counted, 'run')} finished, but a hunt needs ${minRuns} to pass. Allow more time with --for.`
     : undefined;
 }

@@ -20,6 +20,7 @@ import { canCheck } from '../runner/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../plan/plan-suite.ts';
+import { given } from '../../base/given.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -33,10 +34,10 @@ type SurveyedMode = ModeChoice & {
 };
 
 /** Throws a `UserError` if no workload can check the system. */
-export async function surveySystem(setup: TestSetup): Promise<Survey> {
+export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise<Survey> {
   const { context, isolatesRuns } = setup;
   if (context.test !== undefined || findSuiteMode(setup.request) === 'commands')
-    return surveyTest(setup.request, context);
+    return surveyTest(setup.request, context, budgetMs);
   const { checkers, model, workload: named } = setup.request;
   // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
   const request = {
@@ -89,7 +90,11 @@ export async function surveySystem(setup: TestSetup): Promise<Survey> {
 }
 
 /** A test file or a suite is the only workload, and has its own default faults. */
-function surveyTest(request: PlanRequest, context: PlanContext): Survey {
+function surveyTest(
+  request: PlanRequest,
+  context: PlanContext,
+  budgetMs: number | undefined,
+): Survey {
   const { name, mix } = context.workload;
   const faults = [...new Set(makePlan(request, 0, context).faults.map(({ kind }) => kind))];
   const modes = [{ promises: [], faults }];
@@ -103,6 +108,7 @@ function surveyTest(request: PlanRequest, context: PlanContext): Survey {
     nodeCounts: [],
     workloads: [{ name, operations: Object.keys(mix), mix, transactional: false, modes }],
     knobs: {},
+    test: { hasFaults: faults.length > 0, ...given({ budgetMs }) },
   };
   return { space, skipped: [] };
 }

@@ -152,7 +152,7 @@ export class TestObserver implements Observer {
       const { credentials } = this.#clients;
       const recorded: RecordedObservation = {
         name: this.#clients.nameKey(key),
-        state: credentials.maskValue(observed),
+        ...(this.#clients.test.observe && { state: credentials.maskValue(observed) }),
         startNs,
         operations: calls.size,
         violated: evaluation.violated,

@@ -1,0 +1,52 @@
+/** Tests the commands that run a test file many times, or in a guest. The system is the counter example with its race. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { start } from '../src/cli/start.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const directory = testDirectory();
+const file = join(directory, 'counter.hermes.ts');
+writeFileSync(
+  file,
+  `import { defineTest } from '${resolve('dist/src/api.js')}';
+  export default defineTest({
+    target: '${resolve('examples/counter/target.ts')}',
+    nodes: 2,
+    faults: [],
+    actions: { increment: ({ http, key }) => http.post('/' + key) },
+    observe: ({ http, key }) => http.get('/' + key),
+    always: { 'no increment is lost': ({ ok, state }) => state >= ok.length },
+    settle: '300ms',
+  });`,
+);
+
+async function hermes(command: string, env: Record<string, string> = {}) {
+  const cache = { XDG_CACHE_HOME: join(directory, 'cache') };
+  const argv = [...command.split(' '), '--store', directory, '--json'];
+  const { stdout, stderr } = await start(argv, { ...cache, ...env }).ended;
+  expect(stdout, stderr).not.toBe('');
+  return JSON.parse(stdout);
+}
+
+test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, async () => {
+  const { files } = await hermes(`fuzz ${file} --seed 1`);
+  const { after, diagram } = await hermes(`shrink ${files.dir}`);
+  expect(after.operations).toBe(2);
+  expect(diagram).toContain('"no increment is lost" was false for 1 key.');
+});
+
+test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
+  const found = await hermes(`hunt ${file} --for 20s`);
+  expect(JSON.stringify(found)).toContain('assertion: no increment is lost');
+  expect(await hermes(`hunt ${file} --for 30s`, { COUNTER_FIXED: '1' })).toMatchObject({
+    valid: true,
+  });
+});
+
+test('replays an exact run of a test', { timeout: 1_200_000 }, async () => {
+  const run = await hermes(`fuzz ${file} --exact --seed 1`);
+  expect(run).toMatchObject({ valid: false, exact: { verified: true } });
+  expect(readFileSync(run.files.history, 'utf8')).toContain('"process":"observer"');
+  expect(await hermes(`replay ${run.files.dir}`)).toMatchObject({ replay: { same: true } });
+});
