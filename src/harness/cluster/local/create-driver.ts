@@ -18,6 +18,16 @@ import { LocalDriver, type LocalOptions } from './local-driver.ts';
 /** How long the child may take to exit gracefully. */
 const GRACE_MS = 1_000;
 
+/** A remote stub appears to have every member, so it must be told which ones a local driver lacks. */
+const ABSENT: Record<Exclude<keyof Driver, keyof LocalDriver | 'forward'>, undefined> = {
+  execInside: undefined,
+  suite: undefined,
+  replace: undefined,
+  awaitReplacement: undefined,
+  awaitReadiness: undefined,
+  describeSurroundings: undefined,
+};
+
 export default async function createDriver(
   config: DriverConfig<LocalOptions>,
   emit: Emit,
@@ -49,6 +59,7 @@ export default async function createDriver(
     forward(client, [...direct, { path: FILES.forward(dir, node, port) }]);
   };
   return createRemote<LocalDriver>(() => rpc, {
+    ...ABSENT,
     forward: ownNetwork ? forwardBySocket : undefined,
     create(members: readonly MemberSpec[]) {
       for (const { ports } of members) clientPorts.add(ports[0]);
