@@ -86,7 +86,7 @@ function totalPlot(frame: Frame): string[] {
   const base = top + TOTAL_HEIGHT;
   return [
     ...ticks(max, 4).flatMap((rate) => horizontalGridLine(y(rate), formatCompact(rate))),
-    `<text class="label" transform="translate(16 ${top + TOTAL_HEIGHT / 2}) rotate(-90)" text-anchor="middle">operations per second, all nodes</text>`,
+    `<text class="label" transform="translate(16 ${top + TOTAL_HEIGHT / 2}) rotate(-90)" text-anchor="middle">operations per second, in total</text>`,
     `<path class="area" d="${stepAreaPath(series.total, frame, y, base)}"/>`,
     `<path class="line" d="${stepLinePath(series.total, frame, y)}"/>`,
   ];
@@ -98,7 +98,7 @@ function nodeRows(frame: Frame): string[] {
   if (series.nodes.length === 0) return [];
   const max = roundUp(Math.max(...[...series.byNode.values()].map((row) => Math.max(...row))));
   return [
-    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per node, 0 to ${formatCompact(max)} operations per second; shaded while not serving</text>`,
+    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per server, 0 to ${formatCompact(max)} operations per second; shaded while not serving</text>`,
     ...series.nodes.flatMap((node, i) => {
       const base = rowsTop + (i + 1) * ROW - 4;
       const y = (rate: number): number => base - ((ROW - 8) * rate) / max;

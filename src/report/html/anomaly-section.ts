@@ -20,6 +20,7 @@ import { type Window, type WindowOperation, selectWindow } from './window.ts';
 import { type WindowContext, windowFigure, windowLegend, windowScale } from './window-figure.ts';
 import { assertionLines } from '../assertion-text.ts';
 import { suiteFailureLines } from '../suite-text.ts';
+import { findAssertionDetail } from '../../checkers/assertions/evidence.ts';
 
 /** The number of anomalies shown in full. The rest get one line each. */
 const MAX_DETAILED = 8;
@@ -63,7 +64,10 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const walk = checkSettings && walkAnomaly(anomaly, operations, checkSettings);
   const evidenceEvents = [...anomaly.operations, ...(anomaly.optional ?? [])];
   const evidenceHasCulprit = walk !== undefined && evidenceEvents.includes(walk.stuck);
-  const window = selectWindow(anomaly, operations, evidenceHasCulprit ? walk.stuck : undefined);
+  // No single call violates an assertion, so a timeline would mark an arbitrary one.
+  const window = findAssertionDetail(anomaly)
+    ? undefined
+    : selectWindow(anomaly, operations, evidenceHasCulprit ? walk.stuck : undefined);
   const totalOperations = detail['of'];
   const chart = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);

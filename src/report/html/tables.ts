@@ -9,6 +9,7 @@ import { verdictSign } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';
 import { quantile } from '../../base/quantile.ts';
 import { type Operation, outcomeName } from './operations.ts';
+import { isAssertion } from '../assertion-text.ts';
 
 /** The maximum number of rows in a table. For any further rows, only their number is shown. */
 const MAX_ROWS = 500;
@@ -61,9 +62,12 @@ export function propertiesTable(properties: readonly PropertyResult[] = []): Htm
     demands,
     formatMetrics(metrics).join(', '),
   ]);
+  const [title, name] = properties.every(isAssertion)
+    ? ['Assertions', 'assertion']
+    : ['Properties', 'property'];
   return html`<section>
-    <h2>Properties</h2>
-    ${table([{ name: 'property' }, { name: 'requirement' }, { name: 'counts' }], rows)}
+    <h2>${title}</h2>
+    ${table([{ name }, { name: 'requirement' }, { name: 'counts' }], rows)}
   </section>`;
 }
 

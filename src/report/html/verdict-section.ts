@@ -28,6 +28,7 @@ import { runLinks } from './run-links.ts';
 import { listServiceFaults } from '../service-faults.ts';
 import { isAssertion } from '../assertion-text.ts';
 import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
+import { listNodes } from '../../harness/nemesis/groups.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {
@@ -85,7 +86,8 @@ function largeHistoryNote({ valid }: VerdictDocument): string {
 export function describeRun({ name, plan, history: { header } }: ReportInput): string {
   const { nodes = header['nodes'], seed = header['seed'], bugs = [header['bug']] } = plan ?? {};
   const injectedBugs = bugs.filter((bug) => typeof bug === 'string').join(', ');
-  const nodeCountText = Array.isArray(nodes) ? `, ${plural(nodes.length, 'node')}` : '';
+  const size = plan ? describeSize(plan) : Array.isArray(nodes) && plural(nodes.length, 'node');
+  const nodeCountText = size === false ? '' : `, ${size}`;
   const system = plan?.system ?? (nodeCountText === '' ? undefined : 'hermes');
   const parts = [
     system && `${system}${injectedBugs === '' ? '' : ` with ${injectedBugs}`}${nodeCountText}`,
@@ -93,6 +95,12 @@ export function describeRun({ name, plan, history: { header } }: ReportInput): s
     formatRunDate(name) ?? name,
   ];
   return parts.filter((part) => typeof part === 'string').join(' · ');
+}
+
+function describeSize({ nodes, services, workload, runtime }: Plan): string {
+  if (services !== undefined) return plural(listNodes(services).length, 'service');
+  const isService = workload.isTest === true && runtime.startsWith('address ');
+  return plural(nodes.length, isService ? 'running service' : 'node');
 }
 
 /** Formats a run's start time from its directory name, such as `20261219T045732Z-7`. */
@@ -169,7 +177,7 @@ function runFacts(results: Results): Line[] {
     ['upgrade', describeUpgrade(results)],
     ['observed', describeOnlineViolation(results)],
     ['at the end', describeDeferred(results)],
-    ['served', describeOutage(results)],
+    ['served', results.isTest ? undefined : describeOutage(results)],
     ['views', epochs === null ? undefined : `epoch ${epochs.first} to ${epochs.last}`],
     ['leaders', leadersText(results)],
     ...labelRows('kubernetes', listReactions(results)),
@@ -184,7 +192,7 @@ function planFacts(plan: Plan): Line[] {
   return [
     [
       'system',
-      `${[system, ''].includes(protocol) ? system : `${system}, ${protocol}`}${injectedBugs}, ${describePlacement(nodes.length, plan.regions)}, ${runtime}`,
+      `${[system, ''].includes(protocol) ? system : `${system}, ${protocol}`}${injectedBugs}, ${plan.regions ? describePlacement(nodes.length, plan.regions) : describeSize(plan)}, ${runtime}`,
     ],
     [
       'workload',
