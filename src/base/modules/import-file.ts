@@ -1,9 +1,11 @@
 /**
  * Imports a user's JavaScript or TypeScript file on any Node version, natively if possible and through jiti otherwise.
  * jiti is needed for TypeScript before Node 22.18, under `node_modules`, with enums or extensionless imports, and in
- * projects whose package.json has no type or the "commonjs" type that `npm init` writes.
+ * projects whose package.json has no type or the "commonjs" type that `npm init` writes. It also supplies
+ * the package `hermes` to a file outside any project that has installed it.
  */
 import { readFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { dirname, extname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
@@ -18,12 +20,27 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
     }
   }
   const { createJiti } = await import('./jiti.ts');
-  const jiti = createJiti(import.meta.url, { fsCache: false, interopDefault: false });
+  const alias = aliasOwnPackage(path);
+  const jiti = createJiti(import.meta.url, { fsCache: false, interopDefault: false, alias });
   const exports = await jiti.import<{ readonly __esModule?: true; readonly default?: unknown }>(
     path,
   );
   const isModule = exports.__esModule === true || types.isModuleNamespaceObject(exports);
   return isModule ? exports : { default: exports }; // Node wraps CommonJS exports in the same way.
+}
+
+/** Maps the entry points of hermes to the running copy, unless the file can import a copy of its own. */
+function aliasOwnPackage(path: string): Record<string, string> {
+  try {
+    createRequire(path).resolve('hermes');
+    return {};
+  } catch {
+    const root = dirname(createRequire(import.meta.url).resolve('hermes/package.json'));
+    return {
+      hermes: join(root, 'bin/library/import.js'),
+      'hermes/check': join(root, 'bin/library/check-import.js'),
+    };
+  }
 }
 
 /** The error codes with which Node rejects a file or one of its imports before running any of it. */
