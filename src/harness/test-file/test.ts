@@ -96,6 +96,10 @@ export type Assertions<State> = Readonly<
   Record<string, (observation: Observation<State>) => boolean>
 >;
 
+/** The index signature lets a test without inputs be passed where any test is expected. */
+type InputGenerators<Inputs> = {
+  readonly [Name in keyof Inputs]: (random: Random) => Inputs[Name];
+} & Readonly<Record<string, (random: Random) => unknown>>;
 type InputOf<Inputs, Name> = Name extends keyof Inputs ? Inputs[Name] : null;
 type Options = OptionInputs<typeof PLAN_OPTIONS> & OptionInputs<typeof RUN_OPTIONS>;
 
@@ -125,7 +129,7 @@ export interface Test<
   /** Runs before the first action on each key. */
   readonly prepare?: (context: Context<Client>) => Awaitable<unknown>;
   /** Draws the `input` of the action with the same name. */
-  readonly inputs?: { readonly [Name in keyof Inputs]: (random: Random) => Inputs[Name] };
+  readonly inputs?: InputGenerators<Inputs>;
   readonly actions: {
     readonly [Name in Names]: (
       context: Context<Client> & { readonly id: number; readonly input: InputOf<Inputs, Name> },
