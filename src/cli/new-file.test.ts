@@ -39,6 +39,15 @@ test('a generated client is a valid HTTP template', async () => {
   expect(Object.keys(entries)).toEqual(['read', 'write', 'cas', 'create', 'delete']);
 });
 
+test.each(['a', 'b.ts', 'c.hermes', 'd.hermes.ts'])(
+  'a test named %s gets one suffix',
+  async (name) => {
+    const { file, uses } = await writeNewFile('test', join(dir, name));
+    expect(file).toBe(join(dir, `${name[0]}.hermes.ts`));
+    expect(uses[0]).toBe(`hermes fuzz ${file}`);
+  },
+);
+
 test('rejects an existing file and an unknown kind', async () => {
   const name = join(dir, 'mine.ts');
   await writeNewFile('workload', name);

@@ -1,6 +1,6 @@
 /** Creates files from the templates in `examples/new/`. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, dirname, extname, join, parse } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
@@ -16,7 +16,7 @@ export interface NewFile {
 export async function writeNewFile(kind: string, name: string): Promise<NewFile> {
   const directory = join(await packageRoot(), 'examples/new');
   const templates = await readdir(directory);
-  const kinds = templates.map((each) => parse(each).name);
+  const kinds = templates.map((each) => each.slice(0, each.indexOf('.')));
   const ofKind = templates.filter((_, i) => kinds[i] === kind);
   const source =
     ofKind.find((each) => each.endsWith('.sql') === name.endsWith('.sql')) ?? ofKind[0];
@@ -25,8 +25,9 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
       `hermes new has no template "${kind}".`,
       `${didYouMean(kind, kinds)}Available templates: ${[...new Set(kinds)].join(', ')}.`,
     );
-  const path = name.replace(/\.[cm]?[jt]s$|\.(?:ya?ml|json|sql)$/, '');
-  const extension = extname(source);
+  const extension = source.slice(kind.length);
+  const stem = name.replace(/\.[cm]?[jt]s$|\.(?:ya?ml|json|sql)$/, '');
+  const path = extension === '.hermes.ts' ? stem.replace(/\.hermes$/, '') : stem;
   const file = path + extension;
   const template = await readFile(join(directory, source), 'utf8');
   const text = template
