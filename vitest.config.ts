@@ -115,7 +115,7 @@ const UNIT = {
 };
 
 function find(patterns: string | readonly string[], exclude: readonly string[] = []): string[] {
-  return globSync(patterns, { cwd: import.meta.dirname, exclude });
+  return globSync(patterns, { cwd: import.meta.dirname, exclude: [...exclude, '**/node_modules'] });
 }
 
 /**

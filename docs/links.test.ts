@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const pages = globSync('{*,docs/**/*,src/*,examples/**/*,histories/*,bench/*}.md', { cwd: root });
+const pages = globSync('{*,docs/**/*,src/*,examples/**/*,histories/*,bench/*}.md', {
+  cwd: root,
+  exclude: ['**/node_modules'],
+});
 
 test.each(pages)('every relative link in %s resolves', (page) => {
   const text = readFileSync(join(root, page), 'utf8');

@@ -1,0 +1,46 @@
+/** Runs the commands of the README. CI runs only the orders test, from the packed package (`.ci/package`). */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { executableBlocks } from '../../docs/fenced-blocks.ts';
+import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
+import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { testDirectory } from '../../src/history/directory.case.ts';
+import { installApplications, useLocalImages } from './applications.case.ts';
+
+const LAUNCHER = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
+const TIMEOUT_MS = 900_000;
+const blocks = executableBlocks(readFileSync(new URL('README.md', import.meta.url), 'utf8'));
+const problem =
+  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+const state = usePrivateStateDirectory();
+const root = testDirectory();
+afterAll(() => state.remove());
+
+describe.skipIf(problem !== undefined)(
+  `the README${problem ? ` (skipped: ${problem})` : ''}`,
+  () => {
+    beforeAll(async () => {
+      const copy = installApplications(root);
+      for (const name of ['shop', 'lock', 'jobs', 'etcd']) await useLocalImages(join(copy, name));
+    }, TIMEOUT_MS);
+
+    test('has two commands for each test, and a third for the second bug of the jobs', () => {
+      expect(blocks).toHaveLength(13);
+    });
+
+    for (const { text, exit, shows } of blocks) {
+      test(`runs ${text.trim()}`, { timeout: TIMEOUT_MS }, async () => {
+        // A bug depends on timing, so it gets several runs, which stop at the first violation.
+        const flags = `--seed 1${exit === 0 ? '' : ' --runs 3'}`;
+        const script = `${text.replace('npx hermes', `'${process.execPath}' '${LAUNCHER}'`).trim()} ${flags}`;
+        const options = { cwd: root, env: { NO_COLOR: '1' }, all: true, reject: false } as const;
+        const { exitCode, all } = await execa('bash', ['-c', script], options);
+        expect(exitCode, all).toBe(exit);
+        for (const shown of shows) expect(all.replaceAll(/\s+/g, ' ')).toContain(shown);
+      });
+    }
+  },
+);
