@@ -20,6 +20,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[The simulator](../internals/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
   '[Targets](targets.md)': 'knob, target',
+  '[Test files](tests.md)': 'action, always, assertion, eventually, observation, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
     'budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, nothing-to-check, supervisor, unknown',

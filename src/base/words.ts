@@ -18,9 +18,17 @@ n1 → n2 n3  INV k3 ts 4.1
 n2 → n1     ACK k3 ts 4.1
 n3 → n1     ACK k3 ts 4.1     the write is now complete
 
+action, actions
+A function of a test file that the clients call, such as a request that places an order. A call is ok if the function returns, failed if it certainly had no effect, and indeterminate otherwise. Each key receives about ten calls, many of them simultaneously.
+actions: { order: ({ http, key }) => http.post('/orders', { key }) }
+
 add
 An operation that increments a counter and returns the new value. If every increment is positive, no two can return the same value. The rmw workload always adds 1 and uses separate keys for counters, so that even indeterminate additions can be checked exactly.
 add 1 → 1     add 1 → 2     add 1 → 2   ✘ one increment was lost
+
+always
+The kind of assertion that must hold for every observation of every key. It states a safety property, so one violation makes the run invalid immediately. If the state may lag behind the actions, as in a cache or a queue, use eventually.
+always: { 'at most one order': ({ state }) => state.length <= 1 }
 
 anomaly, violation, violations
 A pattern in a history that the expected consistency model forbids. Any anomaly makes the verdict invalid. Each one is reported with its standard name, an explanation and the few operations that demonstrate it.
@@ -29,6 +37,10 @@ A pattern in a history that the expected consistency model forbids. Any anomaly 
 append
 An operation that adds an element to the end of a list. A later read reveals the order of all earlier appends, so lists expose more anomalies than registers do. The built-in workloads use fixed-width elements, so the returned length identifies an element's position.
 append 7 → length 1     append 9 → length 2     read → [7 9]
+
+assertion, assertions
+A named predicate of a test file, whose kind is always, eventually or sometimes. It receives one key's state and its ok, failed and indeterminate calls. hermes also evaluates it on altered copies of the observations, and marks the pass as weak if it rejects none of them.
+✘ invalid   the assertion "no account is overdrawn" was violated
 
 budget, time, memory, crashed-check
 These reasons for an unknown verdict mean that the check did not finish. It exceeded its step limit (budget), its time limit (time) or its memory limit (memory), or it failed with an error (crashed-check). Raise the limit, or repeat the run with fewer clients per key.
@@ -102,6 +114,10 @@ hermes fuzz --workload list-append
 epoch
 The sequence number of a view. Every message carries its sender's epoch, and replicas drop messages from other epochs, so a removed replica cannot affect the new view.
 view 4 = {n1 n3}: an ACK from n2 with epoch 3 is dropped
+
+eventually
+The kind of assertion that must hold for the last observation of each key, after the faults have ended and the system has had time to settle. It states a liveness property. If it is false while states are still changing, the verdict is unknown.
+eventually: { 'every job runs': ({ ok, state }) => state >= ok.length }
 
 evidence, witness, linearization
 The data that lets you confirm a verdict without trusting the checker. For a valid history, it is an order of all operations (a linearization). For an invalid history, it is a small set of operations that no order explains. An independent verifier checks the evidence before it is printed.
@@ -313,6 +329,10 @@ nothing-to-check, not-applicable
 These reasons for an unknown verdict mean that a pass would be meaningless. Either no result in the history could have been wrong (nothing-to-check), or the operations do not suit the checker (not-applicable). Look at the outcomes of the operations, or choose another model or checker.
 hermes check --model append-list
 
+observation, observations, observe
+One reading of a key's state by the observe function of a test file, together with the calls on that key. hermes observes a key once it is retired and no call on it is in flight, again at doubling intervals, and after the last fault.
+observe: ({ http, key }) => http.get('/orders/' + key)
+
 ok, succeeded
 The outcome of an operation that definitely took effect. It is recorded, with the result, after the whole response has been received. Every operation that starts later must reflect it.
 {"process":3,"type":"ok","f":"write","key":1,"value":1}
@@ -419,6 +439,10 @@ set-full, set, stable, stale
 A checker that tracks each element of a set through all later reads. An element is stale if a read missed it after it was known to exist, and lost if it never appears again. An element is stable once every read includes it.
 hermes check --checker set-full
 
+settle, settled, settling
+The time that a system gets after the last fault and action to satisfy the eventually assertions of a test file. By default, hermes waits until no state has changed for 3 s, or for at least 60 s if such an assertion is false. A declared time is always waited out, because a duplicate can be late too.
+settle: '90s'
+
 shape, one, minority, majority, rolling, leader, halves
 The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, each fault gets a random one.
 hermes fuzz --nemesis partition:halves,kill:one
@@ -439,6 +463,10 @@ hermes check --checker ./mine.ts
 snapshot-isolation, parallel-snapshot-isolation, prefix, causal-cerone, update-atomic
 A consistency model in which each transaction reads from one consistent snapshot, and two concurrent transactions cannot both write the same key. It allows write skew. Parallel snapshot isolation is weaker, because transactions may observe independent writes in different orders.
 hermes check txns.edn --consistency-models snapshot-isolation
+
+sometimes
+The kind of assertion that must hold for at least one observation. It confirms that the run reached a case that the test is meant to cover, such as a rejected request. If it never holds, the verdict is unknown.
+sometimes: { 'a request is rejected': ({ failed }) => failed.length > 0 }
 
 stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
@@ -505,7 +533,7 @@ The checker for the watch workload of Jepsen's etcd test. All watchers of a key 
 hermes check --checker watch-log history.edn
 
 weak
-A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. A run is weak if few updates succeeded, its faults were too short, or its leader never changed. A history is weak if the self-check could not inject a violation, or if more than 1% of the reads returned nil and were ignored.
+A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. A run is weak if few updates succeeded, its faults were too short, its leader never changed, or an assertion accepted every altered observation. A history is weak if the self-check could not inject a violation, or if more than 1% of the reads returned nil and were ignored.
 hermes fuzz --keys 3 --ops 2000
 
 wgl, search
