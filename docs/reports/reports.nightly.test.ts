@@ -76,3 +76,10 @@ test.skipIf(nats === undefined)(
     );
   },
 );
+
+test.skipIf(server === undefined)('an expired pg-boss handler writes twice', async () => {
+  expect(await runScript('pg-boss-late-write.sh')).toEqual([
+    'the handler expires between two statements: one job has inserted 1',
+    'the handler expires during a statement: one job has inserted 2',
+  ]);
+});
