@@ -19,18 +19,36 @@ export default defineTest({
   },
   actions: {
     async add({ client, key, id }) {
-      const children = Array.from({ length: CHILDREN }, () => ({ name: 'child', queueName: 'flows', opts }));
-      await client.flows.add({ name: 'parent', queueName: 'flows', data: { key, id }, opts, children });
+      const children = Array.from({ length: CHILDREN }, () => ({
+        name: 'child',
+        queueName: 'flows',
+        opts,
+      }));
+      await client.flows.add({
+        name: 'parent',
+        queueName: 'flows',
+        data: { key, id },
+        opts,
+        children,
+      });
     },
   },
   async observe({ client, key }): Promise<{ id: number; children: number }[]> {
     return (await client.connection.lrange(key, 0, -1)).map((text) => JSON.parse(text));
   },
   always: {
-    'a parent runs after all of its children': ({ state }) => state.every(({ children }) => children >= CHILDREN),
+    'a parent runs after all of its children': ({ state }) =>
+      state.every(({ children }) => children >= CHILDREN),
   },
   eventually: {
-    'every accepted parent runs': ({ ok, state }) => ok.every(({ id }) => state.some((run) => run.id === id)),
+    'every accepted parent runs': ({ ok, state }) =>
+      ok.every(({ id }) => state.some((run) => run.id === id)),
   },
-  faults: [pause('worker*', '3s'), partition('worker*', '3s'), kill('worker*', '1s'), pause('redis', '3s'), kill('redis', '1s')],
+  faults: [
+    pause('worker*', '3s'),
+    partition('worker*', '3s'),
+    kill('worker*', '1s'),
+    pause('redis', '3s'),
+    kill('redis', '1s'),
+  ],
 });

@@ -14,5 +14,11 @@ async function process(job) {
   return 'done';
 }
 
-const options = { connection, concurrency: 8, lockDuration: 1500, stalledInterval: 1000, maxStalledCount: 1000 };
+const options = {
+  connection,
+  concurrency: 8,
+  lockDuration: 1500,
+  stalledInterval: 1000,
+  maxStalledCount: 1000,
+};
 new Worker('flows', process, options).on('error', (error) => console.error(error.message));

@@ -17,20 +17,28 @@ export default defineTest({
   compose: 'compose.yaml',
   address: 'postgres://postgres@db:5432',
   async connect({ url }) {
-    const pgPool = new pg.Pool({ connectionString: await url('postgres://postgres@db:5432'), max: 1 });
+    const pgPool = new pg.Pool({
+      connectionString: await url('postgres://postgres@db:5432'),
+      max: 1,
+    });
     pgPool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}));
     return { pgPool, utilities: await makeWorkerUtils({ pgPool }) };
   },
   async setup({ client }) {
     await client.utilities.migrate();
-    await client.pgPool.query('CREATE TABLE runs (key text, ids int[], began timestamptz, ended timestamptz)');
+    await client.pgPool.query(
+      'CREATE TABLE runs (key text, ids int[], began timestamptz, ended timestamptz)',
+    );
   },
   actions: {
     async add({ client, key, id }) {
       await client.utilities.addJob('record', [{ key, id }], { queueName: key });
     },
     async merge({ client, key, id }) {
-      const job = await client.utilities.addJob('record', [{ key, id }], { queueName: key, jobKey: key });
+      const job = await client.utilities.addJob('record', [{ key, id }], {
+        queueName: key,
+        jobKey: key,
+      });
       // The documentation says that this can happen under contention.
       if (!job?.id) throw new Definite('not added');
     },

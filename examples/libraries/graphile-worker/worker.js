@@ -6,7 +6,11 @@ async function record(events, { query, job }) {
   const { rows } = await query('SELECT clock_timestamp()::text AS now');
   await sleep(20);
   const ids = events.map(({ id }) => id);
-  await query('INSERT INTO runs VALUES ($1, $2, $3, clock_timestamp())', [events[0].key, ids, rows[0].now]);
+  await query('INSERT INTO runs VALUES ($1, $2, $3, clock_timestamp())', [
+    events[0].key,
+    ids,
+    rows[0].now,
+  ]);
   console.log(`job ${job.id} had the events ${ids.join(', ')}`);
 }
 

@@ -33,11 +33,20 @@ export default defineTest({
       ok.every(
         ({ id, startMs }) =>
           !state.includes(id) ||
-          ok.every((other) => other.endMs >= startMs || state.slice(0, state.indexOf(id)).includes(other.id)),
+          ok.every(
+            (other) =>
+              other.endMs >= startMs || state.slice(0, state.indexOf(id)).includes(other.id),
+          ),
       ),
   },
   eventually: {
     'every accepted job takes effect': ({ ok, state }) => ok.every(({ id }) => state.includes(id)),
   },
-  faults: [pause('worker*', '4s'), partition('worker*', '4s'), kill('worker*', '1s'), pause('db', '3s'), kill('db', '1s')],
+  faults: [
+    pause('worker*', '4s'),
+    partition('worker*', '4s'),
+    kill('worker*', '1s'),
+    pause('db', '3s'),
+    kill('db', '1s'),
+  ],
 });

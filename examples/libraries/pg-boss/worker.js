@@ -10,11 +10,23 @@ const boss = new PgBoss({
 });
 boss.on('error', (error) => console.error(error.message));
 await boss.start();
-await boss.createQueue('effects', { policy: 'key_strict_fifo', expireInSeconds: 2, retryLimit: 1000 });
+await boss.createQueue('effects', {
+  policy: 'key_strict_fifo',
+  expireInSeconds: 2,
+  retryLimit: 1000,
+});
 
-const options = { transactional: true, localConcurrency: 8, batchSize: 4, pollingIntervalSeconds: 0.5 };
+const options = {
+  transactional: true,
+  localConcurrency: 8,
+  batchSize: 4,
+  pollingIntervalSeconds: 0.5,
+};
 await boss.work('effects', options, async (jobs, transaction) => {
   for (const { data } of jobs)
-    await transaction.executeSql('INSERT INTO effects (key, id) VALUES ($1, $2)', [data.key, data.id]);
+    await transaction.executeSql('INSERT INTO effects (key, id) VALUES ($1, $2)', [
+      data.key,
+      data.id,
+    ]);
   await sleep(100);
 });
