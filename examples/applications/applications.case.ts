@@ -16,7 +16,7 @@ interface Service {
   readonly user?: string;
 }
 
-const SOURCE = fileURLToPath(new URL('.', import.meta.url));
+const EXAMPLES = fileURLToPath(new URL('..', import.meta.url));
 const START_POSTGRES = `
   [ -d /tmp/data ] || { initdb --no-sync -U postgres /tmp/data && echo 'host all all all trust' >>/tmp/data/pg_hba.conf; }
   exec postgres -D /tmp/data -h '*' -k /tmp`;
@@ -41,12 +41,12 @@ const SUBSTITUTES: Readonly<Record<string, () => Promise<Service>>> = {
   }),
 };
 
-/** Copies the examples to `root`/examples/applications, installs their packages, and returns that directory. */
-export function installApplications(root: string): string {
-  const copy = join(root, 'examples/applications');
+/** Copies a directory of examples to the same place under `root`, installs its packages, and returns the copy. */
+export function installApplications(root: string, name = 'applications'): string {
+  const copy = join(root, 'examples', name);
   const filter = (path: string): boolean =>
     !/^(?:node_modules|histories)$|\.(?:case|test)\.ts$/.test(basename(path));
-  cpSync(SOURCE, copy, { recursive: true, filter });
+  cpSync(join(EXAMPLES, name), copy, { recursive: true, filter });
   const flags = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
   execFileSync('npm', ['ci', ...flags], { cwd: copy, stdio: 'pipe' });
   return copy;

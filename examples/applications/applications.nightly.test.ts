@@ -1,4 +1,4 @@
-/** Runs the commands of the README. CI runs only the orders test, from the packed package (`.ci/package`). */
+/** Runs the commands of this README and of that of the libraries. CI runs only the orders test, from the packed package (`.ci/package`). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,23 +12,27 @@ import { installApplications, useLocalImages } from './applications.case.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 const TIMEOUT_MS = 900_000;
-const blocks = executableBlocks(readFileSync(new URL('README.md', import.meta.url), 'utf8'));
 const problem =
   (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
 const state = usePrivateStateDirectory();
 const root = testDirectory();
 afterAll(() => state.remove());
 
-describe.skipIf(problem !== undefined)(
-  `the README${problem ? ` (skipped: ${problem})` : ''}`,
-  () => {
+describe.skipIf(problem !== undefined).each([
+  ['applications', ['shop', 'lock', 'jobs', 'etcd'], 13],
+  ['libraries', ['pg-boss', 'graphile-worker', 'bullmq'], 3],
+])(
+  `the README of the %s${problem ? ` (skipped: ${problem})` : ''}`,
+  (examples, projects, commands) => {
+    const readme = new URL(`../${examples}/README.md`, import.meta.url);
+    const blocks = executableBlocks(readFileSync(readme, 'utf8'));
     beforeAll(async () => {
-      const copy = installApplications(root);
-      for (const name of ['shop', 'lock', 'jobs', 'etcd']) await useLocalImages(join(copy, name));
+      const copy = installApplications(root, examples);
+      for (const name of projects) await useLocalImages(join(copy, name));
     }, TIMEOUT_MS);
 
-    test('has two commands for each test, and a third for the second bug of the jobs', () => {
-      expect(blocks).toHaveLength(13);
+    test('has all of its commands', () => {
+      expect(blocks).toHaveLength(commands);
     });
 
     for (const { text, exit, shows } of blocks) {
