@@ -90,7 +90,7 @@ const NEEDS_ISOLATION = [
   'src/base/{invocation,secrets,modules/import-file}',
   'src/checkers/online/memory',
   'src/history/scratch-file',
-  'src/checkers/analyze/{external*,check-in-worker}',
+  'src/checkers/analyze/{external*,check-in-worker,user-modules}',
   'src/harness/plan/test-setup',
   'src/kv/bugs/finding-arguments',
 ].map((name) => `${name}.test.ts`);
