@@ -13,7 +13,7 @@
 import { parseArgs } from 'node:util';
 import { quantile } from '../src/base/quantile.ts';
 import { random } from '../src/base/random.ts';
-import { SIMULATION_CHECK } from '../src/cli/hunt/run-task.ts';
+import { SIMULATION_CHECK } from '../src/harness/hunt/run-task.ts';
 import { classifyRun } from '../src/harness/hunt/classify-run.ts';
 import { drawRequest, type SearchSpace } from '../src/harness/hunt/draw-request.ts';
 import { surveySystem } from '../src/harness/hunt/search-space.ts';

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { WorkerPool } from '../src/cli/hunt/worker-pool.ts';
+import { HUNT_WORKER } from '../src/cli/hunt/hunt-session.ts';
+import { WorkerPool } from '../src/harness/hunt/worker-pool.ts';
 import { start } from '../src/cli/start.case.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -56,7 +57,7 @@ test('finds a bug, keeps three runs of it, and prints commands that repeat it', 
     expect.objectContaining({ why: example?.why }),
   );
 
-  await using pool = new WorkerPool();
+  await using pool = new WorkerPool(HUNT_WORKER);
   const request = { runtime: 'sim', protocol: 'abd' };
   const task = {
     kind: 'shrink',

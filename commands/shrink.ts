@@ -44,8 +44,9 @@ export default class ShrinkCommand extends HermesCommand {
       const json = this.jsonEnabled() ? ['--json'] : [];
       return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
     }
-    const { shrinkRun } = await import('../src/cli/shrink/shrink-run.ts');
+    const { shrinkRun } = await import('../src/harness/shrink/shrink-run.ts');
     const { describeSize } = await import('../src/harness/shrink/shrink-plan.ts');
+    const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     using signals = listenToSignals(() => this.note('stopping: keeping the smallest plan so far'));
     const result = await shrinkRun({
@@ -56,6 +57,7 @@ export default class ShrinkCommand extends HermesCommand {
       tries: flags.tries,
       jobs: flags.jobs,
       timeLimitS: flags['time-limit'],
+      tools: HARNESS_TOOLS,
       note: (line) => this.progress(line),
       interrupt: signals.interrupt,
       abort: signals.abort,

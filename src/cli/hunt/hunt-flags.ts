@@ -4,6 +4,7 @@ import { fileError } from '../../base/file-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
+import type { HuntView } from '../../harness/hunt/hunt.ts';
 import { formatFlags } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
 import { detectEncoding } from '../../history/encodings.ts';
@@ -11,8 +12,8 @@ import { expectWritable } from '../../history/write-atomically.ts';
 import { toPlanRequest } from '../fuzz/fuzz-flags.ts';
 import { canShowLiveView } from '../terminal.ts';
 import type { HuntFlags } from './flags.ts';
-import type { HuntOptions } from './hunt-session.ts';
-import { type HuntView, openHuntView } from './hunt-view.ts';
+import type { HuntSession } from './hunt-session.ts';
+import { openHuntView } from './hunt-view.ts';
 
 interface Output {
   readonly json: boolean;
@@ -27,7 +28,7 @@ const NO_VIEW: HuntView = { update: () => {}, say: () => {}, close: () => {} };
 export async function toHuntOptions(
   flags: HuntFlags & { readonly test?: string | undefined },
   { json, verbosity, note }: Output,
-): Promise<HuntOptions> {
+): Promise<HuntSession> {
   compilePatterns(flags['log-pattern']);
   await expectWritable(flags.junit);
   const request = toPlanRequest(flags, flags.test);
@@ -54,7 +55,10 @@ export async function toHuntOptions(
     budgetMs: parseBudget(flags.for),
     known: await readKnown(flags.known),
     shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
-    ...{ seed: flags.seed, jobs: flags.jobs, shrink: flags.shrink, store: flags.store },
+    seed: flags.seed,
+    jobs: flags.jobs,
+    shrink: flags.shrink,
+    store: flags.store,
     verbose: verbosity === 'verbose',
     openView: async () => (isSilent ? NO_VIEW : openHuntView({ live, note })),
   };

@@ -1,7 +1,6 @@
 /** Shows the progress of a hunt, either in a live view or as plain lines. */
-import { type HuntView, plainHuntView } from './plain-view.ts';
-
-export type { HuntView };
+import type { HuntView } from '../../harness/hunt/hunt.ts';
+import { plainHuntView } from './plain-view.ts';
 
 export interface HuntViewOptions {
   /** Whether to use the live view, which needs a terminal and a build. */

@@ -4,9 +4,9 @@ import type { ReactElement } from 'react';
 import { fold } from '../../base/fold.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
+import type { HuntView } from '../../harness/hunt/hunt.ts';
 import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
 import { liveLines } from './live-lines.ts';
-import type { HuntView } from './plain-view.ts';
 
 /** Creates the live view. It renders to stderr, so that stdout carries only the result. */
 export function liveHuntView(): HuntView {

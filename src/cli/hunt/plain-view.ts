@@ -1,18 +1,12 @@
 /** Reports the progress of a hunt as plain lines, which are few enough for the log of a CI job that runs for hours. */
 import { plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
+import type { HuntView } from '../../harness/hunt/hunt.ts';
 import type { FailureGroup, HuntProgress } from '../../harness/hunt/hunt-result.ts';
 import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { describeShrunk, STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns, huntHeadline } from '../../report/hunt/hunt-summary.ts';
 import { singleLine } from '../../report/hunt/hunt-text.ts';
-
-export interface HuntView {
-  update(progress: HuntProgress): void;
-  /** Prints a line that remains after the view is closed. */
-  say(line: string): void;
-  close(): void;
-}
 
 const FIRST_STATUS_MS = 10_000;
 const MAX_STATUS_INTERVAL_MS = 300_000;

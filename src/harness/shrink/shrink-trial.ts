@@ -1,5 +1,6 @@
 /** The interface through which the shrinker presents the smallest plan, whether simulated or real. */
-import type { Verdict } from '../../checkers/verdict.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { BestEffort } from '../runner/best-effort.ts';
 import type { ExplicitPlan, PlanSize } from './shrink-plan.ts';
@@ -28,6 +29,14 @@ export type Presentation = Pick<
   ShrinkResult,
   'reproduction' | 'steps' | 'why' | 'files' | 'diagram' | 'page'
 >;
+
+/** Writes the diagram of a real run's first anomaly and the run's report into its directory. */
+export type DrawFailure = (
+  run: RunDirectory,
+  history: History,
+  anomalies: readonly Anomaly[],
+  attempts: BestEffort,
+) => Promise<Pick<Presentation, 'why' | 'diagram' | 'files'>>;
 
 export interface Trial {
   /** The number of runs so far. */

@@ -9,7 +9,8 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { replayRun } from './replay-run.ts';
-import { shrinkRun } from '../../cli/shrink/shrink-run.ts';
+import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
+import { shrinkRun } from '../../harness/shrink/shrink-run.ts';
 
 const store = testDirectory();
 const run = join(store, 'long-values');
@@ -52,6 +53,7 @@ test('a plan that predates short values can be shrunk', async () => {
     system: undefined,
     tries: 1,
     timeLimitS: 60,
+    tools: HARNESS_TOOLS,
     note: () => undefined,
     interrupt: never,
     abort: never,

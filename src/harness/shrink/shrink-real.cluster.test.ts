@@ -3,7 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { fuzz } from '../../harness/runner/fuzz.ts';
+import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
+import { fuzz } from '../runner/fuzz.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { shrinkRun } from './shrink-run.ts';
 
@@ -31,6 +32,7 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the s
     tries: 3,
     jobs: 2,
     timeLimitS: 100,
+    tools: HARNESS_TOOLS,
     // The first line reports the run that ends at the first anomaly, and the next candidates start right after it.
     note: () => void setTimeout(() => interrupt.abort(), 200),
     interrupt: interrupt.signal,

@@ -2,26 +2,26 @@
 import { rm } from 'node:fs/promises';
 import type { Limits } from '../../checkers/verdict.ts';
 import { getSignature } from '../../checkers/signature.ts';
-import { keepSnapshot } from '../../harness/exact/exact-record.ts';
+import { keepSnapshot } from '../exact/exact-record.ts';
 import {
   classifyRun,
   countFailovers,
   type ClassifiedRun,
   NO_PROGRESS,
   withoutShared,
-} from '../../harness/hunt/classify-run.ts';
-import { getGroupKey } from '../../harness/hunt/hunt-tally.ts';
-import type { RoundRun, RoundRunner } from '../../harness/hunt/round-runner.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { prepareTest, type TestSetup } from '../../harness/plan/test-setup.ts';
-import type { FuzzResult, FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
-import { type FaultResult, listViewChanges } from '../../harness/runner/results.ts';
-import { makeExplicit, sizeOf } from '../../harness/shrink/shrink-plan.ts';
+} from './classify-run.ts';
+import { getGroupKey } from './hunt-tally.ts';
+import type { RoundRun, RoundRunner } from './round-runner.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import { makePlan } from '../plan/make-plan.ts';
+import type { Plan } from '../plan/plan.ts';
+import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
+import type { FuzzResult, FuzzRunOptions } from '../runner/fuzz-run.ts';
+import { type FaultResult, listViewChanges } from '../runner/results.ts';
+import { makeExplicit, sizeOf } from '../shrink/shrink-plan.ts';
 import { createRunIn } from '../../history/store.ts';
-import { writeReport } from '../../report/html/read-report.ts';
 import {
+  type HuntTools,
   type RoundOutcome,
   type RunOutcome,
   type RunTask,
@@ -38,6 +38,12 @@ const CHECK_LIMIT_S = 60;
 /** The machine counts as overloaded if the 99th percentile of the event loop's delay exceeds this. */
 const MAX_LOOP_DELAY_MS = 100;
 
+/** The state that a worker keeps between its tasks. */
+export interface WorkerState {
+  readonly rounds: RoundRunner;
+  readonly tools: HuntTools;
+}
+
 let firstSetup: TestSetup | undefined;
 
 /** Prepares a run. All runs of a worker test the same system, so the runtime is probed only once. */
@@ -49,7 +55,7 @@ export async function prepare(request: PlanRequest): Promise<TestSetup> {
 /** Rejects only if `stop` is aborted. Any other error makes runs wasted. */
 export async function performRound(
   task: RunTask,
-  rounds: RoundRunner,
+  worker: WorkerState,
   stop: AbortSignal,
 ): Promise<RoundOutcome> {
   let timeout: AbortSignal | undefined;
@@ -57,16 +63,16 @@ export async function performRound(
     const setup = await prepare(task.requests[0]);
     const plan = makePlan(setup.request, task.seed, setup.context);
     // A guest enforces its own time limit.
-    if (plan.exact !== undefined) return await record(task, setup, rounds, stop);
+    if (plan.exact !== undefined) return await record(task, setup, worker, stop);
     timeout = AbortSignal.timeout(
       plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS,
     );
     if (plan.sim === undefined)
-      return await record(task, setup, rounds, AbortSignal.any([stop, timeout]));
-    const run = await simulate(task, setup, plan, AbortSignal.any([stop, timeout]));
+      return await record(task, setup, worker, AbortSignal.any([stop, timeout]));
+    const run = await simulate(task, setup, worker, plan, AbortSignal.any([stop, timeout]));
     // A simulation is deterministic, so it is repeated with files only when they are needed.
     return isNeeded(run, task)
-      ? await record(task, setup, rounds, stop)
+      ? await record(task, setup, worker, stop)
       : { runs: [{ run }], overloaded: false, warm: false };
   } catch (error) {
     stop.throwIfAborted();
@@ -79,12 +85,12 @@ export async function performRound(
 async function simulate(
   task: RunTask,
   { context }: TestSetup,
+  { tools }: WorkerState,
   plan: Plan,
   signal: AbortSignal,
 ): Promise<ClassifiedRun> {
-  const { simulatePlan } = await import('../../kv/simulate/simulate-plan.ts');
   const { logPatterns } = task.settings;
-  const { verdict, history, runRecord } = await simulatePlan(plan, {
+  const { verdict, history, runRecord } = await tools.simulatePlan(plan, {
     workload: context.workload,
     logPatterns,
     limits: SIMULATION_CHECK,
@@ -98,10 +104,11 @@ async function simulate(
 async function record(
   task: RunTask,
   first: TestSetup,
-  rounds: RoundRunner,
+  worker: WorkerState,
   abort: AbortSignal,
 ): Promise<RoundOutcome> {
   const { seed, limitMs, fresh, requests } = task;
+  const { rounds } = worker;
   const runs: RoundRun[] = [];
   const outcomes: RunOutcome[] = [];
   try {
@@ -123,7 +130,7 @@ async function record(
         outcomes.map((each) => each.run),
       );
       outcomes.push(
-        isNeeded(run, task) ? { run, recorded: await keep(result, task, rounds) } : { run },
+        isNeeded(run, task) ? { run, recorded: await keep(result, task, worker) } : { run },
       );
       rounds.left.push(...left);
       injected = faults.filter(({ startMs }) => startMs !== null);
@@ -152,10 +159,10 @@ async function record(
 async function keep(
   { plan, history, results, directory: { dir } }: FuzzResult,
   task: RunTask,
-  { wasShared }: RoundRunner,
+  { rounds, tools }: WorkerState,
 ): Promise<NonNullable<RunOutcome['recorded']>> {
   // A missing report must not hide the failure.
-  await writeReport(dir, { store: task.dir, out: undefined }).catch(() => {});
+  await tools.writeReport(dir).catch(() => {});
   if (plan.exact !== undefined) await keepSnapshot(dir).catch(() => {});
   const size = sizeOf(makeExplicit(plan, history.events));
   return {
@@ -164,7 +171,7 @@ async function keep(
     dir,
     size,
     ...(results.exact && { exact: results.exact.verified }),
-    ...(wasShared && { repeated: false }),
+    ...(rounds.wasShared && { repeated: false }),
   };
 }
 

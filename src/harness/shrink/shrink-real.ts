@@ -2,37 +2,26 @@
  * Shrinks plans on real clusters, where a failing plan does not fail every time. The failure rate of earlier plans
  * determines how many runs a smaller plan gets before it counts as passing.
  */
-import { existsSync } from 'node:fs';
-import { cp, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { mapConcurrently } from '../../base/in-order.ts';
-import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
-import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import { diagramRun } from '../../kv/replay/diagram-run.ts';
-import { clientEvents } from '../../kv/trace/client-events.ts';
-import { keepSnapshot } from '../../harness/exact/exact-record.ts';
-import type { BestEffort } from '../../harness/runner/best-effort.ts';
-import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { TestSetup } from '../../harness/plan/test-setup.ts';
-import { type Failure, followEvidence } from '../../harness/shrink/shrink-parallel.ts';
-import {
-  type ExplicitPlan,
-  makeExplicit,
-  withoutIdleStart,
-} from '../../harness/shrink/shrink-plan.ts';
-import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
-import { writeReport } from '../../report/html/read-report.ts';
-import { assertionLines } from '../../report/assertion-text.ts';
-import { suiteFailureLines } from '../../report/suite-text.ts';
+import { keepSnapshot } from '../exact/exact-record.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { TestSetup } from '../plan/test-setup.ts';
+import type { BestEffort } from '../runner/best-effort.ts';
+import { type FuzzResult, fuzzRun } from '../runner/fuzz-run.ts';
+import { copyRun } from './copy-run.ts';
+import { type Failure, followEvidence } from './shrink-parallel.ts';
+import { type ExplicitPlan, makeExplicit, withoutIdleStart } from './shrink-plan.ts';
+import type { DrawFailure, Presentation, Trial } from './shrink-trial.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
   /** Performs a run. The default starts a new cluster for each. */
   readonly perform?: typeof fuzzRun | undefined;
+  readonly drawFailure: DrawFailure;
   /** If set, only an anomaly with this signature counts as the same failure. */
   readonly signature?: string | undefined;
   /** The directory in which the candidates' runs are recorded. */
@@ -134,13 +123,8 @@ export class RealTrial implements Trial {
   ): Promise<Presentation> {
     if (this.#failed === undefined) throw new Error('no failed run to show');
     const { directory, history, results } = this.#failed.result;
-    await cp(directory.dir, into.dir, { recursive: true });
+    await copyRun(directory, into);
     await attempts.try('keeping the snapshot', () => keepSnapshot(into.dir));
-    const stored = await readFile(into.results, 'utf8');
-    await writeFile(
-      into.results,
-      stored.replaceAll(directory.dir, () => into.dir),
-    );
     const reproduction = { failures: 1, tries: this.#failed.tries };
     const runs = plan.exact ? MEASURED_EXACT_RUNS : MEASURED_RUNS;
     const plans = Array.from({ length: runs - reproduction.tries }, () => plan);
@@ -150,30 +134,9 @@ export class RealTrial implements Trial {
         if (failed) reproduction.failures++;
       }),
     );
-    if (!existsSync(into.trace)) await writeClientTrace(history, into.trace);
     const anomalies = this.#select(results.anomalies);
-    const [first] = sortByTime(anomalies, history.events);
-    const { why = '', key } = first?.anomaly ?? anomalies[0] ?? {};
-    const svg = join(into.dir, 'diagram.svg');
-    const range = { key: key?.toString(), from: 0, to: first && Math.ceil(first.endNs / 1e6) };
-    const diagram = await attempts.try('drawing the diagram', () =>
-      diagramRun({ run: into.dir, store: into.dir, svg, ...range }),
-    );
-    const text = join(into.dir, 'diagram.txt');
-    // The diagram shows no state, which is the evidence for an assertion.
-    const assertion = anomalies
-      .slice(0, 1)
-      .flatMap((anomaly) => [...assertionLines(anomaly), ...suiteFailureLines(anomaly, history)]);
-    const drawn = assertion.length > 0 ? `${assertion.join('\n')}\n` : (diagram?.text ?? '');
-    await writeFile(text, `${drawn}\n${why}\n`);
-    const { file: report } = await writeReport(into.dir, { store: into.dir, out: undefined });
-    return {
-      reproduction,
-      steps: null,
-      why,
-      diagram: drawn,
-      files: { plan: into.plan, history: into.history, text, ...(diagram && { svg }), report },
-    };
+    const drawing = await this.#options.drawFailure(into, history, anomalies, attempts);
+    return { reproduction, steps: null, ...drawing };
   }
 
   #select(anomalies: readonly Anomaly[]): readonly Anomaly[] {
@@ -249,20 +212,6 @@ function runCandidate(
     abort: stop,
   } as const;
   return perform(setup, plan.seed, options, {});
-}
-
-/** Writes a trace of the operations and faults alone, for a system whose nodes do not record their messages. */
-async function writeClientTrace(history: History, path: string): Promise<void> {
-  const restarts = history.nemesis
-    .filter(({ f }) => f === 'stop kill')
-    .flatMap(({ time, value }) =>
-      value.nodes.map((node) => ({ type: 'restart', at: Math.floor(time / 1000), node })),
-    );
-  const events = [...clientEvents(history), ...restarts].toSorted((a, b) => a.at - b.at);
-  await writeFile(
-    path,
-    events.map((event) => `${JSON.stringify(event)}\n`),
-  );
 }
 
 /** Returns how many runs make it unlikely to miss a plan that fails at the rate `failures / runs`, up to a limit. */

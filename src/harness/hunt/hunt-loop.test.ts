@@ -1,7 +1,7 @@
 /** Tests how the loop spends its budget, in virtual time. `commands/hunt.cluster.test.ts` uses real workers. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
-import { JobLimit } from '../../harness/hunt/job-limit.ts';
+import type { ClassifiedRun } from './classify-run.ts';
+import { JobLimit } from './job-limit.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
 import type { RunTask, ShrinkTask } from './hunt-task.ts';
 

@@ -4,7 +4,6 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { extname } from 'node:path';
 import type { Outcomes, Task, WorkerMessage } from './hunt-task.ts';
 
 /** How long a worker may take to remove its cluster. After it is killed, the cluster's supervisor does that. */
@@ -14,10 +13,16 @@ const STDERR_TAIL_CHARS = 2000;
 export class WorkerPool implements AsyncDisposable {
   /** The worker that finished last gets the next task, which can therefore use its cluster. */
   readonly #idle: Worker[] = [];
+  readonly #entry: URL;
+
+  /** `entry` is a module that calls `serveTasks`. */
+  constructor(entry: URL) {
+    this.#entry = entry;
+  }
 
   /** Resolves with null if `stop` aborted the task, and rejects if its process exited. */
   async perform<T extends Task>(task: T, stop: AbortSignal): Promise<Outcomes[T['kind']] | null> {
-    const worker = this.#idle.pop() ?? new Worker();
+    const worker = this.#idle.pop() ?? new Worker(this.#entry);
     const outcome = await worker.perform(task, stop);
     this.#idle.push(worker);
     return outcome as Outcomes[T['kind']] | null;
@@ -41,8 +46,7 @@ class Worker {
   #exitError: Error | undefined;
   #stderr = '';
 
-  constructor() {
-    const entry = new URL(`./main${extname(import.meta.url)}`, import.meta.url);
+  constructor(entry: URL) {
     // The process has its own group, so that Ctrl-C reaches only the parent, which then aborts the tasks.
     this.#child = fork(entry, {
       detached: process.platform !== 'win32',

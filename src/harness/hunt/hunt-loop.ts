@@ -4,16 +4,16 @@ import { setMaxListeners } from 'node:events';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
-import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
-import type { SearchSpace } from '../../harness/hunt/draw-request.ts';
+import type { ClassifiedRun } from './classify-run.ts';
+import type { SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
   listFirstRounds,
   type Round,
   withoutDiskFaults,
-} from '../../harness/hunt/draw-round.ts';
-import type { ActiveTask, Example, FailureGroup } from '../../harness/hunt/hunt-result.ts';
+} from './draw-round.ts';
+import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import {
   addTallies,
   betterShrunk,
@@ -23,9 +23,9 @@ import {
   MAX_EXAMPLES,
   type Tally,
   tallyRun,
-} from '../../harness/hunt/hunt-tally.ts';
-import { JobLimit, WINDOW_MS } from '../../harness/hunt/job-limit.ts';
-import { formatRepeatCommand, type PlanRequest } from '../../harness/plan/plan-request.ts';
+} from './hunt-tally.ts';
+import { JobLimit, WINDOW_MS } from './job-limit.ts';
+import { formatRepeatCommand, type PlanRequest } from '../plan/plan-request.ts';
 import { type RoundOutcome, type RunTask, toWastedRound } from './hunt-task.ts';
 import type { WorkerPool } from './worker-pool.ts';
 

@@ -1,11 +1,30 @@
 /** The tasks that a hunt hands to its worker processes, and their outcomes. */
 import { redact } from '../../base/secrets.ts';
 import { toForm } from '../../checkers/signature.ts';
-import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
-import type { Round } from '../../harness/hunt/draw-round.ts';
-import type { Example, Shrunk } from '../../harness/hunt/hunt-result.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import type { FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
+import type { Limits } from '../../checkers/verdict.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { ClassifiedRun } from './classify-run.ts';
+import type { Round } from './draw-round.ts';
+import type { Example, Shrunk } from './hunt-result.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import type { FuzzResult, FuzzRunOptions } from '../runner/fuzz-run.ts';
+import type { RunRecord } from '../runner/run-record.ts';
+import type { ShrinkTools } from '../shrink/shrink-search.ts';
+
+/** The parts of a hunt that need the simulator or the reports, which the harness does not import. */
+export interface HuntTools extends ShrinkTools {
+  simulatePlan(
+    plan: Plan,
+    options: Pick<FuzzRunOptions, 'logPatterns'> & {
+      readonly workload: Workload;
+      readonly limits: Limits;
+      readonly signal: AbortSignal;
+    },
+  ): Promise<Pick<FuzzResult, 'verdict' | 'history'> & { readonly runRecord: RunRecord }>;
+  /** Writes `report.html` into the directory of a run. */
+  writeReport(dir: string): Promise<unknown>;
+}
 
 export interface RunTask {
   readonly kind: 'run';
