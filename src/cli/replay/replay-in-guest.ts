@@ -14,23 +14,14 @@ import { restoreSetup } from '../../harness/runner/restore-setup.ts';
 import { readHistory } from '../../history/read.ts';
 import { describeDivergence, formatRun } from '../../report/run-text.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
+import type { Replayed, ReplayOptions } from './replay-options.ts';
 
 const PROGRESS_NS = 3e9;
 
-export interface GuestReplayOptions {
-  readonly run: string | undefined;
-  readonly store: string;
-  readonly shellAt: number | undefined;
-  readonly verbose: boolean;
-  readonly print: (text: string) => void;
-  readonly note: (line: string) => void;
-}
-
 /** Returns undefined if the run was not recorded with `--exact`. */
-export async function replayInGuest(
-  options: GuestReplayOptions,
-): Promise<{ readonly valid: Verdict['valid']; readonly document: object } | undefined> {
-  const { shellAt, print, note } = options;
+export async function replayInGuest(options: ReplayOptions): Promise<Replayed | undefined> {
+  const { shellAt, print } = options;
+  const note = options.silent ? () => {} : options.note;
   const { directory, plan, results } = await readRun(options.run, options.store);
   const record = await readExactRecord(directory.dir);
   if (record === undefined && shellAt !== undefined)

@@ -1,0 +1,49 @@
+/** Implements `hermes replay` for the plan of a recorded run, and for a scenario file. */
+import type { FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
+import { formatReplay, replayRun, replayScenario } from '../../kv/replay/replay-run.ts';
+import type { Scenario } from '../../kv/replay/scenario.ts';
+import { runFigure } from '../../report/charts/throughput-figure.ts';
+import { pageOfRun } from '../../report/html/run-page.ts';
+import { formatRun } from '../../report/run-text.ts';
+import { plainView } from '../fuzz/plain-view.ts';
+import { listenToSignals, type Signals } from '../fuzz/signals.ts';
+import type { Replayed, ReplayOptions } from './replay-options.ts';
+
+export async function replayPlan(
+  options: ReplayOptions,
+  scenario: Scenario | undefined,
+): Promise<Replayed> {
+  const { run, store, target, yes, print, note } = options;
+  using signals = listenToSignals(() => note('stopping: checking the history so far'));
+  const view = options.silent ? undefined : plainView(note);
+  const runOptions = toRunOptions(options, signals);
+  const replaying =
+    scenario === undefined
+      ? replayRun({ run, store, system: target, yes }, runOptions, view ?? {})
+      : replayScenario(run as string, scenario, options, runOptions, view ?? {});
+  const replayed = await replaying.finally(() => view?.close());
+  print(formatRun(replayed.result, options));
+  print(formatReplay(replayed));
+  const { result, ...replay } = replayed;
+  if (replay.same === false && !replay.otherVersion)
+    throw new Error('a simulated run was not reproduced exactly');
+  // If the replay diverged from the recorded run, a valid verdict does not show that the recorded run would pass now.
+  const isInconclusive = replay.same === false && result.verdict.valid === true;
+  return {
+    valid: isInconclusive ? 'unknown' : result.verdict.valid,
+    document: { ...result.results, replay },
+  };
+}
+
+function toRunOptions({ store }: ReplayOptions, { interrupt, abort }: Signals): FuzzRunOptions {
+  return {
+    store,
+    keep: 'never',
+    allowMissingFaults: true,
+    check: { timeLimitS: undefined, memoryMb: undefined },
+    draw: runFigure,
+    page: pageOfRun,
+    interrupt,
+    abort,
+  };
+}
