@@ -1,5 +1,4 @@
 /** Draws the verdict from the recorded commands and assertions of a test suite. */
-import { plural } from '../../base/format.ts';
 import type { History } from '../../history/event.ts';
 import type { PropertyResult, Verdict } from '../verdict.ts';
 import { listFailures } from './failures.ts';
@@ -19,6 +18,10 @@ interface RecordedSuite {
   readonly names: readonly string[];
   readonly commands: readonly Timed<'command'>[];
   readonly assertions: readonly Timed<'assert'>[];
+  /** The start of the first fault. */
+  readonly faultNs: number | undefined;
+  /** It is undefined if the history is incomplete. */
+  readonly activeNs: number | undefined;
 }
 
 export function checkSuite(history: History): Verdict {
@@ -27,6 +30,8 @@ export function checkSuite(history: History): Verdict {
     names: listSuiteEvents(history, 'template')[0]?.commands ?? [],
     commands: listSuiteEvents(history, 'command'),
     assertions: listSuiteEvents(history, 'assert'),
+    faultNs: history.nemesis[0]?.time,
+    activeNs: listSuiteEvents(history, 'end')[0]?.activeNs,
   };
   const base = {
     checker: SUITE,
@@ -38,10 +43,12 @@ export function checkSuite(history: History): Verdict {
   const anomalies = listFailures(history);
   if (anomalies.length > 0) return { ...base, valid: false, anomalies };
   const doubt =
-    listSuiteEvents(history, 'doubt')[0] ?? findUnstarted(suite) ?? findIdleness(suite, history);
+    listSuiteEvents(history, 'doubt')[0] ?? findUnstarted(suite) ?? findIdleness(suite);
   if (doubt !== undefined)
     return { ...base, valid: 'unknown', reason: doubt.reason, why: doubt.why };
   const weaknesses = listSuiteEvents(history, 'weakness').map(({ why }) => why);
+  if (lacksCompletion(suite))
+    weaknesses.push('assertions were evaluated, but no driver completed (raise --time-limit)');
   if (base.properties.length === 0) weaknesses.push('no service reported an assertion');
   if (weaknesses.length === 0) return { ...base, valid: true };
   return { ...base, valid: true, weak: true, weakReason: weaknesses.join('; ') };
@@ -89,31 +96,36 @@ function findUnstarted({ commands }: RecordedSuite): Doubt | undefined {
   };
 }
 
+/** Returns whether the template has commands that run under faults, of which none completed once the faults had begun. */
+function lacksCompletion({ names, commands, faultNs = 0 }: RecordedSuite): boolean {
+  return (
+    names.some((name) => runsUnderFaults(parseCommandKind(name) ?? 'first')) &&
+    !commands.some(
+      ({ kind, outcome, timeNs }) => runsUnderFaults(kind) && outcome === 'ok' && timeNs >= faultNs,
+    )
+  );
+}
+
 /** Returns a doubt if the suite checked nothing once the faults had begun. */
-function findIdleness(suite: RecordedSuite, history: History): Doubt | undefined {
-  const [end] = listSuiteEvents(history, 'end');
-  if (end === undefined)
+function findIdleness(suite: RecordedSuite): Doubt | undefined {
+  const { mode, commands, assertions, faultNs, activeNs } = suite;
+  if (activeNs === undefined)
     return { reason: 'not-served', why: 'The run ended before the suite did.' };
-  const faultNs = history.nemesis[0]?.time;
-  const period = faultNs === undefined ? '' : ' after the first fault';
   const nothing = (why: string): Doubt => ({ reason: 'nothing-to-check', why });
-  if (suite.names.some((name) => runsUnderFaults(parseCommandKind(name) ?? 'first'))) {
-    const drivers = suite.commands.filter(({ kind }) => runsUnderFaults(kind));
-    return drivers.some(({ outcome, timeNs }) => outcome === 'ok' && timeNs >= (faultNs ?? 0))
-      ? undefined
-      : nothing(
-          `No driver or anytime_ command completed${period} (${plural(drivers.length, 'run')} in all), so the suite checked too little. A command must exit; if it needs longer, raise --suite-timeout.`,
-        );
-  }
-  const hasEnding = suite.commands.some(({ kind }) => kind !== 'first');
-  if (suite.mode !== 'commands' || hasEnding) return undefined;
-  if (!suite.assertions.some(({ kind }) => kind === 'always' || kind === 'unreachable'))
+  const period = faultNs === undefined ? '' : ' after the first fault';
+  const wasActive = activeNs > 0 && activeNs >= (faultNs ?? 0);
+  const hasEnding = commands.some(({ kind }) => kind === 'eventually' || kind === 'finally');
+  if (lacksCompletion(suite) && !(wasActive && hasEnding))
+    return nothing(
+      `No driver or anytime_ command completed${period}, so the suite checked too little. A command must exit; if it needs longer, raise --suite-timeout.`,
+    );
+  if (mode !== 'commands' || commands.some(({ kind }) => kind !== 'first')) return undefined;
+  if (!assertions.some(({ kind }) => kind === 'always' || kind === 'unreachable'))
     return nothing(
       'No service has a command in /opt/antithesis/test/v1/TEMPLATE/ or reported an "always" or "unreachable" assertion, so nothing could have failed.',
     );
-  return end.activeNs >= (faultNs ?? 0)
-    ? undefined
-    : nothing(
-        `The suite has no commands, and its services reported nothing${period}. If its workload starts late, raise --time-limit.`,
-      );
+  if (wasActive) return undefined;
+  return nothing(
+    `The suite has no commands, and its services reported nothing${period}. If its workload starts late, raise --time-limit.`,
+  );
 }

@@ -60,7 +60,7 @@ export interface SuiteEvents {
   readonly doubt: Doubt;
   /** Something that makes a pass weak evidence. */
   readonly weakness: { readonly why: string };
-  /** This follows the last message. `activeNs` is when a program last reported an assertion or an event. */
+  /** This follows the last message. `activeNs` is when a program last reported an assertion or an event before the ending. */
   readonly end: { readonly activeNs: number };
 }
 

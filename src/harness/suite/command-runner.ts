@@ -140,7 +140,7 @@ export function classifyExit(
   { status, output, wasDisturbed }: Exit,
   isTerminated: boolean,
 ): CommandResult {
-  // A command may handle SIGTERM and exit with 0, without having completed.
+  // A command may handle the signal and exit with 0, without having completed.
   if (isTerminated) return { outcome: 'interrupted', error: 'terminated at the end of the run' };
   if (status === 'exit 0') return { outcome: 'ok' };
   if (wasDisturbed) return { outcome: 'interrupted', error: 'its container was paused or down' };

@@ -46,6 +46,8 @@ const POLL_MS = 50;
 const RECOVERY_POLL_MS = 500;
 /** Short commands finish sooner than they can be terminated. */
 const GRACE_NS = 2e9;
+/** How long drivers that report assertions get to complete for the first time. */
+const COMPLETION_NS = 15e9;
 
 export class SuiteRun implements RunningSuite {
   readonly next: CommandGenerator | undefined;
@@ -137,15 +139,17 @@ export class SuiteRun implements RunningSuite {
     system.at(system.nowNs() + seconds * 1e9, resume);
   }
 
-  /** Lets the commands finish. Before `eventually_`, it suffices that one has completed since the faults began. */
+  /** Lets the commands finish. Before `eventually_`, it suffices that they have made progress since the faults began. */
   async #endCommands(): Promise<void> {
-    const { commands, system } = this.#parts;
-    const graceEndNs = system.nowNs() + GRACE_NS;
+    const { commands, collector, system } = this.#parts;
+    const stoppedNs = system.nowNs();
+    const hasProgressed = (progressNs: number, patienceNs: number): boolean =>
+      progressNs > (this.#run?.firstFaultNs() ?? 0) && system.nowNs() >= stoppedNs + patienceNs;
     const mayTerminate = (): boolean =>
-      system.nowNs() >= graceEndNs &&
       this.#run?.isFaulty() === false &&
       this.#selectEnding()?.kind === 'eventually' &&
-      commands.succeededNs >= (this.#run?.firstFaultNs() ?? 0);
+      (hasProgressed(commands.succeededNs, GRACE_NS) ||
+        hasProgressed(collector.activeNs, COMPLETION_NS));
     this.#hasOverrun = !(await this.#waitUntil(
       () => commands.running.length === 0 || mayTerminate(),
     ));
@@ -157,13 +161,15 @@ export class SuiteRun implements RunningSuite {
   async #conclude(): Promise<void> {
     const { collector, log } = this.#parts;
     await this.#stopped;
+    await collector.flush();
+    const { activeNs } = collector;
     if (this.#prepared.isReady && this.#prepared.template.endings.length > 0) await this.#end();
     await collector.flush(true);
     if (collector.withoutLibrary.size > 0)
       this.#run?.note(
         `an SDK in ${[...collector.withoutLibrary].join(', ')} did not load the native library, which needs x86-64 and, in Go, cgo; its random numbers are not seeded, and processes that start simultaneously within one command or service may overwrite each other's assertions`,
       );
-    log.record('end', { activeNs: collector.activeNs });
+    log.record('end', { activeNs });
   }
 
   /** A `finally_` command may assume that all others have run to completion. */

@@ -6,7 +6,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { COMMAND_VARIABLE } from '../suite-files.ts';
 
-const GRACE_MS = 3000;
+/** Many programs clean up after only one of the first two signals. */
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGKILL'] as const;
+const GRACE_MS = 2000;
 const POLL_MS = 50;
 
 const marks = process.argv.slice(2).map((id) => `${COMMAND_VARIABLE}=${id}`);
@@ -41,6 +43,7 @@ function signalAll(signal: NodeJS.Signals): void {
     }
 }
 
-signalAll('SIGTERM');
-for (let ms = 0; ms < GRACE_MS && listProcesses().length > 0; ms += POLL_MS) await sleep(POLL_MS);
-signalAll('SIGKILL');
+for (const signal of SIGNALS) {
+  signalAll(signal);
+  for (let ms = 0; ms < GRACE_MS && listProcesses().length > 0; ms += POLL_MS) await sleep(POLL_MS);
+}
