@@ -239,3 +239,17 @@ test.each([
   }
   expect(run.records.flatMap(({ nodes, bitten }) => (bitten ? nodes : [])).join(' ')).toBe(order);
 });
+
+test('a suspension heals the active fault, and the postponed ones then run one at a time', () => {
+  const later = [2, 3].map((id) => ({ ...CUT, id, atNs: id * 1e9 }));
+  const { run, system, untilIdle } = createFixture(0, CUT, ...later);
+  run.start();
+  system.at(1.5e9, () => system.at(5e9, run.suspend()));
+  system.at(1.6e9, () => system.at(4e9, run.suspend()));
+  untilIdle();
+  expect(run.records.map(({ startNs, stopNs }) => [startNs, stopNs])).toEqual([
+    [1e9, 1.5e9],
+    [5e9, 6e9],
+    [6e9, 7e9],
+  ]);
+});

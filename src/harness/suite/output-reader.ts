@@ -33,8 +33,13 @@ export class OutputReader {
    * new file instead of truncating that one.
    */
   rotate(): void {
-    for (const name of this.#list().filter((each) => LOCAL_FILE.test(each)))
-      renameSync(this.#locate(name), this.#locate(`rotated-${++this.#rotations}.jsonl`));
+    try {
+      for (const name of this.#list().filter((each) => LOCAL_FILE.test(each)))
+        renameSync(this.#locate(name), this.#locate(`rotated-${++this.#rotations}.jsonl`));
+    } catch (error) {
+      // The service may remove its files at any time.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
   }
 
   /** Yields the new messages in batches. With `isFinal`, a line without an end is reported instead of awaited. */
