@@ -41,7 +41,7 @@ const MAIN_CHECKERS = [
   ['`linearizable-updates`', 'the same for the updates, while a read may return any earlier state'],
   ['`elle`', 'the transactions satisfy every model in `--consistency-models`'],
   ['`assertions`', 'every assertion of a [test file](tests.md#assertions) held'],
-  ['`suite`', 'no assertion or command of a test suite failed'],
+  ['`suite`', 'no assertion or command of a [suite](../guides/suites.md) failed'],
   ['`divergent`', 'all replicas hold the same values at the end of the run'],
 ];
 

@@ -484,6 +484,10 @@ stuck
 An anomaly in which a simulated node does not resume serving, a key stays unreadable, or a request without a deadline gets no response, after all faults are healed. The run is invalid, because a slow machine cannot cause this in virtual time. On a real cluster, the same situation makes the verdict unknown.
 hermes fuzz --runtime sim --bug no-help
 
+suite, failed-command, suite-incomplete
+A test that runs inside the services of a Compose project: commands in any language, and assertions in the code of the system. A violated assertion or a command that does not exit with 0 makes the run invalid. If a part of the suite did not run or its messages were unreadable, the verdict is unknown. docs/guides/suites.md describes the convention.
+hermes fuzz --compose compose.yaml --suite
+
 supervisor, holder-gone, holder
 The process that starts a cluster's nodes and injects faults into them. If the supervisor is killed during a run, the nodes exit with it and another cluster may reuse their addresses. The run then stops immediately with an unknown verdict (holder-gone), and you should repeat it.
 hermes cluster status

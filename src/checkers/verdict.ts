@@ -33,6 +33,7 @@ export type UnknownReason =
   | 'no-response'
   | 'not-served'
   | 'not-settled'
+  | 'suite-incomplete'
   | 'not-proved'
   | 'not-recovered'
   | 'lost'

@@ -1,5 +1,5 @@
 /** Creates files from the templates in `examples/new/`. */
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
 import { shellQuote } from '../base/shell-quote.ts';
@@ -16,7 +16,7 @@ export interface NewFile {
 export async function writeNewFile(kind: string, name: string): Promise<NewFile> {
   const directory = join(await packageRoot(), 'examples/new');
   const templates = await readdir(directory);
-  const kinds = templates.map((each) => each.slice(0, each.indexOf('.')));
+  const kinds = templates.map((each) => each.replace(/\..*/, ''));
   const ofKind = templates.filter((_, i) => kinds[i] === kind);
   const source =
     ofKind.find((each) => each.endsWith('.sql') === name.endsWith('.sql')) ?? ofKind[0];
@@ -25,6 +25,7 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
       `hermes new has no template "${kind}".`,
       `${didYouMean(kind, kinds)}Available templates: ${[...new Set(kinds)].join(', ')}.`,
     );
+  if (source === kind) return writeSuite(join(directory, source), name);
   const extension = source.slice(kind.length);
   const stem = name.replace(/\.[cm]?[jt]s$|\.(?:ya?ml|json|sql)$/, '');
   const path = extension === '.hermes.ts' ? stem.replace(/\.hermes$/, '') : stem;
@@ -44,9 +45,24 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     throw new UserError(`${file} already exists.`, `Choose another name: hermes new ${kind} mine`);
   }
-  const uses = Array.from(
-    text.matchAll(/^(?: \*|#|--) {2,}(hermes .+)$/gm),
-    ([, line]) => line ?? '',
-  );
-  return { file, uses };
+  return { file, uses: listUses(text) };
+}
+
+/** A suite is a directory with a Compose file and its commands. */
+async function writeSuite(source: string, path: string): Promise<NewFile> {
+  if ((await mkdir(path, { recursive: true })) === undefined)
+    throw new UserError(`${path} already exists.`, 'Choose another name: hermes new suite mine');
+  await cp(source, path, { recursive: true });
+  // A package manager may have dropped the modes.
+  for (const name of await readdir(join(path, 'commands')))
+    await chmod(join(path, 'commands', name), 0o755);
+  const file = join(path, 'compose.yaml');
+  const template = await readFile(file, 'utf8');
+  const text = template.replaceAll('NAME/compose.yaml', () => shellQuote(file));
+  await writeFile(file, text);
+  return { file, uses: listUses(text) };
+}
+
+function listUses(text: string): string[] {
+  return Array.from(text.matchAll(/^(?: \*|#|--) {2,}(hermes .+)$/gm), ([, line]) => line ?? '');
 }

@@ -157,9 +157,9 @@ function invalidLines({ anomalies, consistency, properties }: Invalid, history: 
 }
 
 function isSameEvidence(anomaly: Anomaly, other: Anomaly | undefined): boolean {
-  return (
-    anomaly.key === other?.key && anomaly.detail?.['observedNs'] === other?.detail?.['observedNs']
-  );
+  const observedNs = anomaly.detail?.['observedNs'];
+  if (observedNs === undefined) return false;
+  return anomaly.key === other?.key && observedNs === other?.detail?.['observedNs'];
 }
 
 /** Summarizes an anomaly on one line. */

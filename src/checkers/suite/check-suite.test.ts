@@ -44,12 +44,20 @@ const doubt: Step = ['doubt', { reason: 'not-recovered', why: 'The ending did no
 test.each<[string, Step[], string]>([
   ['an interrupted command', [TEMPLATE, 'fault', killed, ok, ended, IDLE], 'valid'],
   ['an unreached condition', [TEMPLATE, ok, assertion('sometimes', 'unreached'), IDLE], 'valid'],
-  ['no completion after the fault', [TEMPLATE, ok, 'fault', killed, ended, IDLE], 'nothing-to-check'],
+  [
+    'no completion after the fault',
+    [TEMPLATE, ok, 'fault', killed, ended, IDLE],
+    'nothing-to-check',
+  ],
   ['only assertions and an ending', [TEMPLATE, 'fault', killed, ended, ACTIVE], 'weak'],
   ['only assertions', [TEMPLATE, 'fault', killed, ACTIVE], 'nothing-to-check'],
   ['an unfinished ending', [TEMPLATE, 'fault', ok, doubt, IDLE], 'not-recovered'],
-  ['a command that never started', [TEMPLATE, ok, command(ENDING, 'unstarted'), IDLE], 'no-response'],
-  ['a truncated history', [TEMPLATE, ok], 'not-served'],
+  [
+    'a command that never started',
+    [TEMPLATE, ok, command(ENDING, 'unstarted'), IDLE],
+    'suite-incomplete',
+  ],
+  ['a truncated history', [TEMPLATE, ok], 'suite-incomplete'],
   ['a failure beside a doubt', [TEMPLATE, doubt, command(DRIVER, 'failed')], 'invalid'],
   ['no commands', ['fault', assertion('always', 'held'), ACTIVE], 'valid'],
   ['no commands and no activity', [assertion('always', 'held'), 'fault', IDLE], 'nothing-to-check'],

@@ -42,8 +42,7 @@ export function checkSuite(history: History): Verdict {
   };
   const anomalies = listFailures(history);
   if (anomalies.length > 0) return { ...base, valid: false, anomalies };
-  const doubt =
-    listSuiteEvents(history, 'doubt')[0] ?? findUnstarted(suite) ?? findIdleness(suite);
+  const doubt = listSuiteEvents(history, 'doubt')[0] ?? findUnstarted(suite) ?? findIdleness(suite);
   if (doubt !== undefined)
     return { ...base, valid: 'unknown', reason: doubt.reason, why: doubt.why };
   const weaknesses = listSuiteEvents(history, 'weakness').map(({ why }) => why);
@@ -56,9 +55,8 @@ export function checkSuite(history: History): Verdict {
 
 function summarizeCommands({ names, commands }: RecordedSuite): PropertyResult[] {
   return names.map((name) => {
-    const count = (outcome: string): number =>
-      commands.filter((each) => each.name === name && each.outcome === outcome).length;
-    const figures = { ok: count('ok'), failed: count('failed'), interrupted: count('interrupted') };
+    const figures = { ok: 0, failed: 0, interrupted: 0, unstarted: 0 };
+    for (const { outcome } of commands.filter((each) => each.name === name)) figures[outcome] += 1;
     const valid = figures.failed === 0 && (figures.ok > 0 || 'unknown');
     return { name, valid, demands: 'exits with 0', figures, inSuite: 'command' };
   });
@@ -91,7 +89,7 @@ function findUnstarted({ commands }: RecordedSuite): Doubt | undefined {
   );
   if (command === undefined) return undefined;
   return {
-    reason: 'no-response',
+    reason: 'suite-incomplete',
     why: `${command.name} could not be started in ${command.service}: ${command.error}. A command must be a binary, or a script with Unix line endings whose first line names an installed interpreter.`,
   };
 }
@@ -110,7 +108,7 @@ function lacksCompletion({ names, commands, faultNs = 0 }: RecordedSuite): boole
 function findIdleness(suite: RecordedSuite): Doubt | undefined {
   const { mode, commands, assertions, faultNs, activeNs } = suite;
   if (activeNs === undefined)
-    return { reason: 'not-served', why: 'The run ended before the suite did.' };
+    return { reason: 'suite-incomplete', why: 'The run ended before the suite did.' };
   const nothing = (why: string): Doubt => ({ reason: 'nothing-to-check', why });
   const period = faultNs === undefined ? '' : ' after the first fault';
   const wasActive = activeNs > 0 && activeNs >= (faultNs ?? 0);

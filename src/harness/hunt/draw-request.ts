@@ -26,6 +26,8 @@ export interface SearchSpace {
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Readonly<Record<string, readonly KnobSetting[]>>;
   readonly test?: TestSpace;
+  /** The default kinds of faults, if the hunt runs a suite on its own. */
+  readonly suiteFaults?: readonly string[];
 }
 
 export interface WorkloadChoice {
@@ -79,8 +81,7 @@ export const MIN_ROUND_S = 15;
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
-  if (fixed.suite === true && fixed.address === undefined)
-    return drawSuiteRequest(source, fixed, space.workloads[0]?.modes[0]?.faults ?? []);
+  if (space.suiteFaults !== undefined) return drawSuiteRequest(source, fixed, space.suiteFaults);
   if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);

@@ -13,6 +13,7 @@ import {
   type SearchSpace,
   type WorkloadChoice,
 } from './draw-request.ts';
+import { listFirstSuiteRequests } from './draw-suite.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -39,6 +40,8 @@ const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 /** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
+  if (space.suiteFaults !== undefined)
+    return listFirstSuiteRequests(fixed, space.suiteFaults).map((request) => [request]);
   if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));

@@ -7,6 +7,17 @@ import type { PlanRequest } from '../plan/plan-request.ts';
 const FAILOVERS_S = [1, 1, 1, 3, 3, 8];
 const FAULTS_PER_RUN = 5;
 
+const FIRST_RUNS = { concurrency: '8', failoverS: 2, timeLimitS: 40 };
+
+/** Returns a run for each default kind of fault, because the outage of one kind can hide the effect of another. */
+export function listFirstSuiteRequests(
+  fixed: PlanRequest,
+  kinds: readonly string[],
+): PlanRequest[] {
+  if (fixed.nemesis !== undefined) return [];
+  return kinds.toSorted().map((kind) => ({ ...FIRST_RUNS, nemesis: [kind], ...given(fixed) }));
+}
+
 /** `kinds` are the default kinds of faults. Half of the runs concentrate on one of them. */
 export function drawSuiteRequest(
   source: Random,

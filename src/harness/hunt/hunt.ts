@@ -181,7 +181,7 @@ function chooseJobs(requested: number | undefined, context: PlanContext): number
         ? availableParallelism()
         : Math.min(MAX_DEFAULT_JOBS, 3 * availableParallelism()))
     );
-  if (requested === undefined || requested === 1) return 1;
+  if (requested === undefined || requested === 1 || context.services?.hasFixedSubnet) return 1;
   throw new UserError(
     `--jobs ${requested}: all runs would share the same nodes or hosts, and inject faults into each other.`,
     'Remove --jobs. To use several clusters, start one hunt for each with --shard.',

@@ -32,6 +32,8 @@ import {
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
 const SIMULATION_LIMIT_MS = 10_000;
 const OVERTIME_LIMIT_MS = 300_000;
+/** A suite may wait for its set-up, its first command, its drivers, the recovery and its ending. */
+const SUITE_WAITS = 5;
 /** A key with many indeterminate operations can take minutes to check, in which time thousands of other runs finish. */
 export const SIMULATION_CHECK: Limits = { steps: 20_000 };
 const CHECK_LIMIT_S = 60;
@@ -64,8 +66,9 @@ export async function performRound(
     const plan = makePlan(setup.request, task.seed, setup.context);
     // A guest enforces its own time limit.
     if (plan.exact !== undefined) return await record(task, setup, worker, stop);
+    const suiteMs = SUITE_WAITS * (plan.suite?.timeoutMs ?? 0);
     timeout = AbortSignal.timeout(
-      plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS,
+      plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs,
     );
     if (plan.sim === undefined)
       return await record(task, setup, worker, AbortSignal.any([stop, timeout]));

@@ -108,6 +108,7 @@ function surveyTest(
     nodeCounts: [],
     workloads: [{ name, operations: Object.keys(mix), mix, transactional: false, modes }],
     knobs: {},
+    ...(findSuiteMode(request) === 'commands' && { suiteFaults: faults }),
     test: { hasFaults: faults.length > 0, ...given({ budgetMs }) },
   };
   return { space, skipped: [] };

@@ -12,7 +12,11 @@ import type { PlanRequest } from './plan-request.ts';
 export const COMMANDS_NODE = 'commands';
 
 const DEFAULT_TIMEOUT_S = 120;
-const DEFAULT_TIME_LIMIT_S = 30;
+/** These defaults give about eight faults, so that each kind has several chances to meet the sparse traffic of commands. */
+const DEFAULT_TIME_LIMIT_S = 40;
+const DEFAULT_FAILOVER_S = 2;
+/** A hunt draws shorter faults than the system needs to fail over, which must not make an ending fail. */
+const MIN_RECOVERY_MS = 3000;
 
 /** These options describe the clients of hermes, which a suite on its own does not have. */
 const CLIENT_OPTIONS = [
@@ -63,11 +67,13 @@ export function rejectSuiteConflicts(request: PlanRequest): void {
 export function withSuiteDefaults(request: PlanRequest): PlanRequest {
   if (findSuiteMode(request) !== 'commands') return request;
   const { timeLimitS = DEFAULT_TIME_LIMIT_S, rate = String(COMMANDS_PER_SECOND) } = request;
-  return { ...request, timeLimitS, rate, skipInitialCheck: true };
+  const { failoverS = DEFAULT_FAILOVER_S } = request;
+  return { ...request, timeLimitS, rate, failoverS, skipInitialCheck: true };
 }
 
 export function planSuite(request: PlanRequest, failoverMs = 0): Plan['suite'] {
   const mode = findSuiteMode(request);
   const timeoutS = requirePositive('--suite-timeout', request.suiteTimeoutS ?? DEFAULT_TIMEOUT_S);
-  return mode && { mode, timeoutMs: timeoutS * 1000, recoveryMs: failoverMs };
+  const recoveryMs = Math.max(MIN_RECOVERY_MS, failoverMs);
+  return mode && { mode, timeoutMs: timeoutS * 1000, recoveryMs };
 }

@@ -87,6 +87,8 @@ export interface Plan {
     readonly jobs: readonly string[];
     readonly copied: readonly string[];
     readonly warnings?: readonly string[];
+    /** Set if the services have fixed addresses, so that only one copy can run at a time. */
+    readonly hasFixedSubnet?: true;
   };
   /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
   readonly nodes: readonly NodeName[];

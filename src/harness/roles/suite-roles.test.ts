@@ -3,7 +3,11 @@ import { cut } from '../nemesis/draw.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import { applyExclusions, withoutClients, withSuiteRoles } from './suite-roles.ts';
 
-const EXCLUDED: Record<string, string> = { db2: 'kill', db3: 'network', tracer: 'network, kill,pause' };
+const EXCLUDED: Record<string, string> = {
+  db2: 'kill',
+  db3: 'network',
+  tracer: 'network, kill,pause',
+};
 const roles = withSuiteRoles(
   { groups: [['db1', 'db2', 'db3'], ['tracer']], aimed: [], spared: ['proxy'] },
   (node) => ({ 'com.antithesis.exclude_from_faults': EXCLUDED[node] ?? '' }),

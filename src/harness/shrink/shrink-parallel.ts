@@ -45,7 +45,12 @@ export function canRemoveNodes({ runtime, hosts }: Plan): boolean {
 }
 
 /** Whether every run of a plan gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */
-export function canRunInParallel({ runtime, hosts }: Pick<Plan, 'runtime' | 'hosts'>): boolean {
+export function canRunInParallel({
+  runtime,
+  hosts,
+  services,
+}: Pick<Plan, 'runtime' | 'hosts' | 'services'>): boolean {
+  if (services?.hasFixedSubnet === true) return false;
   return hosts === undefined && !/^(?:address|cluster)\b/.test(runtime);
 }
 

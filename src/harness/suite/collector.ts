@@ -98,7 +98,7 @@ export class Collector {
   }
 
   #doubt(cause: string, why: string): void {
-    if (this.#count(cause) === 1) this.#log.record('doubt', { reason: 'ambiguous', why });
+    if (this.#count(cause) === 1) this.#log.record('doubt', { reason: 'suite-incomplete', why });
   }
 
   #count(key: string): number {

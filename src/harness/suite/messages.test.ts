@@ -18,10 +18,13 @@ test.each([
   ['reachability', false, true, false, 'unreachable', 'violated'],
   ['reachability', false, true, true, 'unreachable', 'violated'],
   ['reachability', false, false, false, 'unreachable', 'held'],
-])('%s with must_hit %s, hit %s and condition %s', (type, mustHit, hit, condition, kind, outcome) => {
-  const fields = { assert_type: type, must_hit: mustHit, hit, condition };
-  expect(parseAssertion(fields)).toMatchObject({ type: 'assert', kind, outcome, service: 'db' });
-});
+])(
+  '%s with must_hit %s, hit %s and condition %s',
+  (type, mustHit, hit, condition, kind, outcome) => {
+    const fields = { assert_type: type, must_hit: mustHit, hit, condition };
+    expect(parseAssertion(fields)).toMatchObject({ type: 'assert', kind, outcome, service: 'db' });
+  },
+);
 
 test('the declaration of an alwaysOrUnreachable is ignored', () => {
   expect(parseAssertion({ assert_type: 'always', must_hit: false, hit: false })).toBeUndefined();

@@ -32,7 +32,10 @@ export async function attachSuite(
   const exits: SystemEvent[] = [];
   system.onEvent((event) => (event.type === 'exit' || event.type === 'gone') && exits.push(event));
   const stop = system.stop.bind(system);
-  system.stop = () => (closed.abort(), stop());
+  system.stop = () => {
+    closed.abort();
+    return stop();
+  };
   try {
     const parts = await connect(system, plan, options, closed);
     const wait: Wait = async (isDone) => {
@@ -64,10 +67,13 @@ async function connect(
   closed: AbortController,
 ): Promise<SuiteParts> {
   const supervisor = await requireSupervisor(run);
-  closed.signal.addEventListener('abort', () => supervisor.close());
   const services = new Services(supervisor);
   const { host } = services;
   const log = new SuiteLog();
+  closed.signal.addEventListener('abort', () => {
+    log.close();
+    supervisor.close();
+  });
   const collector = new Collector(host.volume, log);
   void collector.poll(closed.signal);
   const outputFile = join(dirname(logDir), 'commands.log');
@@ -84,10 +90,10 @@ async function prepare(
   const source = random(plan.seed).split('suite');
   const idle = { template: drawTemplate([], undefined, source), servers: [], clients: [] };
   if (plan.suite.mode === 'assertions') return { ...idle, isReady: true, warnings: [] };
-  onPhase('setup_complete from a service');
+  onPhase('wait for setup_complete');
   if (!(await wait(() => collector.ready.size > 0))) {
     const why = `No service reported setup_complete within ${duration(plan.suite.timeoutMs)}, so no command ran. Once the system is ready, a service must call the SDK's function of that name, or append {"antithesis_setup":{"status":"complete"}} to $ANTITHESIS_OUTPUT_DIR/sdk.jsonl. If it needs longer, raise --suite-timeout.`;
-    log.record('doubt', { reason: 'initial-check', why });
+    log.record('doubt', { reason: 'suite-incomplete', why });
     return { ...idle, isReady: false, warnings: [] };
   }
   const running = await services.listRunning();
@@ -127,7 +133,7 @@ async function runFirst(first: Command, parts: SuiteParts, wait: Wait): Promise<
   const { outcome } = await result;
   if (outcome === 'interrupted') {
     const why = `${first.name} did not finish within ${duration(plan.suite.timeoutMs)}. If it needs longer, raise --suite-timeout.`;
-    log.record('doubt', { reason: 'initial-check', why });
+    log.record('doubt', { reason: 'suite-incomplete', why });
   }
   return outcome === 'ok';
 }

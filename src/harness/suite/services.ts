@@ -3,8 +3,8 @@ import { createRemote, type Remote } from '../cluster/control/rpc.ts';
 import type { SupervisorClient } from '../cluster/supervisor/supervisor-client.ts';
 import type { SuiteHost } from './suite-host.ts';
 
-/** This matches a line of `ss -Hltun`. The engine's DNS server listens on 127.0.0.11 in every network namespace. */
-const LISTENER = /^(?:tcp +LISTEN|udp +UNCONN) +\d+ +\d+ +(?!127\.0\.0\.11:)\S/m;
+/** This matches a line of `ss -Hltn`. The engine's DNS server listens on 127.0.0.11 in every network namespace. */
+const LISTENER = /^LISTEN +\d+ +\d+ +(?!127\.0\.0\.11:)\S/m;
 
 export class Services {
   readonly host: Remote<SuiteHost>;
@@ -22,10 +22,10 @@ export class Services {
     return nodes.filter(({ state }) => state !== 'down').map(({ name }) => name);
   }
 
-  /** Returns those of the services that listen on a port. */
+  /** Returns those of the services that listen on a TCP port. */
   async selectServers(services: readonly string[]): Promise<string[]> {
     const tables = await Promise.all(
-      services.map((node) => this.#supervisor.call('exec', { node, argv: ['ss', '-Hltun'] })),
+      services.map((node) => this.#supervisor.call('exec', { node, argv: ['ss', '-Hltn'] })),
     );
     return services.filter((_, i) => LISTENER.test(tables[i] ?? ''));
   }

@@ -102,7 +102,6 @@ export class SuiteRun implements RunningSuite {
 
   close(): void {
     this.#pool?.close();
-    this.#parts.log.close();
     this.#parts.closed.abort();
   }
 
@@ -155,7 +154,7 @@ export class SuiteRun implements RunningSuite {
     ));
     if (this.#isHurried()) return commands.abandon();
     if (!(await commands.terminate()))
-      this.#doubt('ambiguous', 'A command was still running after hermes had killed it.');
+      this.#doubt('suite-incomplete', 'A command was still running after hermes had killed it.');
   }
 
   async #conclude(): Promise<void> {
@@ -184,11 +183,11 @@ export class SuiteRun implements RunningSuite {
     const ending = this.#selectEnding();
     if (ending !== undefined) await this.#awaitRecovery();
     if (this.#isHurried())
-      return this.#doubt('not-settled', 'The run was stopped before the ending of the suite.');
+      return this.#doubt('suite-incomplete', 'The run was stopped before the ending of the suite.');
     const { name } = commands.interrupted ?? {};
     if (ending === undefined && this.#hasOverrun)
       return this.#doubt(
-        'not-settled',
+        'suite-incomplete',
         `No finally_ command could run, because the other commands were still running ${limit} after the last fault. If they need longer, raise --suite-timeout.`,
       );
     if (ending === undefined)
@@ -201,7 +200,7 @@ export class SuiteRun implements RunningSuite {
     const { outcome, error } = await result;
     if (outcome !== 'interrupted') return;
     if (hasEnded || this.#isHurried())
-      this.#doubt('not-settled', `${ending.name} was interrupted: ${error}.`);
+      this.#doubt('suite-incomplete', `${ending.name} was interrupted: ${error}.`);
     else
       this.#doubt(
         'not-recovered',

@@ -69,8 +69,16 @@ test.each([
   ['exit 137', '', false, false, 'failed'],
   ['exit 137', '', true, false, 'interrupted'],
   ['exit 1', 'Error response from daemon: Container x is paused', false, false, 'unstarted'],
-  ['exit 1', 'exec /opt/antithesis/test/v1/a/first_b: exec format error', false, false, 'unstarted'],
+  [
+    'exit 1',
+    'exec /opt/antithesis/test/v1/a/first_b: exec format error',
+    false,
+    false,
+    'unstarted',
+  ],
   ['SIGKILL', '', false, false, 'unstarted'],
-])('%s with "%s", disturbed %s, terminated %s', (status, output, wasDisturbed, terminated, outcome) =>
-  expect(classifyExit({ status, output, wasDisturbed }, terminated).outcome).toBe(outcome),
+])(
+  '%s with "%s", disturbed %s, terminated %s',
+  (status, output, wasDisturbed, terminated, outcome) =>
+    expect(classifyExit({ status, output, wasDisturbed }, terminated).outcome).toBe(outcome),
 );

@@ -155,15 +155,27 @@ function attach(
   });
 }
 
-function isolateNetwork(
+export function hasFixedSubnet(project: Project): boolean {
+  return Object.keys(project.networks ?? {}).some((name) => listSubnets(project, name).length > 0);
+}
+
+/** A fixed subnet conflicts with the running original, so it is kept only if the services name addresses in it. */
+function listSubnets(
   { networks, services }: Project,
+  name: string,
+): { readonly subnet?: string }[] {
+  const addresses = JSON.stringify(services).match(/\d+\.\d+\.\d+\.\d+/g) ?? [];
+  const config = networks?.[name]?.ipam?.config ?? [];
+  return config.filter(({ subnet = '' }) => containsAny(subnet, addresses));
+}
+
+function isolateNetwork(
+  project: Project,
   name: string,
   { labels, allowOutbound }: IsolationOptions,
 ): ProjectNetwork {
-  const { ipam, internal } = networks?.[name] ?? {};
-  // A fixed subnet conflicts with the running original, so it is kept only if the services name addresses in it.
-  const addresses = JSON.stringify(services).match(/\d+\.\d+\.\d+\.\d+/g) ?? [];
-  const config = (ipam?.config ?? []).filter(({ subnet = '' }) => containsAny(subnet, addresses));
+  const { internal } = project.networks?.[name] ?? {};
+  const config = listSubnets(project, name);
   const isClosed = internal === true || !allowOutbound;
   // An internal network can still reach the host, unless its bridge has no address.
   const closed = {

@@ -9,11 +9,13 @@ import { gatherServiceEvidence } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
 import { withApplication } from '../../roles/application.ts';
 import { withSuiteRoles } from '../../roles/suite-roles.ts';
+import { hasFixedSubnet } from './isolate.ts';
 
 export interface Layout extends NodeGroups {
   /** The services that another one waits for to complete. They run once and are not nodes. */
   readonly jobs: readonly string[];
   readonly warnings: readonly string[];
+  readonly hasFixedSubnet?: true;
   /** The services that clients connect to, each with the host name that the user gave. */
   readonly endpoints: readonly (HostPort & { readonly name: NodeName })[];
 }
@@ -55,7 +57,13 @@ export function planLayout(
   const inferred = scope.suite
     ? withSuiteRoles(tested, (node) => project.services[node]?.labels)
     : tested;
-  return { ...applyScope(inferred, scope, jobs), jobs, endpoints, warnings: warnOfIpv6(project) };
+  return {
+    ...applyScope(inferred, scope, jobs),
+    jobs,
+    endpoints,
+    warnings: warnOfIpv6(project),
+    ...(hasFixedSubnet(project) && { hasFixedSubnet: true }),
+  };
 }
 
 /** Most projects with IPv6 also work without it, so they are not rejected. */

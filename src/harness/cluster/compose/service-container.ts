@@ -83,7 +83,7 @@ export class ServiceContainer extends Container {
       this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);
     } else if (code === 0 && mayComplete) {
       this.#completed = true;
-      if (role === 'node' && !this.#isInSuite)
+      if (role === 'node' && (this.#wasKilled || !this.#isInSuite))
         note(`${node} completed, so faults on it have no effect; exclude it with --spare ${node}`);
     } else if (role === 'spared') note(`the spared service ${node} exited with status ${code}`);
     else super.onExit(code);

@@ -1,0 +1,44 @@
+/** Runs the example of `hermes new suite`, and variants of it. The slower cases are in suite.nightly.test.ts. */
+import { describe, expect, test } from 'vitest';
+import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/harness/suite/suite-lab.case.ts';
+
+const SHORT = '--suite --time-limit 3 --failover 0.3';
+
+describe.skipIf(skipReason !== undefined)(
+  `a suite${skipReason ? ` (skipped: ${skipReason})` : ''}`,
+  { timeout: TIMEOUT_MS },
+  () => {
+    const { create, fuzz, run } = createSuiteLab();
+
+    test('passes although its commands are killed, and lists what it did not reach', async () => {
+      const compose = await create('valid', {
+        first_check: 'test -s /usr/lib/libvoidstar.so && assert sometimes "never true" false',
+        anytime_wait: 'sleep 0.3; assert always "always true" true',
+      });
+      const { code, stdout, results } = await fuzz(compose, `${SHORT} --nemesis kill --aim client`);
+      expect(code, stdout).toBe(0);
+      expect(results.outcomes.info + results.outcomes.fail).toBeGreaterThan(0);
+      expect(stdout).toMatch(/not reached +never true/);
+      expect(stdout).toContain('eventually_nothing_is_lost: 1 ok');
+      expect(stdout).toContain('rests on its own assertions');
+    });
+
+    test('reports lost data and eight simultaneous failures, also when checked again', async () => {
+      const compose = await create('invalid', {
+        first_fail: `redis-cli -h redis sadd elements early && echo early >> /tmp/acknowledged
+for i in 1 2 3 4 5 6 7 8; do assert always "process $i" false & done; wait`,
+      });
+      const flags = `${SHORT} --nemesis kill`;
+      const { code, stdout, results } = await fuzz(compose, flags, { APPENDONLY: 'no' });
+      expect(code, stdout).toBe(1);
+      expect(results.faults.flatMap(({ nodes }) => nodes)).not.toContain('client');
+      expect(results.anomalies.filter(({ type }) => type === 'assertion')).toHaveLength(8);
+      expect(results.anomalies.at(-1)).toMatchObject({
+        form: 'eventually_nothing_is_lost',
+        detail: { lines: [expect.stringContaining('acknowledged elements were lost')] },
+      });
+      const checked = await run(['check', results.files['history'] as string, '--json']);
+      expect(JSON.parse(checked.stdout)).toMatchObject({ anomalies: results.anomalies });
+    });
+  },
+);

@@ -1,0 +1,111 @@
+/** The cases of suites that take too long for every commit. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
+import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/harness/suite/suite-lab.case.ts';
+
+const SHORT = '--suite --time-limit 6 --failover 0.5';
+const CALM = '--suite --time-limit 2 --nemesis none --suite-timeout 8';
+
+describe.skipIf(skipReason !== undefined)(
+  `a suite${skipReason ? ` (skipped: ${skipReason})` : ''}`,
+  { timeout: TIMEOUT_MS },
+  () => {
+    const { create, fuzz, run, root } = createSuiteLab();
+    const remove = (compose: string, name: string): void =>
+      rmSync(join(dirname(compose), 'commands', name));
+
+    test('the example passes with the default faults', async () => {
+      const { code, stdout } = await fuzz(await create('example'), '--suite');
+      expect(code, stdout).toBe(0);
+    });
+
+    test('a command that fails because it was paused has not failed', async () => {
+      const compose = await create('paused', { anytime_slow: 'timeout 2 sleep 1' });
+      const flags = '--suite --time-limit 14 --failover 2 --nemesis pause --aim client';
+      const { code, stdout, results } = await fuzz(compose, flags);
+      expect(code, stdout).toBe(0);
+      expect(results.outcomes.info).toBeGreaterThan(0);
+    });
+
+    test('a quiet period has no fault', async () => {
+      const compose = await create('quiet', {
+        anytime_live: `sleep 1; "$ANTITHESIS_STOP_FAULTS" 4
+for i in 1 2 3 4 5 6 7 8; do timeout 1 redis-cli -h redis ping || exit 1; sleep 0.2; done`,
+      });
+      const { code, stdout } = await fuzz(compose, '--suite --time-limit 8 --nemesis pause');
+      expect(code, stdout).toBe(0);
+    });
+
+    test('a driver that ignores signals is killed before the ending', async () => {
+      const compose = await create('stubborn', {
+        parallel_driver_loop: `trap '' INT TERM; [ -e /tmp/beat ] && exit
+while :; do echo >> /tmp/beat; sleep 0.1; done`,
+        eventually_alone: 'echo -n > /tmp/beat; sleep 1; test ! -s /tmp/beat',
+      });
+      remove(compose, 'eventually_nothing_is_lost');
+      const { code, stdout } = await fuzz(compose, CALM);
+      expect(code, stdout).toBe(0);
+      expect(stdout).toMatch(/parallel_driver_loop: .*\d interrupted/);
+    });
+
+    test.each([
+      ['eventually_nothing_is_lost', 'sleep 600', 'did not finish within'],
+      ['parallel_driver_add', 'sleep 600', 'No driver or anytime_ command completed'],
+      ['first_write', 'echo "{" >> "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"', 'cannot read'],
+    ])('the verdict is unknown if %s runs %s', async (name, script, why) => {
+      const { results } = await fuzz(await create(name, { [name]: script }), CALM);
+      expect(results).toMatchObject({ valid: 'unknown', why: expect.stringContaining(why) });
+    });
+
+    test('the verdict is unknown without setup_complete', async () => {
+      const compose = await create('silent');
+      writeFileSync(compose, readFileSync(compose, 'utf8').replace('"complete"', '"pending"'));
+      const { results } = await fuzz(compose, CALM);
+      expect(results).toMatchObject({ valid: 'unknown', outcomes: { ok: 0 } });
+    });
+
+    test('the clients of hermes find a loss that the suite misses', async () => {
+      const compose = await create('combined', { eventually_nothing_is_lost: 'true' });
+      const flags = `${SHORT} --nemesis kill --address redis://redis --expect linearizable`;
+      const { results } = await fuzz(compose, flags, { APPENDONLY: 'no' });
+      expect(results.anomalies[0]?.type).toBe('nonlinearizable');
+      expect(results.properties).toMatchObject([{ valid: true }, { valid: true }]);
+    });
+
+    test('--assertions collects them without running commands', async () => {
+      const compose = await create('assertions', { first_fail: 'exit 1' });
+      const assertion =
+        '"antithesis_assert": {"assert_type": "always", "id": "a", "condition": false}';
+      const text = readFileSync(compose, 'utf8').replace(/"antithesis_setup.*?}/, assertion);
+      writeFileSync(compose, text);
+      const flags = '--assertions --address redis://redis --nemesis none --time-limit 3';
+      const { results } = await fuzz(compose, flags);
+      expect(results.anomalies).toMatchObject([{ type: 'assertion', form: 'a' }]);
+    });
+
+    test('a run replays, and shrinks to the command that fails', async () => {
+      const compose = await create('shrunk', { serial_driver_bad: 'assert always bad false' });
+      const { results } = await fuzz(compose, `${SHORT} --nemesis pause`);
+      const directory = results.files['dir'] as string;
+      expect((await run(['replay', directory])).code).toBe(1);
+      const { stdout } = await run(['shrink', directory, '--time-limit', '400', '--json']);
+      expect((JSON.parse(stdout) as ShrinkResult).after).toMatchObject({
+        faults: 0,
+        operations: 1,
+      });
+    });
+
+    test('a hunt reports a failure and what no run reached', async () => {
+      const compose = await create('hunted', { first_check: 'assert sometimes never false' });
+      const flags = `${SHORT} --nemesis kill --for 60s --no-shrink --json`.split(' ');
+      const argv = ['hunt', '--compose', compose, '--store', join(root, 'hunts'), ...flags];
+      const { stdout } = await run(argv, { APPENDONLY: 'no' });
+      const { groups, coverage } = JSON.parse(stdout) as HuntResult;
+      expect(groups).toMatchObject([{ signature: 'failed-command: eventually_nothing_is_lost' }]);
+      expect(coverage.reached).toMatchObject({ never: 0, first_check: expect.any(Number) });
+    });
+  },
+);
