@@ -1,5 +1,5 @@
 /**
- * Observes each key once it is retired and no call on it is in flight, again at doubling intervals, and repeatedly after
+ * Observes each key once it is retired and no call on it is in flight, a few more times at doubling intervals, and repeatedly after
  * the last fault. The assertions are evaluated on every observation, and their results go into the history.
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
@@ -29,6 +29,8 @@ interface KeyState {
 const MS = 1e6;
 const TICK_NS = 100 * MS;
 const FIRST_INTERVAL_NS = 1000 * MS;
+/** Older keys wait for the final observation, so that the work grows only with the number of keys. */
+const LAST_INTERVAL_NS = 8000 * MS;
 const RETRY_NS = 500 * MS;
 const MAX_ROUND_GAP_NS = 3000 * MS;
 
@@ -39,6 +41,8 @@ export class TestObserver implements Observer {
   readonly #evaluator: Evaluator;
   readonly #queue: ObservationQueue;
   readonly #keys = new Map<number, KeyState>();
+  /** The keys that will be observed again before the faults end, except those being observed. */
+  readonly #scheduled = new Set<KeyState>();
   #phase: 'running' | 'settling' | 'done' = 'running';
   #observations = 0;
   #isViolated = false;
@@ -64,6 +68,7 @@ export class TestObserver implements Observer {
       dueNs: 0,
     });
     const state = getOrCreate(this.#keys, key, create);
+    if (state.calls.size === 0) this.#scheduled.add(state);
     const completion = event === invocation ? undefined : event;
     const values = completion && this.#clients.takeValues(invocation.id ?? 0);
     state.calls.set(invocation.index, { invocation, completion, values });
@@ -92,9 +97,9 @@ export class TestObserver implements Observer {
   #tick(): void {
     if (this.#phase !== 'running') return;
     const nowNs = this.#run.nowNs();
-    for (const state of this.#keys.values())
+    for (const state of this.#scheduled)
       if (state.dueNs <= nowNs && this.#isAtRest(state) && this.#run.isRetired(state.key)) {
-        state.dueNs = Infinity;
+        this.#scheduled.delete(state);
         void this.#observe(state).then((isObserved) => this.#reschedule(state, isObserved));
       }
     this.#after(TICK_NS, () => this.#tick());
@@ -103,6 +108,8 @@ export class TestObserver implements Observer {
   #reschedule(state: KeyState, isObserved: boolean): void {
     // Without `observe`, a second evaluation could not have another result.
     if (isObserved && this.#clients.test.observe === undefined) return;
+    if (isObserved && state.intervalNs > LAST_INTERVAL_NS) return;
+    this.#scheduled.add(state);
     state.dueNs = this.#run.nowNs() + (isObserved ? state.intervalNs : RETRY_NS);
     if (isObserved) state.intervalNs *= 2;
   }
