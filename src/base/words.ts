@@ -173,6 +173,10 @@ getset, get-and-set
 An operation that writes a new value and returns the previous one. If all written values are unique, no two getset operations can return the same value. The Redis equivalent is SET with the GET option.
 getset 7 → 4     getset 9 → 7     getset 5 → 7   ✘ 7 was replaced twice
 
+greedy
+The search that first tries a custom model. It finds an order for most valid histories in a few steps per operation, and leaves the others to the frontier search.
+checker      310 ms, greedy 5000 keys
+
 heal
 To undo a fault, for example by restoring a link or resuming a process. Every run ends by healing all faults and reading every key on every node. If two faults cut the same link, it stays cut until both are healed.
 hermes cluster heal

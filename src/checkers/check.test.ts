@@ -239,9 +239,9 @@ describe('an inconsistent checker result yields unknown', () => {
     const no = checkHistory(parseTestHistory(two), { model: acceptThenReject(0), verify: true });
     expect(no.valid).toBe(false);
     const late: Model<number> = { ...acceptThenReject(0), step: rejectThenAccept() };
-    expect(checkHistory(parseTestHistory(two), { model: late, verify: true })).toMatchObject(
-      broken,
-    );
+    expect(
+      checkHistory(parseTestHistory(two), { model: late, verify: true, algorithm: 'frontier' }),
+    ).toMatchObject(broken);
   });
 
   /** Returns a step function that rejects its first call and accepts the rest. */

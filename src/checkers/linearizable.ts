@@ -60,7 +60,17 @@ export interface LinearizableRequest extends Interpretation {
   readonly verdictOnly?: boolean | undefined;
   /** Called after each key, and periodically during a search. */
   readonly onProgress?: ((progress: CheckProgress) => void) | undefined;
+  /** Returns the search for the keys of a custom model, which may use other threads. */
+  readonly shareKeys?: ((keys: SharedKeys) => KeySearch) | undefined;
 }
+
+export interface SharedKeys {
+  readonly count: number;
+  /** Returns the calls of the task that the key with this index will have. */
+  readonly callsOf: (index: number) => readonly Call[];
+}
+
+export type KeySearch = (index: number, task: KeyTask) => KeyResult;
 
 /** The maximum number of operations on a key that brute force rechecks. */
 const VERIFY_MAX = 12;
@@ -113,6 +123,7 @@ class LinearizabilityCheck {
   readonly #model: string | Model<unknown> | undefined;
   readonly #parts: readonly KeyCalls[];
   readonly #prefetcher: Prefetcher;
+  readonly #search: KeySearch;
   readonly #sum: KeySummary;
   readonly #orders = new Map<number | string, readonly number[]>();
   readonly #passed: (KeyResult | DiscardedKey)[] = [];
@@ -136,6 +147,11 @@ class LinearizabilityCheck {
     this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);
+    const callsOf = (index: number): readonly Call[] =>
+      relax(interpretCalls((this.#parts[index] as KeyCalls).calls, request).calls);
+    const shareKeys = typeof model === 'object' ? request.shareKeys : undefined;
+    this.#search =
+      shareKeys?.({ count: this.#parts.length, callsOf }) ?? ((_, task) => checkKey(task));
   }
 
   checkAllKeys(): void {
@@ -224,7 +240,7 @@ class LinearizabilityCheck {
     if (names.has('cas'))
       this.#sum.beganEmpty ||= calls.some((call) => replacesNil(call.invoke) && isOk(call));
     this.#observed ||= hasObservations(calls, this.#request.nilRead);
-    const keyResult = checkKey(task);
+    const keyResult = this.#search(done, task);
     countKey(this.#sum, keyResult);
     const { result } = keyResult;
     switch (result.type) {
@@ -361,8 +377,11 @@ class LinearizabilityCheck {
  * partition.
  */
 function partitionHistory(events: readonly HistoryEvent[], model: Model<unknown>): KeyCalls[] {
-  const part = (invoke: HistoryEvent): string | undefined =>
-    model.partition?.(toOp({ invoke, end: undefined, call: 0, ret: 0 }));
-  const whole = events.some((e) => e.type === 'invoke' && part(e) === undefined);
-  return pairCalls(events, whole ? () => undefined : part);
+  let isWhole = false;
+  const parts = pairCalls(events, (invoke) => {
+    const name = model.partition?.(toOp({ invoke, end: undefined, call: 0, ret: 0 }));
+    isWhole ||= name === undefined;
+    return name;
+  });
+  return isWhole && parts.length > 1 ? pairCalls(events, () => undefined) : parts;
 }

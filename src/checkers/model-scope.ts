@@ -26,6 +26,8 @@ export function checkInEitherScope(history: History, request: LinearizableReques
   const perKey = checkLinearizability(history, {
     ...tentative,
     model: watchKey(model, () => (readsKey = true)),
+    // Another thread could not report that it has read a key.
+    shareKeys: undefined,
     independent: true,
     verdictOnly: true,
   });

@@ -37,15 +37,16 @@ export function pairCalls(
 ): KeyCalls[] {
   const pairing = new Pairing(events, partitionOf);
   for (let position = 0; position < events.length; position++) pairing.add(position);
+  pairing.groupRows();
   return [...pairing.keys.values()];
 }
 
-/** The fields of a row: the positions and the ranks of both events, and the next row of the same key. */
+/** The fields of a row: the positions and the ranks of both events, and the number of the key. */
 const INVOKE = 0;
 const END = 1;
 const CALL = 2;
 const RET = 3;
-const NEXT = 4;
+const KEY = 4;
 const FIELDS = 5;
 
 /** The open operation of a process, or `NONE` between operations. */
@@ -59,6 +60,8 @@ class Pairing {
   readonly rows: IntList;
   readonly names = new NameSet();
   readonly keys = new Map<KeyName, PairedKey>();
+  /** The rows of each key in turn. Unlike a linked list, it lets the processor load many rows at once. */
+  grouped = new Int32Array(0);
   readonly #partitionOf: (invoke: HistoryEvent) => KeyName;
   readonly #clients = new ProcessMap<Client>();
   #lastKey: PairedKey | undefined;
@@ -76,6 +79,20 @@ class Pairing {
     else this.#complete(event, position, client);
   }
 
+  groupRows(): void {
+    const next = new Int32Array(this.keys.size);
+    let total = 0;
+    for (const key of this.keys.values()) {
+      next[key.number] = key.first = total;
+      total += key.size;
+    }
+    const grouped = new Int32Array(total);
+    const { a: rows } = this.rows;
+    for (let row = 0; row < FIELDS * total; row += FIELDS)
+      grouped[(next[rows[row + KEY] as number] as number)++] = row;
+    this.grouped = grouped;
+  }
+
   #invoke(event: HistoryEvent, position: number, client: Client | undefined): void {
     if (client !== undefined && client.row !== NONE)
       throw malformed(event, 'already has an open operation');
@@ -87,9 +104,8 @@ class Pairing {
     rows[row + END] = NONE;
     rows[row + CALL] = key.ranks++;
     rows[row + RET] = NEVER;
-    if (key.size++ === 0) key.first = row;
-    else rows[key.last + NEXT] = row;
-    key.last = row;
+    rows[row + KEY] = key.number;
+    key.size++;
     if (client === undefined) this.#clients.set(event.process, { key, row });
     else {
       client.key = key;
@@ -125,16 +141,17 @@ class Pairing {
 class PairedKey implements KeyCalls {
   readonly key: KeyName;
   hasNilRead = false;
-  /** The numbers of operations and of ranked events, and the first and last row. */
+  readonly number: number;
+  /** The numbers of operations and of ranked events, and the position of its rows among the grouped ones. */
   size = 0;
   ranks = 0;
-  first = NONE;
-  last = NONE;
+  first = 0;
   readonly #pairing: Pairing;
 
   constructor(pairing: Pairing, key: KeyName) {
     this.#pairing = pairing;
     this.key = key;
+    this.number = pairing.keys.size;
   }
 
   get names(): ReadonlySet<string> {
@@ -142,7 +159,7 @@ class PairedKey implements KeyCalls {
   }
 
   get calls(): readonly Call[] {
-    const { events } = this.#pairing;
+    const { events, grouped } = this.#pairing;
     const rows = this.#pairing.rows.a;
     // Growing a long list would allocate three times its final size.
     const calls: Call[] = [];
@@ -150,7 +167,8 @@ class PairedKey implements KeyCalls {
     registerSource(calls, events);
     // While a field has held objects of only one shape, V8 checks the shape on every store, which is a cache miss here.
     calls[0] = createCall({} as HistoryEvent, undefined, 0, 0);
-    for (let i = 0, row = this.first; i < calls.length; i++, row = rows[row + NEXT] as number) {
+    for (let i = 0; i < calls.length; i++) {
+      const row = grouped[this.first + i] as number;
       const end = rows[row + END] as number;
       calls[i] = createCall(
         events[rows[row + INVOKE] as number] as HistoryEvent,

@@ -29,10 +29,24 @@ import { describeReading, interpretationNotes, withoutOrder } from './interpreta
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadCustomChecks, locateException } from './user-modules.ts';
 import { surveyEvents } from '../../history/survey.ts';
+import type { ModelHelpers } from './model-helpers.ts';
+import type { Helpers } from './parallel-keys.ts';
 
 /** Checks every plausible reading of the history. Throws a `UserError` for invalid input. */
-export function checkEvents(job: CheckJob, onProgress: OnProgress): Promise<CheckResult> {
-  return checkReadings(job.assumptions, (reading) => checkReading(job, reading, onProgress));
+export async function checkEvents(
+  job: CheckJob,
+  onProgress: OnProgress,
+  threads?: Helpers,
+): Promise<CheckResult> {
+  const { model = '' } = job;
+  const helpers = isPath(model) ? await threads?.forModel?.(model) : undefined;
+  try {
+    return await checkReadings(job.assumptions, (reading) =>
+      checkReading(job, reading, onProgress, helpers),
+    );
+  } finally {
+    await helpers?.close();
+  }
 }
 
 type OnProgress = (progress: CheckProgress) => void;
@@ -41,6 +55,7 @@ async function checkReading(
   job: CheckJob,
   reading: Reading,
   report: OnProgress,
+  helpers: ModelHelpers | undefined,
 ): Promise<CheckResult> {
   const { verdictOnly } = job;
   const { history, notes, checkSettings, initials, request, summary } = await prepareHistory(
@@ -66,6 +81,7 @@ async function checkReading(
     verdictOnly,
     onProgress,
     locateException,
+    shareKeys: helpers?.shareKeys,
     customCheckers: custom.flatMap(({ customCheckers }) => customCheckers),
     independent: { yes: true, no: false, auto: undefined }[job.independent ?? 'auto'],
   };
@@ -76,7 +92,7 @@ async function checkReading(
       ? combinedVerdict
       : addPossibleStates(combinedVerdict, history, checkSettings);
   return {
-    verdict: withoutOrder({ ...verdict, checkMs }),
+    verdict: withoutOrder({ ...verdict, checkMs, ...(helpers && { workers: helpers.threads }) }),
     notes: [...notes, ...custom.flatMap(({ warnings }) => warnings)],
     reading: summary,
     shown: selectEvidence(history, verdict),

@@ -36,8 +36,10 @@ export async function checkJob(
   } catch (error) {
     if (!(error instanceof Declined)) throw error;
     const { checkEvents } = await import('./check-events.ts');
-    const result = await checkEvents(job, (progress) =>
-      onProgress({ ...progress, unsupportedLine }),
+    const result = await checkEvents(
+      job,
+      (progress) => onProgress({ ...progress, unsupportedLine }),
+      helpers,
     );
     return { ...result, declined: error.message };
   }

@@ -41,6 +41,7 @@ function createHelpers(count: number): Helpers {
       onHelperMessage = onMessage;
       post({ type: 'help', share: queue, count: requestedCount });
     },
+    forModel: async (path) => new (await import('./model-helpers.ts')).ModelHelpers(path, count),
   };
 }
 

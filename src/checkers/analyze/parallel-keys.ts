@@ -12,6 +12,7 @@ import type { ColumnarKey } from '../split-columns.ts';
 import { keyName } from '../undecided.ts';
 import { checkSharedKey } from './check-shared-key.ts';
 import { type KeyQueue, publishPosition, readPosition, shareKeys, takeBatch } from './key-queue.ts';
+import type { ModelHelpers } from './model-helpers.ts';
 
 /** A message from a helper thread. */
 export type HelperMessage =
@@ -34,6 +35,8 @@ export interface Helpers {
   readonly count: number;
   /** Starts `count` threads, numbered from 1. The last message from each is `idle` or `lost`. */
   start(queue: KeyQueue, count: number, onMessage: (message: HelperMessage) => void): void;
+  /** Returns the threads for the custom model in a file. */
+  forModel?(path: string): Promise<ModelHelpers>;
 }
 
 /**

@@ -19,6 +19,7 @@ import { checkWholeSet } from './whole-set.ts';
 import { MergedOrder, type ObjectPart, selectCalls, splitObject } from './split.ts';
 import { type SearchPosition, checkWgl } from './wgl.ts';
 import { checkZones } from './zones.ts';
+import { searchGreedily } from './greedy.ts';
 
 /**
  * `auto` uses the cheapest applicable algorithm, and `zones` uses only the specialized algorithms, which need no
@@ -39,6 +40,7 @@ export type AlgorithmUsed =
   | 'queue'
   | 'inclusion'
   | 'backtracking'
+  | 'greedy'
   | 'frontier'
   | 'wgl';
 
@@ -106,6 +108,10 @@ export function checkKey(task: KeyTask): KeyResult {
     (algorithm === 'zones' || fastResult.result.type !== 'not-applicable')
   )
     return { ...fastResult, ...rerunHandle(task, (other) => checkByFastRules(other)?.result) };
+  if (algorithm === 'auto' && task.kind === undefined) {
+    const order = searchGreedily(calls, model, limits.steps);
+    if (order !== undefined) return { by: 'greedy', result: { type: 'valid', order } };
+  }
   if (algorithm !== 'wgl') {
     const frontierResult = runFrontier(task, { limits, wantOrder, onReached });
     const isFinal = algorithm === 'frontier' || task.kind === 'register';

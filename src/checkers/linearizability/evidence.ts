@@ -90,6 +90,7 @@ function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): 
     case 'backtracking':
     case 'matching':
     case 'frontier':
+    case 'greedy':
     case 'wgl':
       return evidenceFromSearch(task, keyResult, conflict);
   }

@@ -1,0 +1,202 @@
+/**
+ * A depth-first search that finds a linearization of most valid histories with a few steps of the model per operation.
+ * It proves only validity, so it may skip choices and give up, and an exact search then decides. It numbers neither
+ * states nor operations, which on an easy history costs more than the search itself.
+ */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { Op, Outcome } from '../../base/operation.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../calls.ts';
+import type { Model } from '../checker.ts';
+
+/** The search gives up once it has used more steps than these allow for the operations that it has reached. */
+const BASE_STEPS = 5000;
+const STEPS_PER_OPERATION = 100;
+/** Dead ends are forgotten once the search is this many operations past them. */
+const MEMORY_DEPTH = 64;
+
+/** The classes of choices, in the order in which they are tried. The *due* operation is the one that returns first. */
+const KEEPS_STATE = 0;
+const IS_DUE = 1;
+const ENABLES_DUE = 2;
+const OTHER = 3;
+/** Marks a choice that has no alternative. */
+const FORCED = NEVER;
+
+/** An operation that has been invoked. */
+interface Candidate<S> {
+  readonly row: number;
+  readonly ret: number;
+  readonly op: Op;
+  readonly outcome: Outcome;
+  /** While it is linearized: the state and the number of invoked operations before it, and the next choice to try. */
+  before: S;
+  invoked: number;
+  nextChoice: number;
+}
+
+/** Returns the rows of a linearization, or undefined if it found none. Errors thrown by the model propagate. */
+export function searchGreedily<S>(
+  calls: readonly Call[],
+  model: Model<S>,
+  maxSteps = Infinity,
+): number[] | undefined {
+  return new GreedySearch(calls, model).run(maxSteps);
+}
+
+class GreedySearch<S> {
+  readonly #calls: readonly Call[];
+  readonly #model: Model<S>;
+  /** The operations that may be linearized next, in the order of their returns. */
+  readonly #open: Candidate<S>[] = [];
+  readonly #path: Candidate<S>[] = [];
+  #state: S;
+  #invoked = 0;
+  #steps = 0;
+  /** A hash of the set of linearized operations. A collision only loses a choice. */
+  #hash = 0;
+  /** The keys of the states that led nowhere, by that hash. */
+  readonly #deadEnds = new Map<number, (string | number)[]>();
+  #deepestDeadEnd = -1;
+
+  constructor(calls: readonly Call[], model: Model<S>) {
+    this.#calls = calls;
+    this.#model = model;
+    this.#state = model.init;
+  }
+
+  run(maxSteps: number): number[] | undefined {
+    let choice = 0;
+    let reached = 0;
+    while (this.#invokeNext()) {
+      reached = Math.max(reached, this.#invoked);
+      if (this.#steps >= Math.min(maxSteps, BASE_STEPS + STEPS_PER_OPERATION * reached))
+        return undefined;
+      const isHopeless = choice === FORCED || (choice === 0 && this.#isDeadEnd());
+      if (!isHopeless && this.#advance(choice)) choice = 0;
+      else if (this.#path.length === 0) return undefined;
+      else choice = this.#backtrack();
+    }
+    // A malformed key must be reported for an easy history too, rather than only when the user first meets a hard one.
+    this.#model.key(this.#state);
+    return this.#path.map(({ row }) => row);
+  }
+
+  /** Opens the operations that are invoked before the due one returns. Returns whether any is due. */
+  #invokeNext(): boolean {
+    const open = this.#open;
+    for (; this.#invoked < this.#calls.length; this.#invoked++) {
+      const call = this.#calls[this.#invoked] as Call;
+      if (open.length > 0 && call.call > (open[0] as Candidate<S>).ret) break;
+      if (isDefinite(call)) this.#insert(this.#createCandidate(call, call.ret));
+      else if (isIndeterminate(call) && call.invoke.f !== 'read')
+        this.#insert(this.#createCandidate(call, NEVER));
+    }
+    return open.length > 0 && (open[0] as Candidate<S>).ret !== NEVER;
+  }
+
+  #createCandidate(call: Call, ret: number): Candidate<S> {
+    const row = this.#invoked;
+    const before = this.#state;
+    return {
+      row,
+      ret,
+      op: toOp(call),
+      outcome: toOutcome(call),
+      before,
+      invoked: 0,
+      nextChoice: 0,
+    };
+  }
+
+  #insert(candidate: Candidate<S>): void {
+    const open = this.#open;
+    let at = open.length;
+    for (; at > 0 && returnsLater(open[at - 1] as Candidate<S>, candidate); at--)
+      open[at] = open[at - 1] as Candidate<S>;
+    open[at] = candidate;
+  }
+
+  /** Makes the first legal choice from number `first` on. A choice combines a class with the position of an operation. */
+  #advance(first: number): boolean {
+    const open = this.#open;
+    const size = open.length;
+    const state = this.#state;
+    const due = open[0] as Candidate<S>;
+    if (size === 1) return this.#take(0, this.#step(state, due), FORCED);
+    for (let choice = first; choice < (OTHER + 1) * size; choice++) {
+      const at = choice % size;
+      const kind = (choice - at) / size;
+      const candidate = open[at] as Candidate<S>;
+      if (kind !== KEEPS_STATE && (kind === IS_DUE) !== (at === 0)) continue;
+      // An indeterminate operation need not take effect, so it is used only where it helps at once.
+      if (candidate.ret === NEVER && kind !== ENABLES_DUE) continue;
+      const next = this.#step(state, candidate);
+      if (next === undefined || (next === state) !== (kind === KEEPS_STATE)) continue;
+      if (kind >= ENABLES_DUE && (this.#step(next, due) !== undefined) !== (kind === ENABLES_DUE))
+        continue;
+      return this.#take(at, next, next === state && this.#isPure(candidate) ? FORCED : choice + 1);
+    }
+    return false;
+  }
+
+  #step(state: S, { op, outcome }: Candidate<S>): S | undefined {
+    this.#steps++;
+    return this.#model.step(state, op, outcome);
+  }
+
+  #isPure({ op, outcome }: Candidate<S>): boolean {
+    return this.#model.traits?.(op, outcome).pure ?? (op.f === 'read' || op.f === 'get');
+  }
+
+  #take(at: number, next: S | undefined, nextChoice: number): boolean {
+    if (next === undefined) return false;
+    const open = this.#open;
+    const candidate = open[at] as Candidate<S>;
+    for (let i = at + 1; i < open.length; i++) open[i - 1] = open[i] as Candidate<S>;
+    open.pop();
+    candidate.before = this.#state;
+    candidate.invoked = this.#invoked;
+    candidate.nextChoice = nextChoice;
+    this.#path.push(candidate);
+    this.#hash ^= scramble(candidate.row);
+    this.#state = next;
+    return true;
+  }
+
+  /** Undoes the last choice, and returns the number of the next one to try in its place. */
+  #backtrack(): number {
+    this.#rememberDeadEnd();
+    const last = this.#path.pop() as Candidate<S>;
+    const open = this.#open;
+    let kept = 0;
+    for (const candidate of open) if (candidate.row < last.invoked) open[kept++] = candidate;
+    while (open.length > kept) open.pop();
+    this.#insert(last);
+    this.#hash ^= scramble(last.row);
+    this.#state = last.before;
+    this.#invoked = last.invoked;
+    return last.nextChoice;
+  }
+
+  #rememberDeadEnd(): void {
+    const depth = this.#path.length;
+    if (depth > this.#deepestDeadEnd + MEMORY_DEPTH) this.#deadEnds.clear();
+    this.#deepestDeadEnd = Math.max(this.#deepestDeadEnd, depth);
+    getOrCreate(this.#deadEnds, this.#hash, () => []).push(this.#model.key(this.#state));
+  }
+
+  #isDeadEnd(): boolean {
+    if (this.#path.length > this.#deepestDeadEnd) return false;
+    return this.#deadEnds.get(this.#hash)?.includes(this.#model.key(this.#state)) === true;
+  }
+}
+
+function returnsLater<S>(a: Candidate<S>, b: Candidate<S>): boolean {
+  return a.ret > b.ret || (a.ret === b.ret && a.row > b.row);
+}
+
+/** The result has 30 bits, so that V8 never allocates it. */
+function scramble(row: number): number {
+  const product = Math.imul(row + 1, 0x9e37_79b1);
+  return Math.imul(product ^ (product >>> 15), 0x85eb_ca6b) >>> 2;
+}
