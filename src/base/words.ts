@@ -85,7 +85,7 @@ An anomaly in which a node exits unexpectedly. It makes the run invalid, and the
 
 custom
 A fault that a test file defines with its own start and stop functions. The summary lists it by its name, and it counts as effective if start returned a value.
-faults: [{ name: 'flush', start: ({ exec }) => exec('cache', 'redis-cli flushall') }]
+{ name: 'flush', start: ({ exec }) => exec('cache', 'redis-cli flushall') }
 
 delete, rollout
 Faults on Kubernetes. The first deletes pods, and the second replaces all pods of a workload as kubectl rollout restart does. Unlike a kill, both let the server shut down gracefully. The new pod has another address and keeps only its persistent volumes.

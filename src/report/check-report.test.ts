@@ -142,7 +142,7 @@ describe('a history file', () => {
 
   test('can be checked with a model from a file, and reports operations that fit no model', async () => {
     const mine = await checkArgument(file('STALE.jsonl'), options({ model: file('model.ts') }));
-    expect(mine.document).toMatchObject({ valid: true, checker: 'frontier 1 key, widest 1' });
+    expect(mine.document).toMatchObject({ valid: true, checker: 'greedy 1 key' });
     await expect(checkArgument(file('odd.jsonl'), options())).rejects.toThrow(
       'no built-in model supports the operation "dance"',
     );
