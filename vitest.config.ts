@@ -11,7 +11,7 @@ if (!process.features.typescript) {
 /** `npm test` leaves out these unit tests, each of which takes more than four seconds. */
 const SLOW = [
   'commands/findings.test.ts',
-  'docs/findings.test.ts',
+  'scripts/docs/findings.test.ts',
   'src/api.test.ts',
   'src/bench/load/clients.test.ts',
   'src/checkers/analyze/check-in-worker.test.ts',
@@ -104,7 +104,7 @@ const NATIVE = {
   experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
 };
 
-const TESTS = '{src,workloads,targets,commands,examples,bin,scripts,bench,docs}/**/*.test.{ts,tsx}';
+const TESTS = '{src,workloads,targets,commands,examples,bin,scripts,bench}/**/*.test.{ts,tsx}';
 const UNIT = {
   // Some tests terminate their own threads, which occasionally takes down a parent thread and the whole run.
   pool: 'forks',
@@ -147,7 +147,7 @@ function selectTests(
 
 /** These take minutes. Starting them first keeps one of them from running alone at the end. */
 const LONGEST = [
-  'docs/guides',
+  'scripts/docs/guides',
   'commands/targets',
   'commands/kubernetes',
   'commands/exact',

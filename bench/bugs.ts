@@ -22,7 +22,7 @@ import type { BugInfo } from '../src/kv/protocols/bug-info.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
 import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
 import { listBugs } from '../src/kv/bugs/bug-list.ts';
-import { renderBugTable } from '../docs/bugs-page.ts';
+import { renderBugTable } from '../scripts/docs/bugs-page.ts';
 import type { DetectionResults } from '../src/kv/bugs/detect-bug.ts';
 import { fuzzRun } from '../src/harness/runner/fuzz-run.ts';
 import {

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { listChecks, listSystems } from '../docs/promises-page.ts';
+import { listChecks, listSystems } from '../scripts/docs/promises-page.ts';
 import { fuzz } from '../src/harness/runner/fuzz.ts';
 import { nameRecording, RECORDINGS, selectWorkload } from '../targets/promises.case.ts';
 

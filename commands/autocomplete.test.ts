@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test, vi } from 'vitest';
-import { sourceConfig } from '../docs/write.ts';
+import { sourceConfig } from '../scripts/docs/write.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { writeCompletion } from '../src/cli/completion.ts';
 

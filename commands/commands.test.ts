@@ -3,11 +3,11 @@ import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Parser, type Command } from '@oclif/core';
 import { describe, expect, test } from 'vitest';
-import { sourceConfig } from '../docs/write.ts';
+import { sourceConfig } from '../scripts/docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
 import { ROOT_EXAMPLES } from '../src/cli/help.ts';
-import { commandsPage } from '../docs/commands-page.ts';
+import { commandsPage } from '../scripts/docs/commands-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
-import { sourceConfig } from '../docs/write.ts';
+import { sourceConfig } from '../scripts/docs/write.ts';
 import * as check from './api-check.ts';
 import * as api from './api.ts';
 import { reachable } from './api-declarations.case.ts';

@@ -1,6 +1,6 @@
 /** The recorded histories in `histories/promises`, and the violations that are injected into them. */
 import { fileURLToPath } from 'node:url';
-import type { System } from '../docs/promises-page.ts';
+import type { System } from '../scripts/docs/promises-page.ts';
 import type { Mode } from '../src/base/mode.ts';
 import type { Value } from '../src/base/operation.ts';
 import { implies, isConsistencyModel } from '../src/checkers/elle/models.ts';

@@ -2,7 +2,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { listChecks, listSystems, promisesPage, type System } from '../docs/promises-page.ts';
+import {
+  listChecks,
+  listSystems,
+  promisesPage,
+  type System,
+} from '../scripts/docs/promises-page.ts';
 import type { Mode } from '../src/base/mode.ts';
 import { checkHistory } from '../src/checkers/check.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';

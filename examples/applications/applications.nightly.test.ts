@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { executableBlocks } from '../../docs/fenced-blocks.ts';
+import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
 import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
 import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';

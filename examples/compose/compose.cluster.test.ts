@@ -7,7 +7,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { executableBlocks } from '../../docs/fenced-blocks.ts';
+import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
 import { IS_THOROUGH } from '../../src/base/cases.case.ts';
 import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
 import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';

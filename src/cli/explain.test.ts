@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { Config } from '@oclif/core';
-import { sourceConfig } from '../../docs/write.ts';
+import { sourceConfig } from '../../scripts/docs/write.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf } from '../base/words.ts';
 import { formatEntry, explain } from './explain.ts';

@@ -1,6 +1,6 @@
 import { Flags, type Config } from '@oclif/core';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { sourceConfig } from '../../docs/write.ts';
+import { sourceConfig } from '../../scripts/docs/write.ts';
 import { UserError } from '../base/user-error.ts';
 import { HermesCommand } from './hermes-command.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { bugsDoc } from '../../../docs/write.ts';
+import { bugsDoc } from '../../../scripts/docs/write.ts';
 import { formatBugs, listBugs, unsuitableMethods } from './bug-list.ts';
 
 test('docs/reference/bugs.md matches the generated table', async () => {

@@ -1,19 +1,21 @@
 /** Follows the guide to test files in a project that has Express. Its runs take too long for `guides.cluster.test.ts`. */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
-import { findCompose } from '../src/harness/cluster/compose/compose-command.ts';
-import { dockerSkipReason, usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
-import { freePorts, LOOPBACK } from '../src/harness/cluster/ports.ts';
-import { testDirectory } from '../src/history/directory.case.ts';
+import {
+  installApplications,
+  useLocalImages,
+} from '../../examples/applications/applications.case.ts';
+import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
+import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { freePorts, LOOPBACK } from '../../src/harness/cluster/ports.ts';
+import { testDirectory } from '../../src/history/directory.case.ts';
 import { type Block, executableBlocks } from './fenced-blocks.ts';
+import { ROOT } from './paths.ts';
 
-const repo = fileURLToPath(new URL('..', import.meta.url));
 const [port] = await freePorts(LOOPBACK, 1);
-const guide = readFileSync(join(repo, 'docs/guides/test-files.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/guides/test-files.md'), 'utf8');
 const blocks = executableBlocks(guide.replaceAll(/\b3000\b/g, String(port)));
 const problem =
   (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
@@ -64,10 +66,10 @@ describe.skipIf(problem !== undefined)(
       project = installApplications(root);
       const modules = join(project, 'node_modules');
       mkdirSync(join(modules, '.bin'), { recursive: true });
-      symlinkSync(repo, join(modules, 'hermes'));
-      symlinkSync(join(repo, 'bin/run.js'), join(modules, '.bin/hermes'));
+      symlinkSync(ROOT, join(modules, 'hermes'));
+      symlinkSync(join(ROOT, 'bin/run.js'), join(modules, '.bin/hermes'));
       for (const path of ['vitest', '.bin/vitest'])
-        symlinkSync(join(repo, 'node_modules', path), join(modules, path));
+        symlinkSync(join(ROOT, 'node_modules', path), join(modules, path));
       writeFileSync(join(project, 'hermes.config.json'), JSON.stringify({ fuzz: { seed: 1 } }));
     });
 

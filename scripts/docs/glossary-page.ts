@@ -1,5 +1,5 @@
 /** Generates `glossary.md` from the entries of `hermes help TERM`. A term that another page defines is only indexed. */
-import { type Word, WORDS } from '../src/base/words.ts';
+import { type Word, WORDS } from '../../src/base/words.ts';
 
 /** The terms that other pages define, by the link to the page. */
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {

@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { wordOf } from '../src/base/words.ts';
+import { wordOf } from '../../src/base/words.ts';
 import { DEFINED_ELSEWHERE, glossaryPage } from './glossary-page.ts';
+import { readDoc } from './paths.ts';
 
-const read = (path: string): string =>
-  readFileSync(new URL(`reference/${path}`, import.meta.url), 'utf8');
+const read = (path: string): string => readDoc(`reference/${path}`);
 
 test('the glossary is up to date (npm run docs regenerates it)', () => {
   expect(read('glossary.md')).toBe(glossaryPage());

@@ -4,7 +4,6 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   readdirSync,
   rmSync,
   symlinkSync,
@@ -12,11 +11,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from './fenced-blocks.ts';
+import { readDoc, ROOT } from './paths.ts';
 
-const repo = fileURLToPath(new URL('..', import.meta.url));
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES = [
   ['tutorial.md', 9],
@@ -41,10 +39,10 @@ let clone: string;
 
 beforeAll(() => {
   clone = mkdtempSync(join(tmpdir(), 'hermes-guides-'));
-  for (const name of readdirSync(repo)) {
-    if (LINKED.includes(name)) symlinkSync(join(repo, name), join(clone, name));
+  for (const name of readdirSync(ROOT)) {
+    if (LINKED.includes(name)) symlinkSync(join(ROOT, name), join(clone, name));
     else if (!LEFT_OUT.includes(name))
-      cpSync(join(repo, name), join(clone, name), { recursive: true });
+      cpSync(join(ROOT, name), join(clone, name), { recursive: true });
   }
   // A command without a seed would draw a different fault schedule in every run of this test.
   write('hermes.config.json', JSON.stringify({ fuzz: { seed: 1 } }));
@@ -55,7 +53,7 @@ afterAll(() => {
 });
 
 describe.each(GUIDES)('%s', (page, commands) => {
-  const blocks = executableBlocks(readFileSync(new URL(`guides/${page}`, import.meta.url), 'utf8'));
+  const blocks = executableBlocks(readDoc(`guides/${page}`));
 
   const firstCommand = blocks.find(({ language }) => language === 'sh');
 

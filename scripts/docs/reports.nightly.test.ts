@@ -1,12 +1,12 @@
 /** Runs the reproduction scripts against the installed servers. */
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../src/harness/cluster/ports.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
 import postgres from '../../targets/postgres.ts';
+import { readDoc } from './paths.ts';
 
 const [needed] = postgres.needs ?? [];
 const server = needed && findProgram(needed);
@@ -19,7 +19,7 @@ const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
 async function runScript(script: string, program = server, shell = 'sh'): Promise<string[]> {
-  const source = await readFile(new URL(script, import.meta.url), 'utf8'); // The user nobody cannot read the file.
+  const source = readDoc(`reports/${script}`); // The user nobody cannot read the file.
   // The scripts' ports are in the ephemeral range, where a connection of another test may hold them.
   const ports = await freePorts('127.0.0.1', 3);
   const text = source.replaceAll(/\b5410([1-3])\b/g, (_, n: string) => `${ports[Number(n) - 1]}`);

@@ -1,16 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { checkArgument } from '../src/checkers/analyze/check-argument.ts';
+import { checkArgument } from '../../src/checkers/analyze/check-argument.ts';
 import { executableBlocks } from './fenced-blocks.ts';
+import { readDoc } from './paths.ts';
 
 const store = mkdtempSync(join(tmpdir(), 'hermes-formats-'));
 afterAll(() => rmSync(store, { recursive: true }));
 
-const samples = executableBlocks(
-  readFileSync(new URL('reference/histories.md', import.meta.url), 'utf8'),
-);
+const samples = executableBlocks(readDoc('reference/histories.md'));
 
 test.each(samples)(
   'the sample $file is a valid history of two operations',

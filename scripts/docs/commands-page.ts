@@ -1,6 +1,6 @@
 /** Generates `commands.md`. Unlike the help of each command, it states what commands share only once. */
 import type { Command, Interfaces } from '@oclif/core';
-import { listCommands } from '../src/cli/commands-page.ts';
+import { listCommands } from '../../src/cli/commands-page.ts';
 
 type Flag = Command.Flag.Cached;
 

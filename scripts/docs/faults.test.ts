@@ -1,16 +1,17 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { random } from '../src/base/random.ts';
-import { FAULT_KINDS, type FaultKind, type Nemesis } from '../src/harness/nemesis/fault.ts';
-import { buildSchedule, type FaultSupport } from '../src/harness/nemesis/fault-schedule.ts';
-import { KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
-import { parseNemesis } from '../src/harness/nemesis/nemesis.ts';
-import { findViolation } from '../src/harness/nemesis/constraints.ts';
+import { random } from '../../src/base/random.ts';
+import { FAULT_KINDS, type FaultKind, type Nemesis } from '../../src/harness/nemesis/fault.ts';
+import { buildSchedule, type FaultSupport } from '../../src/harness/nemesis/fault-schedule.ts';
+import { KINDS, shapeNames } from '../../src/harness/nemesis/kinds.ts';
+import { parseNemesis } from '../../src/harness/nemesis/nemesis.ts';
+import { findViolation } from '../../src/harness/nemesis/constraints.ts';
+import { readDoc } from './paths.ts';
 
-const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.meta.url)), 'utf8');
+const page = readDoc('reference/faults.md');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 

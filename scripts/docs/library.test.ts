@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import * as api from '../src/api.ts';
+import * as api from '../../src/api.ts';
 import { executableBlocks, withFileContents } from './fenced-blocks.ts';
 import { exampleFile } from './write.ts';
+import { readDoc } from './paths.ts';
 
-const page = readFileSync(new URL('reference/library.md', import.meta.url), 'utf8');
+const page = readDoc('reference/library.md');
 
 test('the examples match the tested files (npm run docs regenerates them)', () => {
   expect(page).toBe(withFileContents(page, exampleFile));

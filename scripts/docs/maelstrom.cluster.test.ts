@@ -1,19 +1,18 @@
 /** Runs the echo program of the Maelstrom guide, if Python is installed. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { executableBlocks } from './fenced-blocks.ts';
+import { readDoc } from './paths.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hermes-challenge-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const START = fileURLToPath(new URL('../bin/run.js', import.meta.url));
-const programs = executableBlocks(
-  readFileSync(new URL('guides/maelstrom.md', import.meta.url), 'utf8'),
-);
+const START = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
+const programs = executableBlocks(readDoc('guides/maelstrom.md'));
 const run = (command: string, ...args: string[]): ReturnType<typeof spawnSync> =>
   spawnSync(command, args, { cwd: directory, encoding: 'utf8' });
 const hasPython = run('python3', '--version').status === 0;

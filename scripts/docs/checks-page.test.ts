@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CHECKER_NAMES } from '../src/checkers/check-names.ts';
+import { CHECKER_NAMES } from '../../src/checkers/check-names.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
-import { WORKLOADS } from '../src/harness/plan/user-modules.ts';
+import { WORKLOADS } from '../../src/harness/plan/user-modules.ts';
+import { readDoc } from './paths.ts';
 
-const read = (name: string): string =>
-  readFileSync(new URL(`reference/${name}`, import.meta.url), 'utf8');
+const read = (name: string): string => readDoc(`reference/${name}`);
 
 test.each(['checkers.md', 'workloads.md'])(
   'the tables of %s are up to date (npm run docs regenerates them)',

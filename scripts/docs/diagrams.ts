@@ -5,13 +5,13 @@
  *     <!-- drawn: explore 2-w11-r10 M9 linearizable -->       the shortest counterexample
  *     <!-- /drawn -->
  */
-import { drawText } from '../src/base/diagram/draw-text.ts';
-import { parseConfiguration } from '../src/kv/explore/configurations.ts';
-import { explore } from '../src/kv/explore/explore.ts';
-import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
-import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
-import { type Rules, runNamedTrace } from '../src/kv/replay/named-trace.ts';
-import { getBug } from '../src/kv/protocols/get-bug.ts';
+import { drawText } from '../../src/base/diagram/draw-text.ts';
+import { parseConfiguration } from '../../src/kv/explore/configurations.ts';
+import { explore } from '../../src/kv/explore/explore.ts';
+import { hermesModel } from '../../src/kv/protocols/hermes/model.ts';
+import { hermes } from '../../src/kv/protocols/hermes/hermes.ts';
+import { type Rules, runNamedTrace } from '../../src/kv/replay/named-trace.ts';
+import { getBug } from '../../src/kv/protocols/get-bug.ts';
 
 const BLOCK = /<!-- drawn: (.*?) -->\n[\s\S]*?<!-- \/drawn -->/g;
 

@@ -1,10 +1,10 @@
 /** Generates the tables of `checkers.md` and `workloads.md`, which are between `<!-- table: NAME -->` and `<!-- /table -->`. */
-import { toHeaderName } from '../src/checkers/check-names.ts';
-import { MODEL_NAMES as CONSISTENCY_MODELS } from '../src/checkers/elle/models.ts';
-import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../src/checkers/models/models.ts';
-import { PROPERTIES } from '../src/checkers/properties/properties.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
-import { WORKLOADS, loadWorkload } from '../src/harness/plan/user-modules.ts';
+import { toHeaderName } from '../../src/checkers/check-names.ts';
+import { MODEL_NAMES as CONSISTENCY_MODELS } from '../../src/checkers/elle/models.ts';
+import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../../src/checkers/models/models.ts';
+import { PROPERTIES } from '../../src/checkers/properties/properties.ts';
+import type { Workload } from '../../src/harness/clients/workload.ts';
+import { WORKLOADS, loadWorkload } from '../../src/harness/plan/user-modules.ts';
 
 const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 

@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { readDoc, ROOT } from './paths.ts';
 
-const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+const declarations = readFileSync(`${ROOT}src/api.declarations.txt`, 'utf8');
 
 test('the guide has one row for each reason of an unknown verdict', () => {
-  const [union = ''] = /type UnknownReason =[^;]+/.exec(read('../src/api.declarations.txt')) ?? [];
+  const [union = ''] = /type UnknownReason =[^;]+/.exec(declarations) ?? [];
   const reasons = Array.from(union.matchAll(/'([a-z-]+)'/g), ([, reason]) => reason);
   const rows = Array.from(
-    read('guides/unknown.md').matchAll(/^\| `([a-z-]+)` \|/gm),
+    readDoc('guides/unknown.md').matchAll(/^\| `([a-z-]+)` \|/gm),
     ([, reason]) => reason,
   );
   expect(reasons).not.toEqual([]);

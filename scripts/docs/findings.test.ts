@@ -1,19 +1,19 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { ShownEvent } from '../src/base/trace-event.ts';
-import { checkHistory } from '../src/checkers/check.ts';
-import type { HistoryEvent } from '../src/history/event.ts';
-import { FINDINGS } from '../src/kv/protocols/hermes/findings.ts';
-import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
-import { runNamedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
+import type { ShownEvent } from '../../src/base/trace-event.ts';
+import { checkHistory } from '../../src/checkers/check.ts';
+import type { HistoryEvent } from '../../src/history/event.ts';
+import { FINDINGS } from '../../src/kv/protocols/hermes/findings.ts';
+import { hermes } from '../../src/kv/protocols/hermes/hermes.ts';
+import { runNamedTrace, type Rules } from '../../src/kv/replay/named-trace.ts';
 import { withDiagrams } from './diagrams.ts';
 import { findingsDoc } from './write.ts';
+import { readDoc } from './paths.ts';
 
 test(
   'the diagrams are up to date (npm run docs regenerates them)',
   { timeout: 120_000 },
   async () => {
-    const page = readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8');
+    const page = readDoc('reference/findings.md');
     expect(await findingsDoc()).toBe(page);
     for (const { id, bugs } of FINDINGS)
       for (const name of bugs) {
@@ -25,7 +25,7 @@ test(
 );
 
 test('every command without a diagram draws a violation', { timeout: 120_000 }, async () => {
-  const page = readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8');
+  const page = readDoc('reference/findings.md');
   const commands = page.match(/(?<=^ {4}hermes ).*/gm) ?? [];
   expect(commands).toHaveLength(8);
   for (const command of commands) {

@@ -1,11 +1,11 @@
 /** Lists what every mode of every system promises, and generates `promises.md` from that list. */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Mode } from '../src/base/mode.ts';
-import { loadTarget, TARGETS } from '../src/harness/plan/user-modules.ts';
-import { loadUrlTarget } from '../src/harness/target/url-target.ts';
-import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
-import { BUILT_IN_TEMPLATES } from '../targets/url/http/built-in.ts';
+import type { Mode } from '../../src/base/mode.ts';
+import { loadTarget, TARGETS } from '../../src/harness/plan/user-modules.ts';
+import { loadUrlTarget } from '../../src/harness/target/url-target.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../../src/kv/protocols/protocols.ts';
+import { BUILT_IN_TEMPLATES } from '../../targets/url/http/built-in.ts';
 import { table } from './checks-page.ts';
 
 export interface System {
@@ -16,11 +16,11 @@ export interface System {
 }
 
 const HTTP_TEMPLATE = fileURLToPath(
-  new URL('../examples/compose/etcd/quorum-reads.json', import.meta.url),
+  new URL('../../examples/compose/etcd/quorum-reads.json', import.meta.url),
 );
 
 export async function listSystems(): Promise<System[]> {
-  const clients = readdirSync(new URL('../targets/url', import.meta.url)).flatMap(
+  const clients = readdirSync(new URL('../../targets/url', import.meta.url)).flatMap(
     (file) => /^[\da-z]+(?=\.ts$)/.exec(file) ?? [],
   );
   const systems = [

@@ -1,6 +1,7 @@
 /** Checks that every protocol rule that the source cites, such as R-2.6 or AB-8, is defined in the documentation. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { readDoc } from './paths.ts';
 
 const PAGES = [
   'protocol.md',
@@ -18,7 +19,7 @@ const RULE = /\b(?:R|L|AB|CQ|RF|RS|ZB|PX|PQ|EP|GR|WP)-\d+(?:\.\d+)?\b/g;
 const DANGLING_SECTION = /\b(?:spec|rules?) §|\(§(?![^)]*of the paper)/;
 
 function sources(): [path: string, text: string][] {
-  const root = new URL('../', import.meta.url);
+  const root = new URL('../../', import.meta.url);
   return ['src', 'workloads', 'commands', 'bench'].flatMap((directory) =>
     readdirSync(new URL(directory, root), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(?:tsx?|txt|md)$/.test(name))
@@ -31,7 +32,7 @@ function sources(): [path: string, text: string][] {
 
 /** Returns the rules that a page defines, either in the first cell of a row or at the start of a sentence. */
 function definedRules(page: string): string[] {
-  const text = readFileSync(new URL(`internals/${page}`, import.meta.url), 'utf8');
+  const text = readDoc(`internals/${page}`);
   return [...text.matchAll(/^\| (\S+) \||\b([A-Z]+-\d+\.\d+): /gm)].map(([, a, b]) => a ?? b ?? '');
 }
 

@@ -1,37 +1,36 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { ROOT } from './paths.ts';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
 const pages = globSync('{*,docs/**/*,src/*,examples/**/*,histories/*,bench/*}.md', {
-  cwd: root,
+  cwd: ROOT,
   exclude: ['**/node_modules'],
 });
 
 test.each(pages)('every relative link in %s resolves', (page) => {
-  const text = readFileSync(join(root, page), 'utf8');
+  const text = readFileSync(join(ROOT, page), 'utf8');
   const links = Array.from(
     text.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g),
     ([, target]) => target ?? '',
   );
   const broken = links
     .filter((target) => !/^[a-z]+:/.test(target))
-    .filter((target) => !existsSync(join(root, dirname(page), target)));
+    .filter((target) => !existsSync(join(ROOT, dirname(page), target)));
   expect(broken).toEqual([]);
 });
 
 test.each(pages)('every link to a heading in %s resolves', (page) => {
-  const links = readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^):#\s]+\.md)?#([^)]+)\)/g);
+  const links = readFileSync(join(ROOT, page), 'utf8').matchAll(/\]\(([^):#\s]+\.md)?#([^)]+)\)/g);
   for (const [, target, anchor] of links) {
-    const path = target === undefined ? join(root, page) : join(root, dirname(page), target);
+    const path = target === undefined ? join(ROOT, page) : join(ROOT, dirname(page), target);
     expect(listAnchors(path), path).toContain(anchor);
   }
 });
 
 test('the index links to every page', () => {
-  const index = readFileSync(join(root, 'docs/README.md'), 'utf8');
-  const listed = globSync('{guides,reference,internals}/*.md', { cwd: join(root, 'docs') });
+  const index = readFileSync(join(ROOT, 'docs/README.md'), 'utf8');
+  const listed = globSync('{guides,reference,internals}/*.md', { cwd: join(ROOT, 'docs') });
   expect(listed.filter((page) => !index.includes(`](${page})`))).toEqual([]);
 });
 

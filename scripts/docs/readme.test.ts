@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
-const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
+const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
 
 test('the sample output matches what its command prints', () => {
   const [, flags, output] = /^\$ npx hermes (fuzz .*)\n([\s\S]*?)^```$/m.exec(readme) ?? [];
@@ -23,7 +23,7 @@ test('the sample output matches what its command prints', () => {
 
 /** Runs a command that must exit with 1, and returns its stdout. */
 function runInvalid(args: readonly string[]): string {
-  const program = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
+  const program = fileURLToPath(new URL('../../bin/dev.js', import.meta.url));
   const env = { ...process.env, NO_COLOR: '1' };
   try {
     execFileSync(process.execPath, [program, ...args], { encoding: 'utf8', stdio: 'pipe', env });

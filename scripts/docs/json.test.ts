@@ -1,10 +1,11 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { checkArgument } from '../src/checkers/analyze/check-argument.ts';
-import type { CheckDocument } from '../src/checkers/analyze/check-document.ts';
-import type { CheckRequest } from '../src/checkers/check.ts';
+import { checkArgument } from '../../src/checkers/analyze/check-argument.ts';
+import type { CheckDocument } from '../../src/checkers/analyze/check-document.ts';
+import type { CheckRequest } from '../../src/checkers/check.ts';
+import { readDoc } from './paths.ts';
 
 let dir = '';
 beforeAll(async () => {
@@ -14,7 +15,7 @@ afterAll(() => rm(dir, { recursive: true }));
 
 /** Returns the fields in the first column of the table that follows `line`. */
 async function fieldsAfter(line: string): Promise<string[]> {
-  const page = await readFile(new URL('reference/json.md', import.meta.url), 'utf8');
+  const page = readDoc('reference/json.md');
   const [, table = ''] = page.slice(page.indexOf(line)).split('\n\n');
   return table.split('\n').flatMap((row) => {
     const [, first = ''] = row.split('|');
