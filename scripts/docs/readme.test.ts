@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { readDoc } from './paths.ts';
 
 const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
 
@@ -20,6 +21,32 @@ test('the sample output matches what its command prints', () => {
     rmSync(store, { recursive: true });
   }
 });
+
+test('the figures on speed are those of the performance page', () => {
+  const million = readFigures('registers, 5,000 keys, EDN');
+  const billion = readFigures('1 billion');
+  const store = readFigures('hermes');
+  const figures = [
+    `${Number(million['Elapsed seconds']).toFixed(1)} seconds`,
+    billion['Elapsed']?.replace('min', 'minutes'),
+    billion['Memory'],
+    `${store['GET/s']} reads`,
+    `${store['SET/s']} writes`,
+  ];
+  // Comparing every number of the section also catches a figure that is added without a source.
+  const [, section = ''] = /^## Speed\b.*\n\n([\s\S]*?)\n\n/m.exec(readme) ?? [];
+  expect(section.replaceAll('\n', ' ').match(/\d[\d,.]* \w+/g)).toEqual(figures);
+});
+
+/** Returns the cells of a table row on the performance page, by the headings of their columns. */
+function readFigures(label: string): Record<string, string | undefined> {
+  for (const block of readDoc('reference/performance.md').split('\n\n')) {
+    const rows = block.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
+    const row = rows.find((cells) => cells[1] === label);
+    if (row) return Object.fromEntries(row.map((cell, column) => [rows[0]?.[column], cell]));
+  }
+  throw new Error(`The performance page has no row "${label}".`);
+}
 
 /** Runs a command that must exit with 1, and returns its stdout. */
 function runInvalid(args: readonly string[]): string {
