@@ -16,7 +16,7 @@ export default class CheckCommand extends HermesCommand {
     'xzcat history.edn.xz | <%= config.bin %> check -',
     '<%= config.bin %> check jepsen/history.edn --model cas-register --init 0 --algorithm wgl',
     '<%= config.bin %> check mine.csv --map process=client,f=action,start=began,end=ended',
-    '<%= config.bin %> check txns.edn --model list-append --consistency-models snapshot-isolation',
+    '<%= config.bin %> check txns.edn --model list-append --expect snapshot-isolation',
   ];
   static override args = {
     history: Args.string({
@@ -41,11 +41,18 @@ export default class CheckCommand extends HermesCommand {
       description:
         "linearizability algorithm: auto picks the fastest for each key, zones uses only the linear-time ones, and frontier and wgl are searches; Knossos's linear means frontier, and competition means auto",
     })(),
-    'consistency-models': Flags.string({
+    expect: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'consistency models that transactions must satisfy, such as serializable or snapshot-isolation (default: strict-serializable)',
+        'guarantees to check for: consistency models of transactions, such as snapshot-isolation, or checkers, such as session-guarantees (default: those that the history names, or else linearizable or strict-serializable)',
+    }),
+    // This older flag is no alias of --expect, because it rejects the names of checkers.
+    'consistency-models': Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      hidden: true,
+      exclusive: ['expect'],
     }),
     'require-proof': Flags.boolean({
       description:
@@ -118,7 +125,8 @@ export default class CheckCommand extends HermesCommand {
       description:
         'whether an operation that failed with a timeout did not happen or is indeterminate (default: failed)',
     })(),
-    'time-limit': Flags.integer({
+    'check-time-limit': Flags.integer({
+      aliases: ['time-limit'],
       min: 1,
       description: 'time limit per history, in seconds (default: 60, plus 1000 per gigabyte)',
     }),
@@ -127,7 +135,8 @@ export default class CheckCommand extends HermesCommand {
       description:
         'maximum search steps per key (default: one million, plus 40 per operation), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
     }),
-    memory: Flags.string({
+    'check-memory': Flags.string({
+      aliases: ['memory'],
       description: "memory limit, such as 512m or 8g (default: a quarter of the machine's memory)",
     }),
     workers: Flags.integer({
@@ -166,7 +175,7 @@ export default class CheckCommand extends HermesCommand {
     const { wantsColor } = await import('../src/report/text.ts');
     const { verdictLine } = await import('../src/report/verdict-text.ts');
     const { verify, store } = flags;
-    const memory = parseMemoryMb(flags.memory);
+    const memory = parseMemoryMb(flags['check-memory']);
     const checkOptions = toCheckJob(flags);
     const options = {
       ...checkOptions,
@@ -183,8 +192,8 @@ export default class CheckCommand extends HermesCommand {
         },
       },
       limits: {
-        timeLimitS: flags['time-limit'] ?? 60,
-        secondsPerGb: flags['time-limit'] === undefined ? 1000 : 0,
+        timeLimitS: flags['check-time-limit'] ?? 60,
+        secondsPerGb: flags['check-time-limit'] === undefined ? 1000 : 0,
         memoryMb: memory,
         workers: flags.workers,
         ...(process.stderr.isTTY && { onProgress: checkProgress((line) => this.progress(line)) }),

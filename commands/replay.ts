@@ -4,10 +4,10 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 export default class ReplayCommand extends HermesCommand {
   static override summary = 'repeat a recorded run, or step through a named trace';
   static override description =
-    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
+    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
   static override examples = [
     '<%= config.bin %> replay',
-    '<%= config.bin %> replay histories/rmw/latest --trace',
+    '<%= config.bin %> replay histories/rmw/latest --verify-trace',
     '<%= config.bin %> replay histories/latest --shell-at 812',
     '<%= config.bin %> replay G3 --rules published',
     "<%= config.bin %> replay 'protocol=abd&nodes=3&seed=5&bug=one-too-few'",
@@ -17,11 +17,14 @@ export default class ReplayCommand extends HermesCommand {
     run: Args.string({ description: 'run or trace to replay (default: the latest run)' }),
   };
   static override flags = {
-    trace: Flags.boolean({ description: 'check the recorded steps against fresh state machines' }),
+    'verify-trace': Flags.boolean({
+      aliases: ['trace'],
+      description: 'check the recorded steps against fresh state machines',
+    }),
     'shell-at': Flags.integer({
       min: 0,
       description: 'runs of --exact: stop just before this event, and open a shell in the cluster',
-      exclusive: ['trace', 'target'],
+      exclusive: ['verify-trace', 'target'],
     }),
     rules: Flags.option({
       options: ['ours', 'published'] as const,
@@ -55,6 +58,7 @@ export default class ReplayCommand extends HermesCommand {
     const { valid, document } = await replay({
       ...flags,
       run: args.run,
+      trace: flags['verify-trace'],
       shellAt: flags['shell-at'],
       verbose: this.verbosity === 'verbose',
       silent: this.silent,

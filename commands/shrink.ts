@@ -8,7 +8,7 @@ export default class ShrinkCommand extends HermesCommand {
     'Removes everything after the first anomaly, and then faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is then reduced step by step. The resulting plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory of the run. On a real cluster, candidates run in parallel, and the smallest plan is run up to ten times to measure how often it fails. Ctrl-C keeps the smallest plan found so far.';
   static override examples = [
     '<%= config.bin %> shrink',
-    '<%= config.bin %> shrink histories/rmw/latest --tries 10 --time-limit 900',
+    '<%= config.bin %> shrink histories/rmw/latest --tries 10 --for 15m',
   ];
   static override args = {
     run: Args.string({ description: 'run to shrink (default: the latest)' }),
@@ -24,10 +24,10 @@ export default class ShrinkCommand extends HermesCommand {
       description:
         'real clusters: number of candidates that run in parallel (default: the number of cores, from 2 to 4)',
     }),
-    'time-limit': Flags.integer({
-      default: 600,
-      min: 1,
-      description: 'stop after this many seconds and keep the smallest plan so far',
+    for: Flags.string({
+      aliases: ['time-limit'],
+      default: '10m',
+      description: 'time budget, after which the smallest plan so far is kept: 90s, 10m',
     }),
     yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
     target: Flags.string({
@@ -48,6 +48,7 @@ export default class ShrinkCommand extends HermesCommand {
     const { describeSize } = await import('../src/harness/shrink/shrink-plan.ts');
     const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
+    const { parseBudgetSeconds } = await import('../src/cli/time-budget.ts');
     using signals = listenToSignals(() => this.note('stopping: keeping the smallest plan so far'));
     const result = await shrinkRun({
       run: args.run,
@@ -56,7 +57,7 @@ export default class ShrinkCommand extends HermesCommand {
       yes: flags.yes,
       tries: flags.tries,
       jobs: flags.jobs,
-      timeLimitS: flags['time-limit'],
+      timeLimitS: parseBudgetSeconds(flags.for),
       tools: HARNESS_TOOLS,
       note: (line) => this.progress(line),
       interrupt: signals.interrupt,

@@ -7,15 +7,15 @@ export default class ClusterFaultCommand extends HermesCommand {
     'KIND[:SHAPE] has the same syntax as in --nemesis. The fault affects the listed nodes or all of their links; if none are listed, nodes are chosen at random. It lasts until "hermes cluster heal", or for the time given by --for.';
   static override examples = [
     '<%= config.bin %> cluster fault messages:lose --set percent=30',
-    '<%= config.bin %> cluster fault link:delay n3 --set delayMs=50 --for 5',
+    '<%= config.bin %> cluster fault link:delay n3 --set delayMs=50 --for 5s',
     '<%= config.bin %> cluster fault partition:bridge',
   ];
   static override strict = false;
-  static override usage = 'cluster fault KIND[:SHAPE] [NODE…] [--set NAME=NUMBER] [--for SECONDS]';
+  static override usage = 'cluster fault KIND[:SHAPE] [NODE…] [--set NAME=NUMBER] [--for TIME]';
   static override flags = {
     name: Flags.string({ summary: 'cluster name', default: 'default' }),
     set: Flags.string({ summary: 'set a fault parameter, such as percent=30', multiple: true }),
-    for: Flags.string({ summary: 'wait this many seconds, then heal the fault' }),
+    for: Flags.string({ summary: 'heal the fault after this time, such as 5s' }),
     seed: Flags.string({ summary: 'seed for random choices (default: a new seed)' }),
   };
 

@@ -109,6 +109,7 @@ export default class ClusterUpCommand extends ChangeCommand {
     const bugs = flags.bug?.split(',') ?? [];
     const target = await resolveClusterTarget({
       ...flags,
+      key: flags['tls-key'],
       ...{ runtime: chosen.runtime, bugs, args: flags.arg, timeScale: flags['time-scale'] },
     });
     const nodes = flags.nodes ?? target.usualNodes ?? 3;

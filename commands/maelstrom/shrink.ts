@@ -8,7 +8,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     'Reruns the test with fewer requests and faults for as long as it fails in the same way. The smallest failing test and its messages are saved in the "shrunk" subdirectory of the recorded test. Ctrl-C stops and keeps the smallest test so far.';
   static override examples = [
     '<%= config.bin %> maelstrom shrink',
-    '<%= config.bin %> maelstrom shrink store/kafka/latest --time-limit 300',
+    '<%= config.bin %> maelstrom shrink store/kafka/latest --for 5m',
   ];
   static override args = {
     test: Args.string({ description: 'test directory or index (default: the latest)' }),
@@ -20,10 +20,10 @@ export default class MaelstromShrinkCommand extends HermesCommand {
       default: 3,
       min: 1,
     }),
-    'time-limit': Flags.integer({
-      summary: 'stop after this many seconds and keep the smallest test so far',
-      default: 120,
-      min: 1,
+    for: Flags.string({
+      aliases: ['time-limit'],
+      summary: 'time budget, after which the smallest test so far is kept: 90s, 10m',
+      default: '2m',
     }),
     store: Flags.string({ summary: 'directory of recorded tests', default: 'store' }),
   };
@@ -32,10 +32,12 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     const { args, flags } = await this.parse(MaelstromShrinkCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
     const { listenToSignals } = await import('../../src/cli/fuzz/signals.ts');
+    const { parseBudgetSeconds } = await import('../../src/cli/time-budget.ts');
+    const timeLimitS = parseBudgetSeconds(flags.for);
     const stored = maelstrom.readTest(maelstrom.findTest(args.test ?? '-1', flags.store));
     const { problems } = await maelstrom.analyze(stored);
     using signals = listenToSignals(() => this.note('Stopping; the smallest test so far is kept.'));
-    const { bin, tries, 'time-limit': timeLimitS } = flags;
+    const { bin, tries } = flags;
     const shrunk = await maelstrom.shrinkTest(
       stored,
       { bin, tries, timeLimitS, problems },

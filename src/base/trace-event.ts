@@ -3,7 +3,7 @@
  *
  * A trace is a time-ordered list of events, stored in `trace.jsonl` with one JSON object per line. Diagrams are drawn
  * from these events alone. The trace also records the inputs and outputs of the state machines, so that `hermes replay
- * --trace` can repeat their steps.
+ * --verify-trace` can repeat their steps.
  */
 import type { NodeId, NodeName } from './operation.ts';
 

@@ -44,7 +44,7 @@ A named predicate of a test file, whose kind is always, eventually or sometimes.
 
 budget, time, memory, crashed-check
 These reasons for an unknown verdict mean that the check did not finish. It exceeded its step limit (budget), its time limit (time) or its memory limit (memory), or it failed with an error (crashed-check). Raise the limit, or repeat the run with fewer clients per key.
-hermes check --time-limit 600 --memory 8192
+hermes check --check-time-limit 600 --check-memory 8g
 
 bug, injected bug, injectable bug, planted bug, mutation, zoo
 A known protocol mistake that the built-in store makes only if you pass --bug. Injected bugs demonstrate that the checkers detect real problems. The command hermes bugs lists them, with the anomaly that each one causes.
@@ -323,7 +323,7 @@ An anomaly in which no serial order of some transactions both respects real time
 
 not-proved, proved, commit order
 Transactions are proved to satisfy a consistency model when hermes finds a commit order that explains every read, or shows that no forbidden cycle can exist. If it finds neither a proof nor an anomaly, the verdict is valid (no anomaly found, not proved). With --require-proof, it is unknown instead.
-hermes check txns.edn --consistency-models serializable --require-proof
+hermes check txns.edn --expect serializable --require-proof
 
 not-recovered, rejoin
 A reason for an unknown verdict: after all faults were healed, a node did not resume serving, no node accepted the final write, or a replica never showed that write. The system may be stuck or merely slow. The summary shows the end of each node's log, and --time-scale lengthens the timeouts.
@@ -393,11 +393,11 @@ hermes check --checker unique-ids
 
 read-committed, read-uncommitted, monotonic-view, monotonic-atomic-view, monotonic-snapshot-read, cursor-stability, consistent-view, forward-consistent-view, read-atomic
 A consistency model in which transactions see only committed writes. It is the default of many databases. Read uncommitted is weaker and forbids only write cycles, whereas models such as monotonic atomic view and cursor stability add further guarantees.
-hermes check txns.edn --consistency-models read-committed
+hermes check txns.edn --expect read-committed
 
 read-committed-biswas, read-atomic-biswas, causal-biswas
 Read committed, read atomic and causal consistency as defined by Biswas and Enea, and as checked by dbcop, Plume and AWDIT. They respect the order of each client's transactions, so they are stronger than Elle's read-committed, read-atomic and causal-cerone.
-hermes check txns.json --consistency-models causal-biswas
+hermes check txns.json --expect causal-biswas
 
 recorder
 The component that records the invocation and completion of each operation. Delays in its event loop inflate the recorded latencies, and --verbose reports them if they are significant. Such delays do not affect the order of events or the verdict.
@@ -409,7 +409,7 @@ hermes fuzz --workload register
 
 repeatable-read, update-serializable
 A consistency model in which an item that a transaction has read does not change until that transaction ends. It forbids lost updates and dependency cycles over individual items. Some databases use this name for snapshot isolation, which is a different model.
-hermes check txns.edn --consistency-models repeatable-read
+hermes check txns.edn --expect repeatable-read
 
 replayed write
 In the Hermes protocol, a replica that waits too long for a write to be validated resends it as if it were the coordinator. This finishes writes whose coordinator has failed. A replay keeps the original timestamp, because a new one could resurrect an overwritten value.
@@ -470,7 +470,7 @@ hermes check --checker ./mine.ts
 
 snapshot-isolation, parallel-snapshot-isolation, prefix, causal-cerone, update-atomic
 A consistency model in which each transaction reads from one consistent snapshot, and two concurrent transactions cannot both write the same key. It allows write skew. Parallel snapshot isolation is weaker, because transactions may observe independent writes in different orders.
-hermes check txns.edn --consistency-models snapshot-isolation
+hermes check txns.edn --expect snapshot-isolation
 
 sometimes
 The kind of assertion that must hold for at least one observation. It confirms that the run reached a case that the test is meant to cover, such as a rejected request. If it never holds, the verdict is unknown.
@@ -482,7 +482,7 @@ hermes check --checker stats,availability
 
 strict-serializable, strong-serializable, serializable
 A consistency model in which transactions appear to execute one at a time, in an order that respects real time. Plain serializability does not require the order to respect real time. The prefix strong adds real-time order to other models, and strong-session adds the order of each client's transactions.
-hermes check txns.edn --consistency-models serializable
+hermes check txns.edn --expect serializable
 
 stuck
 An anomaly in which a simulated node does not resume serving, a key stays unreadable, or a request without a deadline gets no response, after all faults are healed. The run is invalid, because a slow machine cannot cause this in virtual time. On a real cluster, the same situation makes the verdict unknown.

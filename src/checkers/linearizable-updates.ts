@@ -25,7 +25,7 @@ export function checkUpdates(history: History, request: LinearizableRequest = {}
   if (isTxnKind(request.model ?? history.header.model))
     return unknownVerdict(
       'not-applicable',
-      `${name} does not apply to transactions. Use --checker elle with --consistency-models.`,
+      `${name} does not apply to transactions. Use --checker elle with --expect.`,
     );
   const invocations = history.events.filter(({ type }) => type === 'invoke');
   const reads = invocations.filter(isRead).length;

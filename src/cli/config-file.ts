@@ -34,10 +34,17 @@ export interface Invocation {
   readonly flags: Flags;
 }
 
-/** At the top level, these flags describe the files that `check` reads, and would override the model of a run's workload. */
+/**
+ * These flags apply to a command only in its own section. At the top level, existing files mean them for the other
+ * commands that have them: a `model` for the files that `check` reads, or a `for` of hours for a hunt.
+ */
 const SECTION_ONLY: Readonly<Record<string, readonly string[]>> = {
   fuzz: ['checker', 'model'],
   hunt: ['checker', 'model'],
+  check: ['expect', 'check-time-limit', 'check-memory'],
+  explore: ['check-memory'],
+  shrink: ['for'],
+  'maelstrom:shrink': ['for'],
 };
 
 /** Returns the arguments that the file adds to the command line. Throws a `UserError` if the file is invalid. */
@@ -76,7 +83,7 @@ export async function readConfigArguments(
       );
     }
     const canonical = resolveAlias(flag, invocation.flags);
-    const isMeant = !SECTION_ONLY[invocation.id]?.includes(canonical);
+    const isMeant = !SECTION_ONLY[invocation.id]?.includes(flag);
     if (isMeant && canonical in invocation.flags && !flagValues.has(canonical))
       flagValues.set(canonical, value);
   }

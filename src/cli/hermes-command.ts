@@ -210,8 +210,8 @@ export abstract class HermesCommand extends Command {
     if (status.code !== EXIT.user || status.message === undefined || status.hint !== undefined) {
       return status;
     }
-    const flags: object | undefined = this.ctor.flags; // oclif leaves this undefined for a command without flags.
-    const flagNames = Object.keys({ ...this.ctor.baseFlags, ...flags, json: true });
+    const flags = Object.entries({ ...this.ctor.baseFlags, ...this.ctor.flags });
+    const flagNames = [...flags.flatMap(([name, { hidden }]) => (hidden ? [] : name)), 'json'];
     const unknownFlag = error.flags?.[0]?.replace(/^-+/, '');
     const help = `${this.config.bin} ${(this.id ?? '').replaceAll(':', ' ')} --help`;
     const suggestion = didYouMean(unknownFlag, flagNames, (flag) => `--${flag}`);

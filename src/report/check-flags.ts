@@ -26,6 +26,7 @@ export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boole
   readonly model?: string | undefined;
   readonly checker?: readonly string[] | undefined;
   readonly algorithm: Algorithm | 'linear' | 'competition';
+  readonly expect?: readonly string[] | undefined;
   readonly 'consistency-models'?: readonly string[] | undefined;
   readonly 'require-proof'?: boolean | undefined;
   readonly 'log-pattern'?: readonly string[] | undefined;
@@ -46,7 +47,10 @@ export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boole
 export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
   const initials = initialValues(flags.init);
   const initial = initials === undefined ? initialValue(flags.init) : undefined;
-  const { model, checkers } = modelAndCheckers(flags.model, flags.checker);
+  const { model, checkers: named } = modelAndCheckers(flags.model, flags.checker);
+  const expected = parseExpect(flags.expect);
+  const checkers =
+    expected.checkers.length === 0 ? named : [...(named ?? []), ...expected.checkers];
   compilePatterns(flags['log-pattern']);
   return {
     model,
@@ -58,7 +62,7 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
     request: {
       checkers: checkerNames(checkers),
       algorithm: resolveAlgorithm(flags.algorithm),
-      consistencyModels: consistencyModels(flags['consistency-models']),
+      consistencyModels: expected.models ?? consistencyModels(flags['consistency-models']),
       keyAssumptions: keyAssumptions(flags),
       requireProof: flags['require-proof'],
       totalAmount: flags['total-amount'],
@@ -72,6 +76,20 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
       ...(initial !== undefined && { initial }),
     },
   };
+}
+
+/** Separates the names in `--expect` into checkers and consistency models. Throws a `UserError` for any other name. */
+function parseExpect(texts: readonly string[] = []): {
+  readonly checkers: readonly string[];
+  readonly models: readonly string[] | undefined;
+} {
+  const names = allNames(texts);
+  const checkers = names.filter((name) => CHECKER_NAMES.includes(name));
+  const others = names.filter((name) => !checkers.includes(name));
+  const models = consistencyModels(others, [...CHECKER_NAMES, ...CONSISTENCY_MODELS]);
+  // Named checkers replace the default ones, so the checker of the models must then be named too.
+  if (models !== undefined && checkers.length > 0) checkers.push('elle');
+  return { checkers, models };
 }
 
 /** Parses the arguments of `--assume`. The subject may be an error message, which can itself contain an equals sign. */
@@ -173,9 +191,12 @@ export function checkerNames(texts: readonly string[] | undefined): readonly str
 
 /**
  * Parses comma-separated consistency models, accepting SQL and Clojure spellings. Throws a `UserError` for an
- * unsupported one.
+ * unsupported one, with `choices` in its hint.
  */
-export function consistencyModels(texts: readonly string[] = []): readonly string[] | undefined {
+export function consistencyModels(
+  texts: readonly string[] = [],
+  choices: readonly string[] = CONSISTENCY_MODELS,
+): readonly string[] | undefined {
   const names = allNames(texts).map((input) => {
     const bare = input.trim().replace(/^:/, '').replaceAll(/[ _]/g, '-').toLowerCase();
     return CONSISTENCY_MODELS.find((name) => name.toLowerCase() === bare) ?? input;
@@ -185,7 +206,7 @@ export function consistencyModels(texts: readonly string[] = []): readonly strin
   if (unknownName === undefined) return names;
   throw new UserError(
     explainUnsupportedModel(unknownName) ?? '',
-    suggestNames(unknownName, CONSISTENCY_MODELS),
+    suggestNames(unknownName, choices),
   );
 }
 

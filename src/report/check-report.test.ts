@@ -119,7 +119,7 @@ describe('a history file', () => {
     const report = await checkArgument(file('WIDE.jsonl'), slow);
     const { document } = report;
     expect(document).toMatchObject({ valid: 'unknown', reason: 'time' });
-    expect(reportText(report, false)).toMatch(/try {10}hermes check \S+ --time-limit 100/);
+    expect(reportText(report, false)).toMatch(/try {10}hermes check \S+ --check-time-limit 100/);
     expect(document.why).toMatch(/limit of 10 s\. On key 1, the search was stuck .* 25 concurrent/);
   });
 
@@ -136,7 +136,7 @@ describe('a history file', () => {
       limits: { timeLimitS: 60, memoryMb: 24 },
     });
     const { document, tryLine } = await checkArgument(file('WIDE.jsonl'), tight);
-    expect(tryLine).toMatch(/--memory 48m$/);
+    expect(tryLine).toMatch(/--check-memory 48m$/);
     expect(document).toMatchObject({ valid: 'unknown', reason: 'memory' });
   });
 
@@ -235,7 +235,7 @@ describe('flags', () => {
     ]);
   });
 
-  test('parses --memory', () => {
+  test('parses --check-memory', () => {
     expect([
       parseMemoryMb('8g'),
       parseMemoryMb('512m'),
@@ -358,7 +358,7 @@ test('notes the choices that a flag or a default made', async () => {
 test('rejects consistency models for a history without transactions', async () => {
   const request = { consistencyModels: ['serializable'] };
   await expect(checkArgument(file('GOOD.jsonl'), { ...options(), request })).rejects.toThrow(
-    /not checked as a transactional history, so --consistency-models/,
+    /not checked as a transactional history, so --expect/,
   );
 });
 

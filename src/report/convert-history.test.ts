@@ -101,7 +101,7 @@ test('keeps transactions intact, and suggests flags for their header', async () 
   for (const ending of ['edn', 'json']) {
     const out = file(`own-txn.${ending}`);
     const { notes } = await convertHistory(file('own-txn.jsonl'), out, { store: dir });
-    expect(notes.at(-1)).toMatch(/own-txn\.\w+ --consistency-models serializable$/);
+    expect(notes.at(-1)).toMatch(/own-txn\.\w+ --expect serializable$/);
     const { verdict } = await checkJob({ path: out, request: {} });
     expect(verdict).toMatchObject({ valid: false, anomalies: [{ type: 'garbage-read' }] });
   }

@@ -140,7 +140,7 @@ function noteLostSettings(
     'nil-read': nilRead === 'unset' && events.some(isNilRead) ? nilRead : undefined,
     model: 'model' in inferred && inferred.model === header.model ? undefined : header.model,
     checker: checks?.join(','),
-    'consistency-models': consistencyModels?.join(','),
+    expect: consistencyModels?.join(','),
   };
   const flagArguments = Object.entries(flags).flatMap(([name, value]) =>
     value === undefined ? [] : `--${name} ${shellQuote(value)}`,

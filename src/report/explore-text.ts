@@ -52,7 +52,7 @@ const LIMIT_REASONS = {
 function suggestNextStep({ end }: ExploreResult): string {
   if (end.type !== 'limit') return 'letting it finish';
   if (end.limit === 'walks') return '--order bfs, which visits every state';
-  if (end.limit === 'bytes') return 'a larger --memory, or a smaller configuration';
+  if (end.limit === 'bytes') return 'a larger --check-memory, or a smaller configuration';
   return `a larger --max-${end.limit}, or a smaller configuration`;
 }
 

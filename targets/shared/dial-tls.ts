@@ -44,7 +44,8 @@ export async function dialTls(
     socket?.destroy();
     plain.destroy();
     const { message } = error as Error;
-    if (socket === undefined) throw new LoginError(`--cert and --key cannot be used: ${message}.`);
+    if (socket === undefined)
+      throw new LoginError(`--cert and --tls-key cannot be used: ${message}.`);
     if (signal.aborted) throw new Error('the TLS handshake timed out');
     if (NOT_TLS.test(message))
       throw new LoginError(
@@ -68,6 +69,6 @@ export function rethrowCertificateAlert(error: Error): never {
   if (alert === undefined) throw error;
   throw new LoginError(
     `the server rejected the TLS connection: ${alert}.`,
-    'Give a client certificate that the server trusts with --cert and --key.',
+    'Give a client certificate that the server trusts with --cert and --tls-key.',
   );
 }

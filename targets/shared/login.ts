@@ -70,6 +70,6 @@ function fixForTls(message: string): string | undefined {
   if (NO_TLS.test(message)) return 'Enable TLS on the server, or connect without it.';
   if (!REJECTED_CERTIFICATE.test(message)) return undefined;
   return /alert/.test(message)
-    ? 'Give a client certificate that the server accepts with --cert and --key.'
+    ? 'Give a client certificate that the server accepts with --cert and --tls-key.'
     : "Give the authority that signed the server's certificate with --ca, and use a host name that the certificate lists.";
 }

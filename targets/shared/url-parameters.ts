@@ -18,7 +18,7 @@ export function parseParameters<Name extends string>(
     if (name === undefined)
       throw new UserError(
         `the URL parameter ${given} is not supported.`,
-        `Remove it; hermes accepts ${names.join(', ')}. Certificates go in --ca, --cert and --key, and --mode selects the consistency.`,
+        `Remove it; hermes accepts ${names.join(', ')}. Certificates go in --ca, --cert and --tls-key, and --mode selects the consistency.`,
       );
     const values = allowed[name];
     const value = values.length === 0 ? text : findIgnoringCase(values, text);

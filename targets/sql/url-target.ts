@@ -89,7 +89,7 @@ export function resolveTls(
 ): Tls | undefined {
   const mode = requested ?? (certificates === undefined ? prefer : verifyFull);
   if (mode === disable && certificates !== undefined)
-    throw new UserError(`the TLS mode ${disable} cannot be used with --ca, --cert or --key.`);
+    throw new UserError(`the TLS mode ${disable} cannot be used with --ca, --cert or --tls-key.`);
   if (mode === disable) return undefined;
   if (mode === verifyFull) return { ...certificates, verify: 'full' };
   const verify = mode === verifyCa || certificates?.ca !== undefined ? 'ca' : 'none';

@@ -12,7 +12,7 @@ test.each([
   ['mongodb://db/shop?retryWrites=true', 'Invalid retryWrites "true": expected false'],
   ['mongodb://db/shop?w=1', 'parameter w is not supported'],
   ['mongodb://app@db/shop', 'needs a user and a password'],
-  ['mongodb://db/shop?authMechanism=MONGODB-X509', 'needs --cert and --key'],
+  ['mongodb://db/shop?authMechanism=MONGODB-X509', 'needs --cert and --tls-key'],
 ])('rejects %s', async (address, message) => {
   const loading = loadUrlTarget({ address });
   await expect(loading).rejects.toThrow(UserError);

@@ -66,9 +66,9 @@ function parseSettings({ user, password, path, parameters, tls }: UrlSettings): 
   const { authMechanism, appName, replicaSet } = given;
   const wantsTls = given.tls ?? given.ssl;
   if (wantsTls === 'false' && tls !== undefined)
-    throw new UserError('tls=false cannot be used with --ca, --cert or --key.');
+    throw new UserError('tls=false cannot be used with --ca, --cert or --tls-key.');
   if (authMechanism === X509 && tls?.cert === undefined)
-    throw new UserError(`authMechanism=${X509} needs --cert and --key.`);
+    throw new UserError(`authMechanism=${X509} needs --cert and --tls-key.`);
   if (authMechanism !== X509 && (user ?? authMechanism) !== undefined && !(user && password))
     throw new UserError(
       'the login needs a user and a password.',

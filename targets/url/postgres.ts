@@ -86,7 +86,8 @@ function fix({ state, message }: SqlError): string | undefined {
     return 'Grant the user CONNECT on the database and CREATE on the first schema of its search_path.';
   if (/pg_hba\.conf|SSL required/.test(message))
     return "Allow this connection in the server's pg_hba.conf, or change sslmode.";
-  if (/certificate/.test(message)) return 'Give a certificate for this user with --cert and --key.';
+  if (/certificate/.test(message))
+    return 'Give a certificate for this user with --cert and --tls-key.';
   if (state.startsWith('28') || /authentication failed|no such user/.test(fromPooler))
     return `${CREDENTIALS_HINT} PGPASSWORD.`;
   return undefined;

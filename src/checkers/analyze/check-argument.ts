@@ -136,9 +136,9 @@ function higherLimitFlag(
     case 'budget':
       return `--steps ${10 * (limits.steps ?? 1_000_000)}`;
     case 'time':
-      return `--time-limit ${10 * (timeLimitFor(path, checkLimits) ?? 60)}`;
+      return `--check-time-limit ${10 * (timeLimitFor(path, checkLimits) ?? 60)}`;
     case 'memory':
-      return memoryMb === undefined ? '--memory 8g' : `--memory ${2 * memoryMb}m`;
+      return memoryMb === undefined ? '--check-memory 8g' : `--check-memory ${2 * memoryMb}m`;
     default:
       return undefined;
   }

@@ -46,7 +46,8 @@ function rejectMismatchedModel(
 function rejectUnusedTxnFlags({ request }: CheckJob, { verdict }: CheckResult, name: string): void {
   if (verdict.valid === 'unknown' || verdict.consistency !== undefined) return;
   const { consistencyModels, keyAssumptions } = request;
-  const flag = consistencyModels === undefined ? keyAssumptions?.[0] : 'consistency-models';
+  const flag =
+    consistencyModels === undefined ? keyAssumptions?.[0] : `expect ${consistencyModels.join(',')}`;
   if (flag === undefined) return;
   throw new UserError(
     `${name} was not checked as a transactional history, so --${flag} does not apply.`,

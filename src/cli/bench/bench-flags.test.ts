@@ -64,11 +64,13 @@ test('selects YCSB workloads by name and lets other flags override them', async 
 test('summarizes a recorded trace as a mix', async () => {
   const path = join(tmpdir(), `hermes-bench-flags-${process.pid}.txt`);
   writeFileSync(path, 'GET a\nGET b\nSET a 100\nINCR c 20\n');
-  const { loads } = await parsePlan({ trace: path });
+  const { loads } = await parsePlan({ 'request-file': path });
   expect(loads[0]?.mix).toMatchObject({ writes: 25, rmws: 25, keys: 3, valueBytes: 60 });
-  await expect(parsePlan({ trace: path, rate: 'recorded' })).rejects.toThrow('has no timestamps');
-  await expect(parsePlan({ trace: path, writes: '5' })).rejects.toThrow(
-    '--trace cannot be combined with',
+  await expect(parsePlan({ 'request-file': path, rate: 'recorded' })).rejects.toThrow(
+    'has no timestamps',
+  );
+  await expect(parsePlan({ 'request-file': path, writes: '5' })).rejects.toThrow(
+    '--request-file cannot be combined with',
   );
 });
 

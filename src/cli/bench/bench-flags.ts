@@ -25,7 +25,8 @@ export async function buildBenchPlan(flags: BenchFlags): Promise<BenchPlan> {
     MAX_NODES,
   );
   const cores = resolveCores(flags, subjects.length * nodes.length > 1, Math.max(...nodes));
-  const recorded = flags.trace === undefined ? undefined : await recordedMix(flags, flags.trace);
+  const file = flags['request-file'];
+  const recorded = file === undefined ? undefined : await recordedMix(flags, file);
   const loads = buildLoads(flags, given({ cores, regions }), recorded?.mix);
   for (const subject of subjects) assertSupported(subject, loads, recorded?.largest);
   return { subjects, nodes, loads, rounds: resolveRounds(flags) };
@@ -37,7 +38,7 @@ export async function buildBenchPlan(flags: BenchFlags): Promise<BenchPlan> {
  */
 const PAPER_PROTOCOLS = 'hermes,craq,zab:local,zab';
 /** The flags whose values `--figures` varies. */
-const VARIED_FLAGS = 'nodes writes rmws ycsb trace key-dist rate crash'.split(
+const VARIED_FLAGS = 'nodes writes rmws ycsb request-file key-dist rate crash'.split(
   ' ',
 ) as (keyof BenchFlags)[];
 

@@ -35,7 +35,7 @@ export async function recordedMix(
   );
   if (conflicting !== undefined)
     throw new UserError(
-      `--trace cannot be combined with --${conflicting}, which the trace determines.`,
+      `--request-file cannot be combined with --${conflicting}, which the file determines.`,
       'Remove one of the two flags.',
     );
   const { kinds, names, sizes, times } = await readTrace(trace);
@@ -78,8 +78,8 @@ export function buildLoads(
   );
 }
 
-function parseRates({ rate, trace }: BenchFlags): readonly Load['rate'][] {
-  if (rate === 'recorded' && trace !== undefined) return [rate];
+function parseRates({ rate, 'request-file': file }: BenchFlags): readonly Load['rate'][] {
+  if (rate === 'recorded' && file !== undefined) return [rate];
   return rate === undefined ? [undefined] : parseNumbers('rate', rate, 1, 1e8);
 }
 

@@ -24,8 +24,10 @@ export const BENCH_FLAGS = {
   }),
   rmws: Flags.string({ description: 'percentage of atomic read-modify-writes' }),
   ycsb: Flags.string({ description: 'YCSB workload: a, b, c, d or f' }),
-  trace: Flags.string({
-    description: 'replay a trace: one request per line, redis-cli MONITOR output, or a history',
+  'request-file': Flags.string({
+    aliases: ['trace'],
+    description:
+      'replay the requests in this file: one request per line, redis-cli MONITOR output, or a history',
   }),
   keys: Flags.integer({ min: 1, max: 10_000_000, description: 'number of keys (default 100,000)' }),
   'key-dist': Flags.string({
@@ -50,7 +52,7 @@ export const BENCH_FLAGS = {
   rate: Flags.string({
     char: 'r',
     description:
-      'open-loop rate in requests per second, or a list such as 1000,5000; with --trace, "recorded" follows its timestamps',
+      'open-loop rate in requests per second, or a list such as 1000,5000; with --request-file, "recorded" follows its timestamps',
   }),
   cpus: Flags.string({
     description:

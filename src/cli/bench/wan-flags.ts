@@ -9,7 +9,7 @@ import { parseNumbers, splitList } from './flag-lists.ts';
 import type { BenchFlags } from './flags.ts';
 
 const UNUSED_FLAGS =
-  'target sync nodes ycsb trace keys key-dist value-size rate cpus time warm-up rounds crash'.split(
+  'target sync nodes ycsb request-file keys key-dist value-size rate cpus time warm-up rounds crash'.split(
     ' ',
   ) as (keyof BenchFlags)[];
 const MAX_REGIONS = 15;

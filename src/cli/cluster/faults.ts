@@ -14,6 +14,7 @@ import {
 import { partitionLinks } from './partition-groups.ts';
 import { nameFlag } from './status-text.ts';
 import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { parseBudget } from '../time-budget.ts';
 
 export interface FaultOutput {
   readonly report: FaultReport;
@@ -42,7 +43,7 @@ export async function partitionNodes(
 export interface FaultFlags {
   /** The fault's parameters, each as `name=number`. */
   readonly set: readonly string[];
-  /** The duration in seconds. By default the fault lasts until it is healed. */
+  /** The duration, in seconds or with a unit. By default the fault lasts until it is healed. */
   readonly seconds: string | undefined;
   /** The seed for the fault's random choices. By default a new seed is used each time. */
   readonly seed: string | undefined;
@@ -151,7 +152,7 @@ function parseParams(texts: readonly string[]): Record<string, number> {
 
 function parseSeconds(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const seconds = Number(text);
+  const seconds = /[a-z]$/i.test(text) ? parseBudget(text) / 1000 : Number(text);
   if (text.trim() === '' || !(seconds >= 0) || seconds > 86_400)
     throw new UserError(`Invalid --for "${text}": expected a number of seconds from 0 to 86400.`);
   return seconds;

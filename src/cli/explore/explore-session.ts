@@ -35,7 +35,7 @@ export async function runExploreSession(
   view: ExploreView,
 ): Promise<ExploreResult> {
   const { model, about } = resolveModel(flags);
-  const options = toExploreOptions(flags, parseMemoryMb(flags.memory));
+  const options = toExploreOptions(flags, parseMemoryMb(flags['check-memory']));
   if (flags.step === true) return walk(model, flags.path, view);
   const { again, print, note, progress, quiet } = view;
   const { dot } = flags;

@@ -79,7 +79,8 @@ export const EXPLORE_FLAGS = {
     min: 1,
     description: 'maximum number of steps from the initial state (default for random walks: 200)',
   }),
-  memory: Flags.string({
+  'check-memory': Flags.string({
+    aliases: ['memory'],
     description:
       "memory limit for states, such as 512m or 8g (default: a quarter of the machine's memory)",
   }),

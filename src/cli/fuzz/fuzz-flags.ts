@@ -1,6 +1,6 @@
 /** Converts the flags of `hermes fuzz` to a plan request and session options. */
 import { LIST } from '../../harness/options/option.ts';
-import { PLAN_OPTIONS } from '../../harness/options/option-table.ts';
+import { PLAN_OPTIONS, RUN_OPTIONS } from '../../harness/options/option-table.ts';
 import { readFlags } from '../../harness/options/read-options.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
@@ -31,6 +31,12 @@ export function toPlanRequest(
   };
 }
 
+/** Throws a `UserError` for a malformed value. */
+export function toCheckLimits(flags: Readonly<Record<string, unknown>>): SessionOptions['check'] {
+  const { checkTimeLimitS, checkMemoryMb } = readFlags(RUN_OPTIONS, flags);
+  return { timeLimitS: checkTimeLimitS, memoryMb: checkMemoryMb };
+}
+
 /** Converts the flags to session options. Throws a `UserError` if a log pattern is invalid. */
 export function toSessionOptions(flags: FuzzFlags) {
   compilePatterns(flags['log-pattern']);
@@ -45,7 +51,7 @@ export function toSessionOptions(flags: FuzzFlags) {
     keep,
     allowMissingFaults: flags['allow-missing-faults'] === true,
     stopOnViolation: flags['stop-on-violation'] === true,
-    check: { timeLimitS: flags['check-time-limit'], memoryMb: flags['check-memory'] },
+    check: toCheckLimits(flags),
     logPatterns: flags['log-pattern'],
     junit: flags.junit,
     trace: flags.trace,

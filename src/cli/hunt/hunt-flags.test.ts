@@ -2,7 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
-import { parseBudget, readKnown } from './hunt-flags.ts';
+import { parseBudget } from '../time-budget.ts';
+import { readKnown } from './hunt-flags.ts';
 
 const dir = testDirectory();
 

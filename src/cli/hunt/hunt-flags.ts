@@ -2,15 +2,15 @@
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { HuntView } from '../../harness/hunt/hunt.ts';
 import { formatFlags } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
 import { detectEncoding } from '../../history/encodings.ts';
 import { expectWritable } from '../../history/write-atomically.ts';
-import { toPlanRequest } from '../fuzz/fuzz-flags.ts';
+import { toCheckLimits, toPlanRequest } from '../fuzz/fuzz-flags.ts';
 import { canShowLiveView } from '../terminal.ts';
+import { parseBudget } from '../time-budget.ts';
 import type { HuntFlags } from './flags.ts';
 import type { HuntSession } from './hunt-session.ts';
 import { openHuntView } from './hunt-view.ts';
@@ -33,7 +33,7 @@ export async function toHuntOptions(
   await expectWritable(flags.junit);
   const request = toPlanRequest(flags, flags.test);
   const settings = {
-    check: { timeLimitS: flags['check-time-limit'], memoryMb: flags['check-memory'] },
+    check: toCheckLimits(flags),
     logPatterns: flags['log-pattern'],
   };
   const ownFlags = [
@@ -62,36 +62,6 @@ export async function toHuntOptions(
     verbose: verbosity === 'verbose',
     openView: async () => (isSilent ? NO_VIEW : openHuntView({ live, note })),
   };
-}
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-/** A longer delay would overflow a timer. */
-const MAX_BUDGET_DAYS = 21;
-
-/** Parses a duration such as `90s`, `10m`, `1.5h` or `1h30m` into milliseconds. */
-export function parseBudget(text: string): number {
-  const parts = [
-    ...text
-      .toLowerCase()
-      .matchAll(
-        /\s*(\d+(?:\.\d+)?)\s*(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:ours?)?|d(?:ays?)?)\s*/gy,
-      ),
-  ];
-  const isComplete = parts.reduce((length, [part]) => length + part.length, 0) === text.length;
-  const ms = parts.reduce(
-    (sum, [, number, unit = '']) => sum + Number(number) * (UNIT_MS[unit.charAt(0)] ?? 0),
-    0,
-  );
-  if (isComplete && ms >= 1000 && ms <= MAX_BUDGET_DAYS * 86_400_000) return Math.round(ms);
-  throw new UserError(
-    `Invalid --for "${text}": expected a duration with a unit, from 1s to ${MAX_BUDGET_DAYS}d.`,
-    'For example: --for 90s, --for 10m or --for 8h.',
-  );
 }
 
 /** Reads the signatures of `--known`. Blank lines and lines that start with `#` are ignored. */

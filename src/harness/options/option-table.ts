@@ -7,6 +7,7 @@ import {
   HOSTS,
   INTEGER,
   LIST,
+  MEGABYTES,
   NODES,
   NUMBER,
   type OptionTable,
@@ -188,10 +189,11 @@ export const PLAN_OPTIONS = {
     inCompose: true,
   },
   key: {
-    flag: 'key',
+    flag: 'tls-key',
     type: TEXT,
     group: 'YOUR CLUSTER',
     help: "PEM file of the client's private key",
+    aliases: ['key'],
     dependsOn: ['address'],
     path: 'always',
     inCompose: true,
@@ -530,10 +532,9 @@ export const RUN_OPTIONS = {
   },
   checkMemoryMb: {
     flag: 'check-memory',
-    type: INTEGER,
+    type: MEGABYTES,
     group: 'CHECK',
-    help: 'memory limit for the check, in megabytes',
-    min: 16,
+    help: 'memory limit for the check, such as 512m or 8g',
   },
   allowMissingFaults: {
     flag: 'allow-missing-faults',

@@ -1,4 +1,5 @@
 /** Defines what an option is, and the parsers of its values. */
+import { parseMegabytes } from '../../base/megabytes.ts';
 import { UserError } from '../../base/user-error.ts';
 import { parseHosts } from '../cluster/hosts/host-names.ts';
 
@@ -79,6 +80,13 @@ export const INTEGER: OptionType<number, number, 'integer'> = {
 };
 
 export const NUMBER: OptionType<number, number, 'text'> = { form: 'text', parse: parseNumber };
+
+/** A number of megabytes, or text such as `512m` or `8g`. */
+export const MEGABYTES: OptionType<number, number | string, 'text'> = {
+  form: 'text',
+  parse: (given, name) =>
+    typeof given === 'string' ? parseMegabytes(given, name) : parseNumber(given, name),
+};
 
 /** Values that may contain commas, such as paths and regular expressions. */
 export const REPEATED: OptionType<readonly string[], Texts, 'repeated'> = {

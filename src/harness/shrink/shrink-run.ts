@@ -62,9 +62,7 @@ async function finish(
       trial.tries === 0
         ? `no replay of ${dirname(output.dir)} finished within the time limit.`
         : `the plan of ${dirname(output.dir)} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
-      timedOut
-        ? 'The time ran out; raise --time-limit.'
-        : 'Allow more runs, for example with --tries 20.',
+      timedOut ? 'The time ran out; raise --for.' : 'Allow more runs, for example with --tries 20.',
     );
   }
   const presentation = await attempts.try('drawing the diagram', () =>

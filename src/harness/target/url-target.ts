@@ -25,7 +25,7 @@ export interface UrlSettings {
   readonly path: string;
   /** The query parameters, except for `password`. */
   readonly parameters: Readonly<Record<string, string>>;
-  /** The TLS settings, if the scheme or one of `--ca`, `--cert` and `--key` asks for TLS. */
+  /** The TLS settings, if the scheme or one of `--ca`, `--cert` and `--tls-key` asks for TLS. */
   readonly tls: TlsSettings | undefined;
   /** The path of the file that describes an HTTP store, or the name of a built-in template. */
   readonly template: string | undefined;
@@ -101,12 +101,14 @@ export async function readCertificates(
 ): Promise<TlsSettings | undefined> {
   if ((flags.cert === undefined) !== (flags.key === undefined))
     throw new UserError(
-      '--cert and --key must be given together.',
+      '--cert and --tls-key must be given together.',
       'If one file holds both the certificate and the key, give it to both flags.',
     );
-  const [ca, cert, key] = await Promise.all(
-    (['ca', 'cert', 'key'] as const).map((flag) => readPem(flag, flags[flag])),
-  );
+  const [ca, cert, key] = await Promise.all([
+    readPem('ca', flags.ca),
+    readPem('cert', flags.cert),
+    readPem('tls-key', flags.key),
+  ]);
   return isTls || (ca ?? cert) !== undefined ? given({ ca, cert, key }) : undefined;
 }
 
@@ -115,7 +117,7 @@ async function readPem(flag: string, path: string | undefined): Promise<string |
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
     throw new UserError(`--${flag} ${path} cannot be read: ${errorReason(error)}.`);
   });
-  const label = flag === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
+  const label = flag === 'tls-key' ? 'PRIVATE KEY' : 'CERTIFICATE';
   if (text.includes(`${label}-----`)) return text;
   throw new UserError(
     `--${flag} ${path} contains no ${label.toLowerCase()} in PEM format.`,

@@ -86,7 +86,7 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly name: string;
   /**
    * The protocol's revision number. It starts at 1 and is incremented whenever the state machine responds differently
-   * to the same inputs or a codec changes. Traces record it, so that `hermes replay --trace` can distinguish a changed
+   * to the same inputs or a codec changes. Traces record it, so that `hermes replay --verify-trace` can distinguish a changed
    * protocol from nondeterminism.
    */
   readonly revision: number;

@@ -1,5 +1,5 @@
 /**
- * Implements `hermes replay --trace`, which feeds the recorded inputs of real replicas to fresh state machines and
+ * Implements `hermes replay --verify-trace`, which feeds the recorded inputs of real replicas to fresh state machines and
  * compares their effects.
  */
 import { count, plural } from '../../base/format.ts';
