@@ -133,7 +133,7 @@ export default class CheckCommand extends HermesCommand {
     steps: Flags.integer({
       min: 1,
       description:
-        'maximum search steps per key (default: one million, plus 40 per operation), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
+        'maximum search steps per key (default: one million, plus 200 per operation, or 40 with wgl), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
     }),
     'check-memory': Flags.string({
       aliases: ['memory'],

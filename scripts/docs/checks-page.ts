@@ -39,7 +39,7 @@ const MAIN_CHECKERS = [
     'for each key, some order of the operations respects real time and explains every response',
   ],
   ['`linearizable-updates`', 'the same for the updates, while a read may return any earlier state'],
-  ['`elle`', 'the transactions satisfy every model in `--consistency-models`'],
+  ['`elle`', 'the transactions satisfy every model in `--expect`'],
   ['`assertions`', 'every assertion of a [test file](tests.md#assertions) held'],
   ['`suite`', 'no assertion or command of a [suite](../guides/suites.md) failed'],
   ['`divergent`', 'all replicas hold the same values at the end of the run'],

@@ -73,7 +73,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, Readonly<Record<string, 
       'model checker require-proof total-amount allow-negative-balances lossy-dequeues',
     '[History formats](histories.md)': 'init independent map assume nil-read timed-out',
   },
-  bench: { '[Benchmarks](bench.md)': 'trace figures cpus' },
+  bench: { '[Benchmarks](bench.md)': 'request-file figures cpus' },
   convert: { '[History formats](histories.md)': 'map assume' },
   replica: {
     '[Running replicas manually](../guides/replica.md)':

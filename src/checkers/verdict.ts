@@ -149,7 +149,10 @@ export function worst(verdicts: readonly Pick<Verdict, 'valid'>[]): Verdict['val
 
 /** The limits of a check. They count work rather than time, so that a verdict does not depend on the machine. */
 export interface Limits {
-  /** The maximum number of configurations that a search may visit. Defaults to one million, plus 40 per operation. */
+  /**
+   * The maximum number of configurations that a search may visit. Defaults to one million, plus 200 per operation, or 40
+   * with WGL.
+   */
   readonly steps?: number;
   /** The maximum working memory in bytes. The command line defaults to a quarter of the machine's memory. */
   readonly bytes?: number;

@@ -119,7 +119,9 @@ describe('a history file', () => {
     const report = await checkArgument(file('WIDE.jsonl'), slow);
     const { document } = report;
     expect(document).toMatchObject({ valid: 'unknown', reason: 'time' });
-    expect(reportText(report, false)).toMatch(/try {10}hermes check \S+ --check-time-limit 100/);
+    expect(reportText(report, false)).toMatch(
+      /try {10}hermes check \S+[\s\\]+--check-time-limit 100/,
+    );
     expect(document.why).toMatch(/limit of 10 s\. On key 1, the search was stuck .* 25 concurrent/);
   });
 
