@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Parser } from '@oclif/core';
 import { describe, expect, test } from 'vitest';
-import { sourceConfig } from '../../docs/write.ts';
+import { sourceConfig } from '../../scripts/docs/write.ts';
 import { OPTIONS } from '../harness/options/option-table.ts';
 import { readOptions } from '../harness/options/read-options.ts';
 import { testDirectory } from '../history/directory.case.ts';
