@@ -26,6 +26,24 @@ test.each([
   expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([form]);
 });
 
+test('a read of a write that overlaps all other updates is not stale', () => {
+  // The read only reveals that the first compare-and-set came last, when its condition was false.
+  const history = `0 invoke cas [null,1]
+    1 invoke delete
+    2 invoke cas [null,2]
+    2 ok cas [null,2]
+    1 ok delete
+    3 invoke cas [2,3]
+    3 ok cas [2,3]
+    0 ok cas [null,1]
+    4 invoke read
+    4 ok read 1`;
+  const verdict = checkHistory(parseTestHistory(history, { initial: null }));
+  expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([
+    undefined,
+  ]);
+});
+
 test('only the signature nonlinearizable matches all of its forms', () => {
   expect(matchesSignature('nonlinearizable', 'nonlinearizable: stale read')).toBe(true);
   expect(matchesSignature('nonlinearizable', 'nonlinearizable-updates')).toBe(false);

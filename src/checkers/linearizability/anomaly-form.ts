@@ -63,7 +63,12 @@ function precedes({ calls, kind, initial, hasAdd }: KeyTask, state: Value, call:
   const newer = isObservation(call) ? stateBefore(call) : stateAfter(call);
   if (newer === undefined || equal(state, newer)) return false;
   if (equal(state, initial) || (hasAdd && state === (initial ?? 0))) return true;
-  return calls.some((each) => each.call < call.ret && equal(stateAfter(each), state));
+  if (equal(stateBefore(call), state)) return true;
+  // A write that overlaps `call` may be the newer one, unless its value had already been observed.
+  const isWritten = calls.some((each) => each.call < call.ret && equal(stateAfter(each), state));
+  const reveals = (each: Call): boolean =>
+    each.ret < call.call && (equal(stateAfter(each), state) || equal(stateBefore(each), state));
+  return isWritten && calls.some(reveals);
 }
 
 /** Returns the state that an operation found, if its response reveals it. */
