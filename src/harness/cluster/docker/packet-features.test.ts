@@ -1,5 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Engine } from './engine.ts';
@@ -27,10 +27,11 @@ afterEach(() => {
   rmSync(cache, { recursive: true });
 });
 
-/** Returns an engine whose cached probe result is `means`. */
-async function measured(features: PacketFeatures): Promise<Engine> {
+/** Returns an engine whose cached probe result is `features`. */
+async function measured(features: PacketFeatures, kernel = 'another'): Promise<Engine> {
   const step: Engine['step'] = async () => JSON.stringify(features);
-  const engine = { step, info: async () => ({ id: 'id', kernel: 'kernel' }) } as Engine;
+  const address: Engine['address'] = { flags: [], url: 'unix:///var/run/docker.sock' };
+  const engine = { address, step, info: async () => ({ id: 'id', kernel }) } as Engine;
   await probePacketFeatures(engine, 'image', () => {});
   return engine;
 }
@@ -47,5 +48,16 @@ test('a result without netem expires, since the module may have been installed',
   expect(await cachedPacketFeatures(engine)).toEqual(features);
   expect(await cachedPacketFeatures(engine, 0)).toBeUndefined();
   vi.setSystemTime(Date.now() + HOUR_MS);
+  expect(await cachedPacketFeatures(engine)).toBeUndefined();
+});
+
+test("a result without netem on this machine's kernel lasts until the modules change", async () => {
+  const features = { ...ALL, netem: 'the kernel has no sch_netem' };
+  const engine = await measured(features, release());
+  vi.setSystemTime(Date.now() + HOUR_MS);
+  expect(await cachedPacketFeatures(engine)).toEqual(features);
+  expect(await cachedPacketFeatures(engine, 0)).toBeUndefined();
+  const [file] = globSync(join(cache, '**/packets-*.json')) as [string];
+  writeFileSync(file, readFileSync(file, 'utf8').replace('"modules":"', '"modules":"removed '));
   expect(await cachedPacketFeatures(engine)).toBeUndefined();
 });

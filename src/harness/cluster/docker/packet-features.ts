@@ -1,12 +1,13 @@
 /**
- * Probes which packet faults work on an engine, in a throwaway container. If all of them work, the result is cached
- * until the engine's kernel or the base image changes.
+ * Probes which packet faults work on an engine, in a throwaway container. The result is cached until the engine's kernel
+ * or the base image changes or, if a fault is unsupported, until a kernel module may have been added.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { release } from 'node:os';
 import { join } from 'node:path';
 import { confine } from './container-flags.ts';
-import type { Engine } from './engine.ts';
+import { type Engine, isLocalEngine } from './engine.ts';
 import { baseTag } from './image/base-image.ts';
 import { cacheDirectory } from './image/image-lock.ts';
 import { INSIDE, insideEntry } from './inside-paths.ts';
@@ -14,11 +15,15 @@ import type { PacketFeatures } from './inside/measure.ts';
 
 const PROBE_TIMEOUT_MS = 30_000;
 /** The version of the probe, which is part of the cache key. Increment it when the probe changes. */
-const PROBE_VERSION = 1;
-/**
- * How long to cache a result in which a fault is unsupported. The missing kernel module may be installed at any time.
- */
+const PROBE_VERSION = 2;
+/** How long to cache a result in which a fault is unsupported, on a kernel whose modules cannot be seen from here. */
 const INCOMPLETE_TTL_MS = 60_000;
+
+interface Cached {
+  readonly features: PacketFeatures;
+  /** The result of `describeModules` at the time of the probe. */
+  readonly modules?: string | undefined;
+}
 
 /** Runs the probe and caches the result. Throws a `UserError` if no container can run. */
 export async function probePacketFeatures(
@@ -51,24 +56,38 @@ export async function probePacketFeatures(
   // If iptables cannot drop packets, the result is not cached, so that the probe runs again once the user has fixed it.
   if (features.drop !== true) return features;
   const file = await cacheFile(engine);
-  writeFileSync(`${file}.${process.pid}`, output);
+  const cached: Cached = { features, modules: await describeModules(engine) };
+  writeFileSync(`${file}.${process.pid}`, JSON.stringify(cached));
   renameSync(`${file}.${process.pid}`, file);
   return features;
 }
 
 /**
- * Returns the cached result, unless it lacks a fault and is older than `ttlMs`. Throws a `UserError` if no engine
- * responds.
+ * Returns the cached result, unless it lacks a fault and may be outdated. A given `ttlMs` alone decides when it is.
+ * Throws a `UserError` if no engine responds.
  */
 export async function cachedPacketFeatures(
   engine: Engine,
-  ttlMs: number = INCOMPLETE_TTL_MS,
+  ttlMs?: number,
 ): Promise<PacketFeatures | undefined> {
   const file = await cacheFile(engine);
-  const features = readCache(file);
-  if (features === undefined || Object.values(features).every((each) => each === true))
-    return features;
-  return Math.abs(Date.now() - statSync(file).mtimeMs) < ttlMs ? features : undefined;
+  const cached = readCache(file);
+  if (cached?.features === undefined) return undefined;
+  const { features, modules } = cached;
+  if (Object.values(features).every((each) => each === true)) return features;
+  if (ttlMs === undefined && modules !== undefined)
+    return modules === (await describeModules(engine)) ? features : undefined;
+  const ageMs = Math.abs(Date.now() - statSync(file).mtimeMs);
+  return ageMs < (ttlMs ?? INCOMPLETE_TTL_MS) ? features : undefined;
+}
+
+/** Returns a text that changes when a kernel module is installed or loaded, or undefined if the engine has another kernel. */
+async function describeModules(engine: Engine): Promise<string | undefined> {
+  const { kernel } = await engine.info();
+  if (!isLocalEngine(engine.address) || kernel !== release()) return undefined;
+  const index = statSync(`/lib/modules/${kernel}/modules.dep`, { throwIfNoEntry: false });
+  const loaded = existsSync('/proc/modules') ? readFileSync('/proc/modules', 'utf8') : '';
+  return [index?.mtimeMs, ...(loaded.match(/^\S+/gm) ?? []).toSorted()].join(' ');
 }
 
 async function cacheFile(engine: Engine): Promise<string> {
@@ -80,9 +99,9 @@ async function cacheFile(engine: Engine): Promise<string> {
   return join(cacheDirectory(), `packets-${key}.json`);
 }
 
-function readCache(file: string): PacketFeatures | undefined {
+function readCache(file: string): Cached | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as PacketFeatures;
+    return JSON.parse(readFileSync(file, 'utf8')) as Cached;
   } catch {
     return undefined;
   }
