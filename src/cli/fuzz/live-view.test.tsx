@@ -11,6 +11,7 @@ function frameOf(state: Partial<LiveState>): string {
     steps: [],
     getProgress: undefined,
     checking: false,
+    verdict: undefined,
     message: undefined,
     rates: new Rates(),
     ...state,
@@ -79,6 +80,16 @@ test('shows a message below the run', () => {
   expect(frameOf({ getProgress: progress, message: 'finishing' })).toMatch(
     /done\n(.*\n)*  finishing$/,
   );
+});
+
+test('shows the verdict while the cluster is being removed', () => {
+  const frame = frameOf({
+    getProgress: progress,
+    checking: true,
+    verdict: '✔ valid   50 operations',
+  });
+  expect(frame).toMatch(/\n✔ valid {3}50 operations\n {2}cleaning up$/);
+  expect(frame).not.toContain('checking the history');
 });
 
 test('no line is wider than 80 columns', () => {

@@ -12,6 +12,7 @@ import type { Progress } from '../../harness/runner/run-record.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
+import { verdictLine } from '../../report/verdict-text.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import {
   formatInvoked,
@@ -46,6 +47,8 @@ export interface LiveState {
   steps: ShownStep[];
   getProgress: (() => Progress) | undefined;
   checking: boolean;
+  /** The line of the verdict, which is shown while the cluster is being removed. */
+  verdict: string | undefined;
   message: string | undefined;
   readonly rates: Rates;
 }
@@ -58,6 +61,7 @@ export function liveView(): View {
     steps: [],
     getProgress: undefined,
     checking: false,
+    verdict: undefined,
     message: undefined,
     rates: new Rates(),
   };
@@ -84,7 +88,12 @@ export function liveView(): View {
     },
     say: (line) => void (state.message = line),
     onChecking: () => void (state.checking = true),
-    close: () => ink.unmount(),
+    onVerdict: (verdict) => void (state.verdict = verdictLine(verdict)),
+    close() {
+      // The summary follows and starts with the verdict, so the last frame omits it.
+      ink.rerender(<Live state={{ ...state, checking: false, verdict: undefined }} />);
+      ink.unmount();
+    },
   };
 }
 
@@ -94,7 +103,7 @@ export function Live({ state }: { readonly state: LiveState }) {
     const timer = setInterval(() => setFrame((frame) => frame + 1), REDRAW_MS);
     return () => clearInterval(timer);
   }, []);
-  const { plan, steps, getProgress, checking, message, rates } = state;
+  const { plan, steps, getProgress, checking, verdict, message, rates } = state;
   if (plan === undefined) return null;
   const finishedSteps = steps.filter(({ endedMs }) => endedMs !== undefined);
   const progress = getProgress?.();
@@ -118,7 +127,8 @@ export function Live({ state }: { readonly state: LiveState }) {
       ))}
       {progress !== undefined && <RunProgress plan={plan} progress={progress} rates={rates} />}
       {message !== undefined && <Text>{wrapText(`  ${message}`)}</Text>}
-      {checking && <Text>{'  checking the history'}</Text>}
+      {checking && verdict === undefined && <Text>{'  checking the history'}</Text>}
+      {verdict !== undefined && <Text>{`${wrapText(verdict)}\n  cleaning up`}</Text>}
     </Box>
   );
 }

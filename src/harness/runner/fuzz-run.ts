@@ -95,6 +95,8 @@ export interface PagedRun extends ChartInput {
 export interface FuzzObserver extends RecordingObserver {
   onPlan?(plan: Plan, directory: RunDirectory, warnings: readonly string[]): void;
   onChecking?(): void;
+  /** Called if the verdict is known before the cluster has been removed. */
+  onVerdict?(verdict: Verdict): void;
 }
 
 export interface FuzzResult {
@@ -212,37 +214,17 @@ async function conclude(
     checked.valid === false && explained !== undefined
       ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
       : checked;
-  // Nodes may still write to their logs while they stop.
+  const decide = (logs: readonly Verdict[]): Verdict =>
+    decideVerdict(joinVerdicts([historyVerdict, ...logs]), recorded, panics ?? [], run);
+  // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
+  const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;
+  if (early !== undefined) observer.onVerdict?.(early);
   await earlyStop;
   await attempts.try('timestamping the logs', () => run.logWatcher?.save());
   await attempts.try('masking secrets in the logs', () => redactLogs(directory.nodes));
   const logs = await checkNodeLogs(directory.history, options.logPatterns);
+  const verdict = early ?? decide(logs);
   const { context } = run.setup;
-  const runVerdict = decideRunVerdict(joinVerdicts([historyVerdict, ...logs]), runRecord, {
-    allowMissingFaults: options.allowMissingFaults || options.several === true,
-    mustServe: mustServe(plan),
-    panics: panics ?? [],
-    services: plan.services,
-    outage: findLongOutage(plan, history.events, runRecord.faults),
-    outlastMs: plan.outlastMs,
-    // With one operation per key, the user relies on the faults alone.
-    needsContention:
-      context.workload.needsContention === true &&
-      (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
-    canFailOver:
-      (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
-      context.subject.target.fixedLeader !== true,
-  });
-  // With --expect, the user names the guarantee, so it does not matter what the system promises.
-  const promised =
-    context.subject.target.detectsCorruption === true || plan.expect !== undefined
-      ? runVerdict
-      : beyondPromise(runVerdict, runRecord);
-  const verdict = explainVerdict(
-    excuseDistortedWaits(promised, runRecord, context.subject.target),
-    plan,
-    context,
-  );
   if (
     system &&
     (options.keep === 'always' || (options.keep === 'on-failure' && verdict.valid !== true))
@@ -287,6 +269,40 @@ async function conclude(
   const verified = exact && { exact: await exact.verifyRun(run, needsReplay, attempts) };
   const finalResults = await writeRun({ ...results, ...verified }, chartInput, run, attempts);
   return { plan, results: finalResults, verdict, history, directory };
+}
+
+/** Combines the verdict of the checkers with what else happened in the run. */
+function decideVerdict(
+  checked: Verdict,
+  { runRecord, history }: Recording,
+  panics: readonly Panic[],
+  { plan, options, setup: { context } }: Run,
+): Verdict {
+  const runVerdict = decideRunVerdict(checked, runRecord, {
+    allowMissingFaults: options.allowMissingFaults || options.several === true,
+    mustServe: mustServe(plan),
+    panics,
+    services: plan.services,
+    outage: findLongOutage(plan, history.events, runRecord.faults),
+    outlastMs: plan.outlastMs,
+    // With one operation per key, the user relies on the faults alone.
+    needsContention:
+      context.workload.needsContention === true &&
+      (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
+    canFailOver:
+      (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
+      context.subject.target.fixedLeader !== true,
+  });
+  // With --expect, the user names the guarantee, so it does not matter what the system promises.
+  const promised =
+    context.subject.target.detectsCorruption === true || plan.expect !== undefined
+      ? runVerdict
+      : beyondPromise(runVerdict, runRecord);
+  return explainVerdict(
+    excuseDistortedWaits(promised, runRecord, context.subject.target),
+    plan,
+    context,
+  );
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
