@@ -26,6 +26,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { writeHistory } from './check-histories.ts';
+import { METER } from './meter.ts';
 import { writeModelHistory } from './model-histories.ts';
 import { OBJECTS } from './model-objects.ts';
 import { verifyPorcupine } from './porcupine.ts';
@@ -127,12 +128,6 @@ function measure(row: Row, path: string): string[] {
 
 const print = (cells: readonly string[]): void =>
   console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(24) : cell.padStart(16))).join(''));
-
-/** A module preloaded into the command that reports the resource usage of all threads on exit. */
-const METER = `data:text/javascript,
-  import { writeSync } from 'node:fs';
-  import { isMainThread } from 'node:worker_threads';
-  if (isMainThread) process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));`;
 
 function measureLarge(path: string): string {
   const [keys, keysAtOnce] = [Number(flags.keys), Number(flags['at-once'] ?? flags.keys)];
