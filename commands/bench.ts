@@ -9,8 +9,8 @@ export default class BenchCommand extends HermesCommand {
   static override description =
     'Starts a cluster for each store, applies the same load to each in turn, and destroys the clusters. Each metric is the median over the rounds, shown with its spread.';
   static override examples = [
-    '<%= config.bin %> bench',
-    '<%= config.bin %> bench --protocol hermes,craq,zab:local --writes 5,50',
+    '<%= config.bin %> bench --quick',
+    '<%= config.bin %> bench --protocol hermes,raft --writes 5,50 --quick',
     '<%= config.bin %> bench --ycsb a --nodes 3,5',
     '<%= config.bin %> bench --protocol hermes --target redis,etcd,zookeeper',
     '<%= config.bin %> bench --protocol hermes,raft --crash leader',
@@ -19,6 +19,21 @@ export default class BenchCommand extends HermesCommand {
     '<%= config.bin %> bench --figures wan --page wan.html',
     '<%= config.bin %> bench --compare before.json after.json',
   ];
+  static override overview = {
+    examples: 2,
+    flags: [
+      'protocol',
+      'target',
+      'nodes',
+      'writes',
+      'ycsb',
+      'concurrency',
+      'rate',
+      'time',
+      'quick',
+      'page',
+    ],
+  };
   static override flags = BENCH_FLAGS;
 
   async run(): Promise<object> {

@@ -11,6 +11,7 @@ export default class CheckCommand extends HermesCommand {
     "HISTORY is a run directory or a file in it, a seed, a history file, or - for standard input; the default is the latest run. The verdict on a run includes what happened outside its history, such as a panic, unless the history file is named. Supported formats are JSON Lines, Jepsen's EDN, elle-cli's JSON, Jepsen and Porcupine logs, and CSV, optionally gzipped. Exits with 0 if all histories are valid, 1 if any is invalid, and 2 if any is unknown. A history never causes code to be loaded.";
   static override examples = [
     '<%= config.bin %> check histories/examples/valid.jsonl',
+    '<%= config.bin %> check histories/examples/read-while-invalid.jsonl',
     '<%= config.bin %> check histories/examples/*.jsonl --verdict-only',
     '<%= config.bin %> check mine.jsonl --model counter --init 0',
     'xzcat history.edn.xz | <%= config.bin %> check -',
@@ -18,6 +19,19 @@ export default class CheckCommand extends HermesCommand {
     '<%= config.bin %> check mine.csv --map process=client,f=action,start=began,end=ended',
     '<%= config.bin %> check txns.edn --model list-append --expect snapshot-isolation',
   ];
+  static override overview = {
+    examples: 3,
+    flags: [
+      'model',
+      'checker',
+      'expect',
+      'init',
+      'map',
+      'check-time-limit',
+      'verdict-only',
+      'open',
+    ],
+  };
   static override args = {
     history: Args.string({
       multiple: true,
@@ -27,13 +41,13 @@ export default class CheckCommand extends HermesCommand {
   static override flags = {
     model: Flags.string({
       description:
-        'register, cas-register, counter, versioned-register, revision-register, append-list, multi-register, mutex, reentrant-mutex, set, queue, unordered-queue, stack, append-kv, or a file such as ./mine.ts; for transactions, list-append or rw-register',
+        'a name from hermes help models, such as cas-register or list-append, or a file such as ./mine.ts',
     }),
     checker: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'checker to run: linearizable, elle (transactions), divergent, a property (set, set-full, counter, stats, …; see docs/reference/checkers.md), or a file such as ./mine.ts (default: those that the history names, or else those that apply)',
+        'a name from hermes help checkers, or a file such as ./mine.ts; by default, those that the history names, or else those that apply',
     }),
     algorithm: Flags.option({
       options: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'] as const,
@@ -45,7 +59,7 @@ export default class CheckCommand extends HermesCommand {
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'guarantees to check for: consistency models of transactions, such as snapshot-isolation, or checkers, such as session-guarantees (default: those that the history names, or else linearizable or strict-serializable)',
+        'guarantees to check for, such as snapshot-isolation or session-guarantees; by default, those that the history names, or else linearizable or strict-serializable',
     }),
     // This older flag is no alias of --expect, because it rejects the names of checkers.
     'consistency-models': Flags.string({

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { sourceConfig } from '../scripts/docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
-import { ROOT_EXAMPLES } from '../src/cli/help.ts';
+import { ROOT_EXAMPLES } from '../src/cli/help/root-help.ts';
 import { commandsPage } from '../scripts/docs/commands-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';
 

@@ -6,8 +6,8 @@ export default class ConvertCommand extends HermesCommand {
   static override description =
     'HISTORY is anything that hermes check accepts. The output contains the operations and the faults. If the format has no field for keys, they become part of the values.';
   static override examples = [
-    '<%= config.bin %> convert histories/examples/valid.jsonl /tmp/valid.edn',
-    '<%= config.bin %> convert jepsen/history.edn.gz history.json --to elle',
+    '<%= config.bin %> convert histories/examples/valid.jsonl valid.edn',
+    '<%= config.bin %> convert histories/examples/valid.jsonl valid.json --to elle',
   ];
   static override args = {
     history: Args.string({ required: true, description: 'history to convert' }),

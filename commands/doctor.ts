@@ -11,6 +11,7 @@ export default class DoctorCommand extends HermesCommand {
     '<%= config.bin %> doctor --hosts m1,m2,m3',
     '<%= config.bin %> doctor --context dev',
   ];
+  static override overview = { examples: 2 };
   static override flags = {
     hosts: Flags.string({ summary: 'also check these SSH hosts, such as m1,m2,m3' }),
     exact: Flags.boolean({ summary: 'also test that QEMU is deterministic, as --exact requires' }),

@@ -13,6 +13,21 @@ export default class ExploreCommand extends HermesCommand {
     '<%= config.bin %> explore --config tla-3x1-rmw',
     '<%= config.bin %> explore --nodes 2 --writes 1,1 --step --path 1,2',
   ];
+  static override overview = {
+    examples: 3,
+    flags: [
+      'config',
+      'protocol',
+      'nodes',
+      'keys',
+      'writes',
+      'rmws',
+      'removals',
+      'bug',
+      'max-states',
+      'step',
+    ],
+  };
   static override flags = EXPLORE_FLAGS;
 
   async run(): Promise<object> {

@@ -9,19 +9,36 @@ export default class FuzzCommand extends HermesCommand {
   static override description =
     'Starts a cluster and removes it afterwards, unless --cluster or --address names a running one. The default faults are partitions, pauses, kills, dropped connections, and faults that affect individual messages.';
   static override examples = [
+    '<%= config.bin %> fuzz --concurrency 10 --ops 2000',
+    '<%= config.bin %> fuzz --nodes 3 --nemesis partition,kill --time-limit 20',
+    '<%= config.bin %> fuzz --runtime sim --bug read-while-invalid --seed 1',
+    '<%= config.bin %> new test orders && <%= config.bin %> fuzz orders.hermes.ts',
     "<%= config.bin %> fuzz --compose compose.yaml --address 'postgres://app@db*:5432/shop'",
     "<%= config.bin %> fuzz --kubernetes db.yaml --context dev --address 'postgres://app@db-rw/shop'",
     "<%= config.bin %> fuzz --namespace staging --context dev --selector app=db --address 'redis://db-*'",
-    '<%= config.bin %> fuzz',
-    '<%= config.bin %> fuzz orders.hermes.ts',
-    '<%= config.bin %> fuzz --bug read-while-invalid',
     '<%= config.bin %> fuzz --address postgres://app@localhost/shop --workload booking.sql --mode read-committed,serializable',
     '<%= config.bin %> fuzz --runtime sim --nemesis swarm --seeds 1..500',
-    '<%= config.bin %> fuzz --nodes 3 --nemesis none --ops 2000',
     '<%= config.bin %> fuzz --nemesis kill:one --rate 1500 --time-limit 10 --nemesis-interval 3',
-    '<%= config.bin %> fuzz --nemesis all --nodes 5 --concurrency 10 --ops 20000',
     "<%= config.bin %> fuzz --workload append --nemesis 'partition:[one-way,bridge],pause' --seeds 1..10",
   ];
+  static override overview = {
+    examples: 4,
+    flags: [
+      'target',
+      'compose',
+      'address',
+      'runtime',
+      'nodes',
+      'workload',
+      'concurrency',
+      'ops',
+      'time-limit',
+      'nemesis',
+      'expect',
+      'seed',
+      'seeds',
+    ],
+  };
   static override args = TEST_ARGUMENT;
   static override flags = FUZZ_FLAGS;
   protected override readonly acceptsTestFile = true;

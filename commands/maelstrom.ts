@@ -6,8 +6,8 @@ export default class MaelstromCommand extends HermesCommand {
   static override description =
     'Use "hermes maelstrom" in place of "maelstrom" or "java -jar maelstrom.jar" in any Maelstrom command line.';
   static override examples = [
-    '<%= config.bin %> maelstrom test -w echo --bin ./echo --node-count 1 --time-limit 10',
-    '<%= config.bin %> maelstrom test --challenge 3d --bin ./broadcast',
+    '<%= config.bin %> maelstrom test -w echo --bin examples/maelstrom/echo.ts --time-limit 5',
+    '<%= config.bin %> maelstrom test --challenge 3c --bin examples/maelstrom/broadcast.ts',
   ];
   static override strict = false;
 

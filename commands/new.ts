@@ -14,6 +14,7 @@ export default class NewCommand extends HermesCommand {
     '<%= config.bin %> new client kv',
     '<%= config.bin %> new suite && <%= config.bin %> fuzz --compose suite/compose.yaml --suite',
   ];
+  static override overview = { examples: 3 };
   static override args = {
     kind: Args.string({
       required: true,

@@ -46,6 +46,7 @@ export default class ReplayCommand extends HermesCommand {
     })(),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
+  static override overview = { examples: 3, flags: ['verify-trace', 'shell-at', 'target'] };
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ReplayCommand);

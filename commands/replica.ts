@@ -7,9 +7,24 @@ export default class ReplicaCommand extends HermesCommand {
   static override description =
     'Runs one replica. Clients connect over RESP (redis-cli works), the log goes to stderr as JSON lines, and Ctrl-C stops it. To set up a cluster by hand, see docs/guides/replica.md.';
   static override examples = [
+    '<%= config.bin %> replica --id 1 --data ./solo --bootstrap',
     '<%= config.bin %> replica --id 1 --peers 2=127.0.0.1:7502,3=127.0.0.1:7503 --data ./n1 --bootstrap',
     '<%= config.bin %> replica --config n1.json -v',
   ];
+  static override overview = {
+    examples: 2,
+    flags: [
+      'config',
+      'id',
+      'peers',
+      'data',
+      'bootstrap',
+      'listen',
+      'peer-listen',
+      'protocol',
+      'secret-file',
+    ],
+  };
   static override flags: Record<string, Interfaces.Flag<unknown>> = Object.fromEntries(
     REPLICA_FLAGS.map((flag) => [flag.name, toOclifFlag(flag)]),
   );

@@ -36,6 +36,7 @@ export default class ShrinkCommand extends HermesCommand {
     }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
+  static override overview = { flags: ['tries', 'jobs', 'for', 'target'] };
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ShrinkCommand);

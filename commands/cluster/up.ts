@@ -5,7 +5,7 @@ import { Flags } from '../../src/cli/oclif.ts';
 export default class ClusterUpCommand extends ChangeCommand {
   static override summary = 'start a cluster and leave it running';
   static override description =
-    'Starts a cluster on this machine or, with --hosts, on remote ones. Nodes of the built-in store accept redis-cli and any other Redis client. The cluster runs until "hermes cluster down".';
+    'Starts a cluster on this machine or, with --hosts, on remote ones, and keeps it running until "hermes cluster down". Nodes of the built-in store accept redis-cli and any other Redis client.';
   static override examples = [
     '<%= config.bin %> cluster up',
     '<%= config.bin %> cluster up --nodes 5 --name big',
@@ -15,6 +15,10 @@ export default class ClusterUpCommand extends ChangeCommand {
     '<%= config.bin %> cluster up --target postgres --mode repeatable-read --runtime netns',
     "<%= config.bin %> cluster up --compose compose.yaml --address 'redis://cache*'",
   ];
+  static override overview = {
+    examples: 2,
+    flags: ['name', 'nodes', 'protocol', 'mode', 'runtime', 'target', 'compose', 'address'],
+  };
   static override flags = {
     name: Flags.string({ summary: 'cluster name', default: 'default' }),
     nodes: Flags.integer({

@@ -12,6 +12,9 @@ export default class MaelstromDemoCommand extends HermesCommand {
     '<%= config.bin %> maelstrom demo',
     '<%= config.bin %> maelstrom demo --nemesis partition --nemesis-interval 2 --time-limit 10',
   ];
+  static override overview = {
+    flags: ['node-count', 'time-limit', 'rate', 'nemesis', 'nemesis-interval', 'latency', 'seed'],
+  };
   static override flags = {
     ...TEST_FLAGS,
     'time-limit': Flags.integer({

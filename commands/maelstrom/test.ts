@@ -21,11 +21,25 @@ export default class MaelstromTestCommand extends HermesCommand {
   static override description =
     "Accepts the flags of Maelstrom's test command and passes all other arguments to the node. Exits with 0 if the test is valid, 1 if it is invalid, 2 if the verdict is unknown, 254 on a usage error, and 255 if a node crashed. The results are saved in store/latest.";
   static override examples = [
-    '<%= config.bin %> maelstrom test -w echo --bin ./echo --node-count 1 --time-limit 10',
+    '<%= config.bin %> maelstrom test -w echo --bin examples/maelstrom/echo.ts --time-limit 5',
+    '<%= config.bin %> maelstrom test --challenge 3c --bin examples/maelstrom/broadcast.ts',
     '<%= config.bin %> maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
-    '<%= config.bin %> maelstrom test --challenge 3d --bin ./broadcast',
     '<%= config.bin %> maelstrom test -w lin-kv --bin ./raft.py --concurrency 2n -- --log-level debug',
   ];
+  static override overview = {
+    examples: 2,
+    flags: [
+      'workload',
+      'bin',
+      'challenge',
+      'node-count',
+      'concurrency',
+      'time-limit',
+      'rate',
+      'nemesis',
+      'latency',
+    ],
+  };
   static override strict = false;
   static override flags = {
     workload: Flags.option({

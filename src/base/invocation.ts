@@ -17,7 +17,7 @@ export function setInvocation(typed: string, commands: readonly string[]): void 
     typed === 'hermes'
       ? undefined
       : new RegExp(
-          `${STANDALONE_WORD_LOOKBEHIND}hermes(?= (?:--help|${first.join('|')})(?![\\w-])(?! ·))`,
+          `${STANDALONE_WORD_LOOKBEHIND}hermes(?= (?:--help|--help-all|${first.join('|')})(?![\\w-])(?! ·))`,
           'g',
         );
 }

@@ -30,6 +30,10 @@ always
 The kind of assertion that must hold for every observation of every key. It states a safety property, so one violation makes the run invalid immediately. If the state may lag behind the actions, as in a cache or a queue, use eventually.
 always: { 'at most one order': ({ state }) => state.length <= 1 }
 
+ambiguous
+A reason for an unknown verdict: a file from another tool has several plausible interpretations with different verdicts, or a field that hermes could not interpret. Add the flag that the message names.
+hermes check mine.csv --assume ErrNoKey=absent
+
 anomaly, violation, violations
 A pattern in a history that the expected consistency model forbids. Any anomaly makes the verdict invalid. Each one is reported with its standard name, an explanation and the few operations that demonstrate it.
 "anomalies": [{ "type": "nonlinearizable", "key": 3, "why": "…", "operations": [812, 815] }]
@@ -41,6 +45,14 @@ append 7 → length 1     append 9 → length 2     read → [7 9]
 assertion, assertions
 A named predicate of a test file, whose kind is always, eventually or sometimes. It receives one key's state and its ok, failed and indeterminate calls. hermes also evaluates it on altered copies of the observations, and marks the pass as weak if it rejects none of them.
 ✘ invalid   the assertion "no account is overdrawn" was violated
+
+bank, wrong-total, wrong-accounts, negative-balance
+The checker for transfers between accounts. Every read of all accounts must return the same accounts (otherwise wrong-accounts) and the same total (wrong-total), and no balance may be negative (negative-balance).
+hermes check --checker bank --total-amount 100 history.edn
+
+bridge, majorities-ring, one-way, links
+Shapes of a partition. A bridge splits the nodes into two groups, with one node that reaches both, and majorities-ring lets each node reach a different majority. With one-way, the messages from some nodes are dropped, but not those sent to them. With links, only some pairs of nodes are cut.
+hermes fuzz --nemesis 'partition:[bridge,one-way]'
 
 budget, time, memory, crashed-check
 These reasons for an unknown verdict mean that the check did not finish. It exceeded its step limit (budget), its time limit (time) or its memory limit (memory), or it failed with an error (crashed-check). Raise the limit, or repeat the run with fewer clients per key.
@@ -55,12 +67,12 @@ Compare-and-set writes a new value only if the key holds the expected one. Other
 cas [4 9] → ok            the value changes from 4 to 9
 cas [4 7] → fail mismatch, observed 9
 
-chain, append-list, matching, inclusion, parts
-A fast linearizability algorithm for counters and lists. The results reveal the order of the updates, so the checker only has to compare that order with real time. The algorithms append-list, matching, inclusion and queue do the same for other objects, and parts splits an object into independent pieces. With --verbose, the summary shows how many keys each algorithm checked.
+chain, append-list, matching, inclusion, parts, backtracking
+A fast linearizability algorithm for counters and lists. The results reveal the order of the updates, so the checker only has to compare that order with real time. The algorithms append-list, matching, inclusion and queue do the same for other objects, backtracking searches the orders of a set's updates, and parts splits an object into independent pieces. With --verbose, the summary shows how many keys each algorithm checked.
 checker      30 ms, zones 8 keys; chain 2 keys
 
-checker
-A function that takes a history and returns a verdict. It uses only the recorded operations and knows nothing about the protocol under test, so a stored history can be checked again on any machine.
+checker, checkers, checks
+A function that takes a history and returns a verdict. Each workload selects its checkers, and each system the guarantees that they check for. A checker uses only the recorded operations and knows nothing about the protocol under test, so a stored history can be checked again on any machine.
 hermes check histories/examples/valid.jsonl
 
 clock, drift, skew
@@ -70,6 +82,10 @@ hermes fuzz --nemesis clock:drift
 closed loop
 A benchmark in which each client sends its next request as soon as it gets a response. A closed loop measures maximum throughput. It understates latency, because clients send nothing while the store stalls, so use an open loop to measure latency.
 hermes bench --concurrency 50 --pipeline 16
+
+Compose, address, docker compose
+A way to test your own system without code. hermes starts an isolated copy of a Compose project on its unmodified images, and injects faults into the containers. The URL in --address selects the client and the services to which it connects. With --address alone, hermes tests a running system without faults. docs/guides/compose.md has the details.
+hermes fuzz --compose compose.yaml --address 'postgres://app@db*:5432/shop'
 
 coordinator
 The replica that receives a client's request and executes it. Hermes has no leader, so any replica can coordinate a write to any key. If a coordinator fails during a write, another replica replays the write.
@@ -84,11 +100,11 @@ An anomaly in which a node exits unexpectedly. It makes the run invalid, and the
 ✘ invalid   n2 crashed
 
 custom
-A fault that a test file defines with its own start and stop functions. The summary lists it by its name, and it counts as effective if start returned a value.
+A fault that runs the start and stop functions of a test file. The summary lists it by its name, and it counts as effective if start returned a value.
 { name: 'flush', start: ({ exec }) => exec('cache', 'redis-cli flushall') }
 
-delete, rollout
-Faults on Kubernetes. The first deletes pods, and the second replaces all pods of a workload as kubectl rollout restart does. Unlike a kill, both let the server shut down gracefully. The new pod has another address and keeps only its persistent volumes.
+delete
+A fault that deletes pods on Kubernetes, which their controller replaces. Unlike a kill, it lets the server shut down gracefully. The new pod has another address and keeps only its persistent volumes.
 faults  4 of 4 took effect: delete, rollout
 
 disconnect
@@ -96,12 +112,16 @@ A fault that resets the TCP connections between replicas without blocking new on
 hermes fuzz --nemesis disconnect
 
 disk, lose-unsynced, torn
-A fault that makes a node's disk full, slow or faulty, or that crashes the node during an fsync and discards unsynced writes. It tests whether a system syncs its data before responding. The Hermes protocol keeps values in memory, so only its membership state is affected.
+A fault that makes a node's disk full, slow or faulty, or crashes the node during an fsync and discards unsynced writes. It tests whether a system syncs its data before responding. The Hermes protocol keeps values in memory, so only its membership state is affected.
 hermes fuzz --nemesis disk:full
 
 divergent, divergence
 An anomaly in which replicas hold different values for a key after all faults are healed. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
 ✘ invalid   key 3: the replicas differ after all faults were healed
+
+duplicate
+An anomaly in which an element of a set, queue or log appears more often than it was added. If a queue promises only at-least-once delivery, check its history with --allow-duplicates.
+enqueue 7 → ok     dequeue → 7     dequeue → 7   ✘
 
 edge, edges, dependency, cycle, ww, wr, rw, serial order
 A dependency that orders one transaction before another. The second transaction either overwrote a write of the first (ww), read a write of the first (wr), or overwrote a value that the first had read (rw). If the dependencies contain no cycle, the transactions have a serial order.
@@ -149,8 +169,8 @@ A cycle of write-write dependencies between transactions. For example, T1 writes
 x: [1 2]     T1 appended 1 before T2 appended 2
 y: [2 1]     T2 appended 2 before T1 appended 1
 
-G1a, aborted read, garbage-read, dirty-update
-An anomaly in which a transaction reads a write of an aborted transaction. In the related anomalies, a transaction reads a value that was never written (garbage-read) or builds on an aborted write (dirty-update). Read committed and all stronger models forbid all three.
+G1a, G1, aborted read, garbage-read, dirty-update
+An anomaly in which a transaction reads a write of an aborted transaction. In the related anomalies, a transaction reads a value that was never written (garbage-read) or builds on an aborted write (dirty-update). Read committed and all stronger models forbid all three. G1 is the collective name of G1a, G1b and G1c.
 T1: append x 3 → fail
 T2: read x → [3]   ✘
 
@@ -235,6 +255,10 @@ knob, knobs
 A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system promises. Targets declare their knobs, and hermes hunt varies them.
 --arg=--snapshot-count=1
 
+Kubernetes, k8s
+hermes applies your manifests to a new namespace, injects faults into the pods and deletes the namespace afterwards. With --selector, it tests running pods instead. The cluster needs the image that hermes agent-image builds, and --context is always required. docs/guides/kubernetes.md has the details.
+hermes fuzz --kubernetes db.yaml --context dev --address 'etcd://db-*'
+
 latency, median, p50, p99
 The time from a client's request to its response. Half of the operations are faster than the median (p50), and 99% are faster than p99. Failed and indeterminate operations are excluded.
 operation   ok  fail  info   median     p99
@@ -292,8 +316,8 @@ messages, lose, repeat, reorder
 A fault that drops, duplicates, delays or reorders individual messages between replicas. The link proxy injects it above TCP, which would otherwise hide these effects. Several injectable bugs appear only under this fault.
 hermes fuzz --nemesis messages
 
-model
-The sequential specification of an object, such as a register that returns the last value written. The checker compares the results of concurrent operations with it. The model comes from --model or from the history's header, or is inferred from the operations.
+model, models, consistency model, consistency models
+The sequential specification of an object, such as a register that returns the last value written. The checker compares the results of concurrent operations with it. The model comes from --model or from the history's header, or is inferred from the operations. A consistency model, in contrast, states which anomalies transactions may show.
 hermes check --model cas-register my-history.jsonl
 
 monotonic, nonmonotonic
@@ -305,7 +329,7 @@ mutex, lock, fencing token
 A lock that at most one client may hold at a time. The mutex workload acquires locks with compare-and-set and gives each holder a higher fencing token. Two simultaneous holders make the history invalid.
 hermes fuzz --workload mutex
 
-nemesis, fault, faults
+nemesis, fault, faults, schedule, schedules
 The component that injects faults, such as partitions, pauses and message loss, while the workload runs. Its schedule is derived from the seed before the run starts. Each fault is recorded together with its measured effect.
 hermes fuzz --nemesis 'partition:[one-way,bridge],pause'
 
@@ -333,6 +357,10 @@ not-serializable, not-strong-session-serializable, not-snapshot-isolation, not-s
 An anomaly in which some transactions violate the named model, whatever the order of their writes. Reads of registers do not reveal that order, so the evidence lists a forbidden cycle for each possibility. The name is that of the weakest model that these transactions violate.
 ✘ invalid   not-read-atomic
 
+not-settled
+A reason for an unknown verdict: the state that a test file observes was still changing when hermes stopped waiting. Raise settle, or lower the rate if the system has a backlog. Remove fields that always change from the result of observe.
+settle: '90s'
+
 nothing-to-check, not-applicable
 These reasons for an unknown verdict mean that a pass would be meaningless. Either no result in the history could have been wrong (nothing-to-check), or the operations do not suit the checker (not-applicable). Look at the outcomes of the operations, or choose another model or checker.
 hermes check --model append-list
@@ -352,6 +380,10 @@ hermes bench --rate 5000
 outage, gap, availability gap, recovery, back
 A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long.
 outage       clients of n3 were not served for up to 3.49 s
+
+output, run directory
+Each run is recorded in a directory of its own, which holds its plan, its history, the logs of its nodes and an HTML report. The command hermes runs lists them. With --json, a command prints one JSON document instead of its summary.
+hermes fuzz --junit hermes.xml --open
 
 panic
 An anomaly in which a node logs a panic, a failed assertion or a sanitizer error. It makes the run invalid even if the node keeps running, but a logged Java exception does not. The default patterns cover Go, Rust, the JVM and C, and --panic-pattern replaces them.
@@ -387,9 +419,13 @@ process
 In a history, a logical client that performs one operation at a time. After an indeterminate operation, the client continues under a new process number, because the old operation may still be running. The word also names the runtime that runs nodes as plain processes on loopback.
 with 5 clients, process 3 continues as process 8 after an info event
 
-property, duplicate-id, out-of-bounds, wrong-sum, wrong-echo, unique-ids
+property, duplicate-id, out-of-bounds, wrong-sum, wrong-echo, no-echo, unique-ids
 A condition on a history that is checked in addition to or instead of linearizability, such as "no ID is issued twice". Each property has a checker of the same name, and each workload selects the properties that apply to it.
 hermes check --checker unique-ids
+
+protocol, protocols, built-in store, store
+The built-in store is the key-value store that hermes tests unless you name another system. It accepts Redis clients, and replicates its data with the protocol that --protocol selects.
+hermes fuzz --protocol raft
 
 read-committed, read-uncommitted, monotonic-view, monotonic-atomic-view, monotonic-snapshot-read, cursor-stability, consistent-view, forward-consistent-view, read-atomic
 A consistency model in which transactions see only committed writes. It is the default of many databases. Read uncommitted is weaker and forbids only write cycles, whereas models such as monotonic atomic view and cursor stability add further guarantees.
@@ -423,7 +459,11 @@ RMW, read-modify-write, rmw
 A read-modify-write is an operation whose effect depends on the current value, such as compare-and-set, add or append. In the Hermes protocol, a write always wins against a concurrent RMW, and at most one of two concurrent RMWs succeeds. An RMW that loses is retried or reported as aborted.
 two concurrent "add 1" operations on 4 must return 5 and 6
 
-runtime, sim
+rollout
+A fault that replaces all pods of a Kubernetes workload, as kubectl rollout restart does. The servers shut down gracefully, and the system is meant to stay available throughout.
+faults  4 of 4 took effect: delete, rollout
+
+runtime, runtimes, sim, docker
 The environment in which the nodes run: plain processes (process), network namespaces (netns), containers (docker) or the simulator (sim). Workloads and checkers are the same in all four. By default, hermes fuzz uses netns if the machine supports it, and process otherwise.
 hermes fuzz --runtime process
 
@@ -476,6 +516,10 @@ sometimes
 The kind of assertion that must hold for at least one observation. It confirms that the run reached a case that the test is meant to cover, such as a rejected request. If it never holds, the verdict is unknown.
 sometimes: { 'a request is rejected': ({ failed }) => failed.length > 0 }
 
+stale read, lost write, divergent reads
+Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, or if it stays invisible until the end on more than one node. Divergent reads return two lists, neither of which is a prefix of the other.
+write 9 → ok     read → 4   ✘ stale read     read → 9
+
 stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability
@@ -496,8 +540,8 @@ supervisor, holder-gone, holder
 The process that starts a cluster's nodes and injects faults into them. If the supervisor is killed during a run, the nodes exit with it and another cluster may reuse their addresses. The run then stops immediately with an unknown verdict (holder-gone), and you should repeat it.
 hermes cluster status
 
-target, system
-The system under test, which is the built-in store, a third-party database or your own server. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.
+target, system, systems
+The system under test, which is the built-in store, a third-party database or your own server. The command hermes targets lists the databases that hermes can start by itself. For your own, give a Compose file (hermes help compose), manifests (hermes help kubernetes) or a target file. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.
 hermes fuzz --target ./examples/counter/target.ts
 
 throttle
@@ -552,8 +596,8 @@ wgl, search
 The classic linearizability search of Wing, Gong and Lowe. It tries every order of the operations that real time allows, and caches the states that it has visited. It works for any model but can take exponential time, so the verdict is unknown if it reaches a limit.
 hermes check --algorithm wgl my-history.jsonl
 
-workload
-The generator of a run's client operations, together with the checkers for the resulting history. The default is rmw, and hermes fuzz --help lists all the built-in workloads. The command hermes new workload writes a template for your own.
+workload, workloads
+The generator of a run's client operations, together with the checkers for the resulting history. The default is rmw. The command hermes new workload writes a template for your own.
 hermes fuzz --workload append
 
 zipf, skew, zipfian

@@ -29,6 +29,8 @@ export function listCommands(config: Interfaces.Config): Command.Loadable[] {
 const GLOBAL = /\nGLOBAL FLAGS\n(?: .*\n)+/;
 
 class Page extends HermesHelp {
+  protected override showsAll = true;
+
   entry(command: Command.Loadable): string {
     const name = `hermes ${command.id.replaceAll(':', ' ')}`;
     const text = this.formatCommand({ ...command });

@@ -3,7 +3,8 @@ import type { Config } from '@oclif/core';
 import { sourceConfig } from '../../scripts/docs/write.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf } from '../base/words.ts';
-import { formatEntry, explain } from './explain.ts';
+import { explain } from './explain.ts';
+import { formatEntry } from './help/article-text.ts';
 
 let config: Config;
 beforeEach(async () => {
@@ -31,6 +32,15 @@ test('explains a term in any of its spellings', async () => {
   const { result, text } = await runExplain(['read', 'skew']);
   expect(result).toMatchObject({ word: 'G-single' });
   expect(text).toBe(formatEntry(wordOf('G-single') ?? WORDS[0]!));
+});
+
+test('prints the table and the flags of a topic', async () => {
+  const { result, text } = await runExplain(['faults']);
+  expect(text).toMatch(/^ {2}kill +terminates processes/m);
+  expect(text).toContain('--nemesis-interval');
+  expect(text).not.toContain('--workload');
+  expect(result).toMatchObject({ word: 'nemesis', tables: [{ title: 'faults' }, {}] });
+  expect((await runExplain(['kubernetes'])).text).toContain('--selector');
 });
 
 test('lists the commands of a topic', async () => {

@@ -2,10 +2,13 @@
 import { fold } from '../base/fold.ts';
 import { rewriteCommands } from '../base/invocation.ts';
 import { UserError } from '../base/user-error.ts';
-import { WORDS, wordOf, type Word } from '../base/words.ts';
+import { WORDS } from '../base/words.ts';
 import { didYouMean } from '../base/nearest.ts';
-import { wrap } from '../base/wrap.ts';
-import { type Interfaces, loadHelpClass } from './oclif.ts';
+import { formatArticle } from './help/article-text.ts';
+import { type Article, findArticle, listTerms } from './help/articles.ts';
+import { FLAG_GROUPS } from './help/flag-groups.ts';
+import { listNameTables } from './help/name-tables.ts';
+import { type Command, type Interfaces, loadHelpClass } from './oclif.ts';
 
 /**
  * Explains a term, command or topic, and prints the result unless `quiet` is set. A command takes precedence over a
@@ -26,25 +29,28 @@ export async function explain(
     return { command: typed.join(' ') };
   }
   const phrase = typed.join(' ');
-  const entry = wordOf(phrase);
-  if (entry === undefined) throw unknownTermError(phrase, config);
-  if (!quiet)
-    process.stdout.write(fold(rewriteCommands(formatEntry(entry)), process.stdout.columns));
-  return { word: entry.word, means: entry.means, example: entry.example };
+  const tables = await listNameTables();
+  const article = findArticle(phrase, tables);
+  if (article === undefined) throw unknownTermError(phrase, listTerms(tables), config);
+  const flags = listFlags(article, config);
+  if (!quiet) {
+    const text = formatArticle(article, flags, config);
+    process.stdout.write(fold(rewriteCommands(text), process.stdout.columns));
+  }
+  return {
+    word: article.entry?.word ?? phrase,
+    means: article.entry?.means,
+    example: article.entry?.example,
+    tables: article.tables,
+    flags: flags.map(({ name, description }) => ({ name, description })),
+  };
 }
 
-/** Formats a glossary entry to at most 78 columns. Its example is indented but not wrapped. */
-export function formatEntry({ word, also, means, example }: Word): string {
-  const heading = also === undefined ? word : `${word} (${also.join(', ')})`;
-  const indented = example.split('\n').map((line) => `  ${line}`);
-  return [
-    heading,
-    '',
-    ...wrap(means, Math.min(78, process.stdout.columns || 78)),
-    '',
-    ...indented,
-    '',
-  ].join('\n');
+/** Returns the flags of `hermes fuzz` that belong to the article. */
+function listFlags({ flagGroup }: Article, config: Interfaces.Config): Command.Flag.Cached[] {
+  if (flagGroup === undefined) return [];
+  const { flags } = config.findCommand('fuzz', { must: true });
+  return Object.values(flags).filter(({ helpGroup }) => helpGroup === flagGroup.heading);
 }
 
 async function showHelp(typed: string[], config: Interfaces.Config): Promise<void> {
@@ -52,14 +58,21 @@ async function showHelp(typed: string[], config: Interfaces.Config): Promise<voi
   await new Help(config, config.pjson.oclif.helpOptions).showHelp(typed);
 }
 
-function unknownTermError(phrase: string, config: Interfaces.Config): UserError {
-  const words = WORDS.flatMap(({ word, also }) => [word, ...(also ?? [])]);
+function unknownTermError(
+  phrase: string,
+  terms: readonly string[],
+  config: Interfaces.Config,
+): UserError {
   const commands = config.commandIDs.map((id) => id.replaceAll(':', ' '));
   const suggestion = didYouMean(
     phrase,
-    [...words, ...commands],
+    [...terms, ...commands],
     (word) => `${config.bin} help ${word}`,
   );
-  const list = `Known terms: ${WORDS.map(({ word }) => word).join(', ')}.`;
-  return new UserError(`"${phrase}" is neither a known term nor a command.`, suggestion + list);
+  const topics = `Topics: ${FLAG_GROUPS.map(({ topic }) => topic).join(', ')}.`;
+  const words = `Known terms: ${WORDS.map(({ word }) => word).join(', ')}.`;
+  return new UserError(
+    `"${phrase}" is neither a known term nor a command.`,
+    `${suggestion}${topics}\n${words}`,
+  );
 }

@@ -80,8 +80,8 @@ test('exits with 254 and a hint after a user error, with a document under --json
 test('suggests the intended flag and points to the help', async () => {
   const { code, stderr } = await runSample('--sede', '4');
   expect(code).toBe(254);
-  expect(stderr).toContain('Did you mean --seed? All flags: hermes sample --help');
-  expect((await runSample('--seed', 'x')).stderr).toContain('All flags: hermes sample --help');
+  expect(stderr).toContain('Did you mean --seed? All flags: hermes sample --help-all');
+  expect((await runSample('--seed', 'x')).stderr).toContain('All flags: hermes sample --help-all');
 });
 
 test('passes --config through to a command that defines it', async () => {

@@ -12,6 +12,7 @@ import { shellQuote } from '../base/shell-quote.ts';
 import { EXIT, toExitStatus, formatExitStatus, type ExitStatus } from './exit-status.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
+import type { Overview } from './help/short-help.ts';
 import { Command, Flags } from './oclif.ts';
 
 export { EXIT } from './exit-status.ts';
@@ -48,6 +49,9 @@ export abstract class HermesCommand extends Command {
       description: 'Read default flags from this file instead of hermes.config.ts (or .js, .json).',
     }),
   };
+
+  /** A command whose help would not fit one screen selects what `--help` shows. */
+  static overview: Overview | undefined;
 
   /** Lists the flags that files added, so that an error can explain a flag that the user did not type. */
   #added: string | undefined;
@@ -213,7 +217,7 @@ export abstract class HermesCommand extends Command {
     const flags = Object.entries({ ...this.ctor.baseFlags, ...this.ctor.flags });
     const flagNames = [...flags.flatMap(([name, { hidden }]) => (hidden ? [] : name)), 'json'];
     const unknownFlag = error.flags?.[0]?.replace(/^-+/, '');
-    const help = `${this.config.bin} ${(this.id ?? '').replaceAll(':', ' ')} --help`;
+    const help = `${this.config.bin} ${(this.id ?? '').replaceAll(':', ' ')} --help-all`;
     const suggestion = didYouMean(unknownFlag, flagNames, (flag) => `--${flag}`);
     const hint = `${suggestion}All flags: ${help}`;
     return { ...status, hint };

@@ -30,7 +30,7 @@ export async function main(load: Interfaces.LoadOptions): Promise<void> {
     const commands = config.commandIDs.map((id) => id.replaceAll(':', ' '));
     setInvocation(detectLauncher(process.argv[1] ?? '', process.env, process.cwd()), commands);
     rejectUnknownCommand(argv, config);
-    await run(argv, config);
+    await run(expandHelpFlag(argv, config), config);
     await flush();
     if (RUNS_USER_CODE.includes(argv[0] ?? ''))
       setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();
@@ -52,6 +52,18 @@ function withoutColor(argv: string[]): string[] {
   if (at === -1 || (rest !== -1 && rest < at)) return argv;
   process.env['NO_COLOR'] = '1';
   return argv.toSpliced(at, 1);
+}
+
+/** Replaces `-h` with `--help`. oclif's own setting for this would also capture a value, as in `--arg -h`. */
+export function expandHelpFlag(argv: readonly string[], config: CommandLookup): string[] {
+  const command =
+    config.findCommand(argv.slice(0, 2).join(':')) ?? config.findCommand(argv[0] ?? '');
+  const takesValue = (word = ''): boolean =>
+    word.startsWith('--') && command?.flags[word.slice(2)]?.type === 'option';
+  const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
+  return argv.map((word, i) =>
+    word === '-h' && i < end && !takesValue(argv[i - 1]) ? '--help' : word,
+  );
 }
 
 /** Throws a `UserError` with a suggestion if the arguments before the first flag are not a command. */
@@ -95,7 +107,7 @@ function rejectExtraArgument(command: Command.Loadable, extra: string[], bin: st
       : `Pass the name as a flag: ${commandName} --name ${word}\n`;
   throw new UserError(
     `"${commandName}" does not take the argument "${word}".`,
-    `${nameHint}All flags: ${commandName} --help`,
+    `${nameHint}All flags: ${commandName} --help-all`,
   );
 }
 

@@ -1,5 +1,6 @@
 /** Derives a command's flags from the table of options. */
 import type { Option, OptionTable } from '../harness/options/option.ts';
+import { FLAG_GROUPS } from './help/flag-groups.ts';
 import { Flags, type Interfaces } from './oclif.ts';
 
 interface ParsedForms {
@@ -18,20 +19,7 @@ export type OptionFlags<Table extends OptionTable> = {
   >;
 };
 
-/** The headings of `--help`, in order. */
-const GROUPS = [
-  'SYSTEM',
-  'YOUR CLUSTER',
-  'TEST SUITE',
-  'KUBERNETES',
-  'CLUSTER',
-  'WORKLOAD',
-  'FAULT',
-  'CHECK',
-  'SEED',
-  'BUILT-IN STORE',
-  'OUTPUT',
-];
+const GROUPS = FLAG_GROUPS.map(({ heading }) => heading);
 
 export function toFlags<Table extends OptionTable>(table: Table): OptionFlags<Table> {
   const options = Object.values(table).toSorted(

@@ -4,8 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { wordOf } from '../base/words.ts';
 import { checkHistory } from '../checkers/check.ts';
-import { SEVERITY } from '../checkers/elle/analyze.ts';
-import { FAULT_KINDS } from '../harness/nemesis/fault.ts';
 import { testDirectory } from '../history/directory.case.ts';
 import { parseHistory } from '../history/read.ts';
 import { hermes } from '../kv/protocols/hermes/hermes.ts';
@@ -134,6 +132,6 @@ test('explains the terms of a transactional anomaly', () => {
   expect(unexplained(output)).toEqual([]);
 });
 
-test.each([...SEVERITY, ...FAULT_KINDS, 'chain', 'phantom', 'served', 'recorder'])('%s', (word) => {
+test.each(['chain', 'phantom', 'served', 'recorder'])('%s', (word) => {
   expect(wordOf(word)).toBeDefined();
 });

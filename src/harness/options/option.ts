@@ -16,8 +16,9 @@ export interface OptionType<Value = unknown, Input = never, F extends Form = For
 export interface Option {
   readonly flag: Lowercase<string>;
   readonly type: OptionType;
-  /** The heading in `--help`. */
+  /** The heading in `--help-all`, which also determines the topic of `hermes help` that lists the option. */
   readonly group: string;
+  /** `--help` shows only the text before the first semicolon. */
   readonly help: string;
   readonly char?: 'n' | 'r' | 'w';
   readonly aliases?: readonly string[];
@@ -138,6 +139,6 @@ function reject(name: string, given: unknown, expected: string): never {
   const isScalar = ['string', 'number', 'boolean'].includes(typeof given);
   throw new UserError(
     `Invalid ${name}${isScalar ? ` "${String(given)}"` : ''}: expected ${expected}.`,
-    'hermes fuzz --help describes the options.',
+    'hermes fuzz --help-all describes the options.',
   );
 }

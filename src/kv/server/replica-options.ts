@@ -71,7 +71,7 @@ function readFlags(argv: readonly string[]): Values {
   } catch (error) {
     throw new UserError(
       (error as Error).message.split('. ')[0] as string,
-      'Run hermes replica --help to list the flags.',
+      'Run hermes replica --help-all to list the flags.',
     );
   }
 }
