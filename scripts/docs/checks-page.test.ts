@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { CHECKER_NAMES } from '../../src/checkers/check-names.ts';
-import { builtInWorkloads, withTables } from './checks-page.ts';
+import { builtInWorkloads, PAGES_WITH_TABLES, withTables } from './checks-page.ts';
 import { WORKLOADS } from '../../src/harness/plan/user-modules.ts';
 import { readDoc } from './paths.ts';
 
 const read = (name: string): string => readDoc(`reference/${name}`);
 
-test.each(['checkers.md', 'workloads.md'])(
+test.each(PAGES_WITH_TABLES)(
   'the tables of %s are up to date (npm run docs regenerates them)',
   async (name) => {
     const page = read(name);

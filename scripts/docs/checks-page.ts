@@ -1,10 +1,17 @@
-/** Generates the tables of `checkers.md` and `workloads.md`, which are between `<!-- table: NAME -->` and `<!-- /table -->`. */
+/** Generates the tables of the reference that are between `<!-- table: NAME -->` and `<!-- /table -->`. */
 import { toHeaderName } from '../../src/checkers/check-names.ts';
-import { MODEL_NAMES as CONSISTENCY_MODELS } from '../../src/checkers/elle/models.ts';
+import {
+  canonicalName,
+  MODEL_NAMES as CONSISTENCY_MODELS,
+} from '../../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../../src/checkers/models/models.ts';
 import { PROPERTIES } from '../../src/checkers/properties/properties.ts';
 import type { Workload } from '../../src/harness/clients/workload.ts';
 import { WORKLOADS, loadWorkload } from '../../src/harness/plan/user-modules.ts';
+import { buildFaultMatrix } from './fault-matrix.ts';
+
+/** The pages in `docs/reference/` that have such tables. */
+export const PAGES_WITH_TABLES = ['checkers.md', 'faults.md', 'workloads.md'];
 
 const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 
@@ -19,7 +26,8 @@ export function withTables(page: string, workloads: readonly Workload[]): string
   const tables: Record<string, readonly string[]> = {
     main: table(['Checker', 'Requirement'], MAIN_CHECKERS),
     models: table(['Model', 'Operations'], modelRows()),
-    consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
+    consistency: [listConsistencyModels()],
+    faults: table(...buildFaultMatrix()),
     properties: table(['Checker', 'Requirement', 'Required input'], propertyRows()),
     workloads: table(
       ['Workload', 'Description', 'Operations', 'Checkers'],
@@ -44,6 +52,15 @@ const MAIN_CHECKERS = [
   ['`suite`', 'no assertion or command of a [suite](../guides/suites.md) failed'],
   ['`divergent`', 'all replicas hold the same values at the end of the run'],
 ];
+
+/** Lists each model with its aliases in parentheses. */
+function listConsistencyModels(): string {
+  const entries = [...Map.groupBy(CONSISTENCY_MODELS, canonicalName)].map(([model, names]) => {
+    const aliases = names.filter((name) => name !== model);
+    return aliases.length === 0 ? `\`${model}\`` : `\`${model}\` (\`${aliases.join('`, `')}\`)`;
+  });
+  return `${entries.toSorted().join(', ')}.`;
+}
 
 /** Models with the same operations share a row. */
 function modelRows(): string[][] {

@@ -5,13 +5,14 @@ import { listBugs } from '../../src/kv/bugs/bug-list.ts';
 import { findBugExamples } from '../../src/kv/bugs/bug-examples.ts';
 import type { DetectionResults } from '../../src/kv/bugs/detect-bug.ts';
 import { renderBugTable } from './bugs-page.ts';
-import { builtInWorkloads, withTables } from './checks-page.ts';
+import { builtInWorkloads, PAGES_WITH_TABLES, withTables } from './checks-page.ts';
 import { commandsPage } from './commands-page.ts';
 import { glossaryPage } from './glossary-page.ts';
 import { withDiagrams } from './diagrams.ts';
 import { promisesPage } from './promises-page.ts';
 import { withFileContents } from './fenced-blocks.ts';
 import { docPath, readDoc, ROOT } from './paths.ts';
+import { PICTURES } from './pictures/pictures.ts';
 
 /** Loads the commands from source, so that no build is needed. */
 export async function sourceConfig(): Promise<Config> {
@@ -44,15 +45,16 @@ export async function bugsDoc(): Promise<string> {
 }
 
 if (import.meta.main) {
-  const library = docPath('reference/library.md');
-  writeFileSync(library, withFileContents(readFileSync(library, 'utf8'), exampleFile));
+  for (const page of [`${ROOT}README.md`, docPath('reference/library.md')])
+    writeFileSync(page, withFileContents(readFileSync(page, 'utf8'), exampleFile));
   writeFileSync(docPath('reference/glossary.md'), glossaryPage());
   writeFileSync(docPath('reference/bugs.md'), await bugsDoc());
   writeFileSync(docPath('reference/findings.md'), await findingsDoc());
   writeFileSync(docPath('reference/promises.md'), await promisesPage());
-  for (const name of ['checkers.md', 'workloads.md']) {
+  for (const name of PAGES_WITH_TABLES) {
     const page = docPath(`reference/${name}`);
     writeFileSync(page, withTables(readFileSync(page, 'utf8'), await builtInWorkloads()));
   }
+  for (const [path, draw] of Object.entries(PICTURES)) writeFileSync(docPath(path), await draw());
   writeFileSync(docPath('reference/commands.md'), commandsPage(await sourceConfig()));
 }

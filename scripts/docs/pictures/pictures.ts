@@ -1,0 +1,13 @@
+/** The generators of the pictures in `docs/images/`. */
+import { drawHermesWrite } from './hermes-write.ts';
+import { drawLattice } from './lattice.ts';
+import { drawProcesses } from './processes.ts';
+import { drawTimeline } from './timeline.ts';
+
+/** Each generator returns the source of the SVG file at its path in `docs/`. */
+export const PICTURES: Readonly<Record<string, () => string | Promise<string>>> = {
+  'images/processes.svg': drawProcesses,
+  'images/timeline.svg': drawTimeline,
+  'images/consistency-models.svg': drawLattice,
+  'images/hermes-write.svg': drawHermesWrite,
+};

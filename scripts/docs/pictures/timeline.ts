@@ -1,0 +1,111 @@
+/** Draws the phases of a run above the faults that the planner schedules with each strategy. */
+import type { Fault } from '../../../src/harness/nemesis/fault.ts';
+import { makePlan } from '../../../src/harness/plan/make-plan.ts';
+import type { PlanRequest } from '../../../src/harness/plan/plan-request.ts';
+import { prepareTest } from '../../../src/harness/plan/test-setup.ts';
+import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle } from './svg.ts';
+
+const SECONDS = 8;
+/** With this seed, the fitted schedule consists of sequences, as it always does on real nodes. */
+const SEED = 4;
+const STRATEGIES = ['default', 'sweep', 'combined', 'fitted'];
+const COLORS: Readonly<Record<string, string>> = { partition: 'blue', pause: 'amber', kill: 'red' };
+
+/** The horizontal extent of the workload, which is the only phase that is drawn to scale. */
+const WORKLOAD = { x: 135, width: 480 };
+const TOP = 84;
+const LANE_HEIGHT = 52;
+const BAR_HEIGHT = 18;
+const CHARACTER_WIDTH = 7;
+/** The last lane has three rows, because its faults overlap. */
+const BOTTOM = TOP + STRATEGIES.length * LANE_HEIGHT + 8;
+
+export async function drawTimeline(): Promise<string> {
+  const schedules = await Promise.all(STRATEGIES.map(planFaults));
+  const title = 'The phases of a run, and the faults of four schedules';
+  return drawPicture({ title, width: 880, height: BOTTOM + 44 }, [
+    ...drawPhases(),
+    ...drawAxis(),
+    ...schedules.flatMap((faults, i) => drawLane(STRATEGIES[i] ?? '', faults, i)),
+    ...drawLegend(),
+  ]);
+}
+
+async function planFaults(strategy: string): Promise<readonly Fault[]> {
+  const kinds = Object.keys(COLORS);
+  const request: PlanRequest = {
+    runtime: 'sim',
+    protocol: 'raft',
+    nodes: 3,
+    timeLimitS: SECONDS,
+    nemesis: strategy === 'default' ? kinds : [strategy, ...kinds],
+  };
+  const { context } = await prepareTest(request);
+  return makePlan(request, SEED, context).faults;
+}
+
+function drawPhases(): string[] {
+  const end = WORKLOAD.x + WORKLOAD.width;
+  const drawPhase = (x: number, width: number, ...lines: string[]): string =>
+    drawBox(
+      { x, y: 15, width, height: 48 },
+      lines.map((line): Label => [line, 'small']),
+    );
+  return [
+    drawPhase(15, 56, 'Start', 'nodes'),
+    drawPhase(75, 56, 'Initial', 'check'),
+    drawBox(
+      { ...WORKLOAD, y: 15, height: 48 },
+      [
+        ['Workload and faults', 'bold'],
+        ['clients send operations while the nemesis injects and heals faults', 'small'],
+      ],
+      'box green',
+    ),
+    drawPhase(end + 4, 54, 'Final', 'reads'),
+    drawPhase(end + 62, 54, 'Final', 'write'),
+    drawPhase(end + 120, 68, 'Compare', 'replicas'),
+    drawPhase(end + 192, 58, 'Check', 'history'),
+  ];
+}
+
+function drawAxis(): string[] {
+  return Array.from({ length: SECONDS / 2 + 1 }, (_, i) => {
+    const x = toX(2e9 * i);
+    return [
+      drawLine({ x, y: TOP - 14 }, { x, y: BOTTOM + 6 }, 'faint'),
+      drawLabel({ x, y: BOTTOM + 20 }, [`${2 * i} s`, 'small soft']),
+    ];
+  }).flat();
+}
+
+/** Draws each fault in the first row of the lane that is free when it starts. */
+function drawLane(strategy: string, faults: readonly Fault[], index: number): string[] {
+  const top = TOP + index * LANE_HEIGHT;
+  const rowEnds: number[] = [];
+  const bars = faults.map(({ kind, atNs, forNs }) => {
+    const free = rowEnds.findIndex((end) => end <= atNs);
+    const row = free === -1 ? rowEnds.length : free;
+    rowEnds[row] = atNs + forNs;
+    const width = toX(atNs + forNs) - toX(atNs);
+    const area = { x: toX(atNs), y: top + row * (BAR_HEIGHT + 2), width, height: BAR_HEIGHT };
+    return drawBar(area, kind);
+  });
+  return [drawLabel({ x: WORKLOAD.x - 12, y: top + BAR_HEIGHT / 2 }, [strategy, 'end']), ...bars];
+}
+
+function drawBar(area: Rectangle, kind: string): string {
+  const fits = area.width > kind.length * CHARACTER_WIDTH;
+  return drawBox(area, fits ? [[kind, 'small']] : [], `box ${COLORS[kind]}`);
+}
+
+function drawLegend(): string[] {
+  const x = WORKLOAD.x + WORKLOAD.width + 62;
+  return Object.entries(COLORS).map(([kind, color], i) =>
+    drawBox({ x, y: TOP + i * 26, width: 90, height: 20 }, [[kind, 'small']], `box ${color}`),
+  );
+}
+
+function toX(ns: number): number {
+  return WORKLOAD.x + (ns / 1e9 / SECONDS) * WORKLOAD.width;
+}
