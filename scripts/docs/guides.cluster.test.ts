@@ -12,15 +12,18 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { IS_THOROUGH } from '../../src/base/cases.case.ts';
 import { executableBlocks } from './fenced-blocks.ts';
 import { readDoc, ROOT } from './paths.ts';
 
 /** Each guide, with the fewest commands that it must contain. */
-const GUIDES = [
-  ['tutorial.md', 9],
-  ['your-system.md', 5],
-  ['debugging.md', 5],
-] as const;
+const GUIDES: [path: string, commands: number][] = [
+  ['guides/tutorial.md', 9],
+  ['guides/your-system.md', 5],
+  ['guides/debugging.md', 5],
+];
+// The tutorial already runs commands like the README's, so only thorough runs spend the time on it.
+if (IS_THOROUGH) GUIDES.push(['../README.md', 1]);
 
 /** These entries are too large to copy, so they are linked or omitted. */
 const LINKED = ['node_modules', 'dist', 'oclif.manifest.json'];
@@ -53,7 +56,7 @@ afterAll(() => {
 });
 
 describe.each(GUIDES)('%s', (page, commands) => {
-  const blocks = executableBlocks(readDoc(`guides/${page}`));
+  const blocks = executableBlocks(readDoc(page));
 
   const firstCommand = blocks.find(({ language }) => language === 'sh');
 

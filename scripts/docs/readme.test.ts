@@ -4,12 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { withFileContents } from './fenced-blocks.ts';
 import { readDoc } from './paths.ts';
+import { exampleFile } from './write.ts';
 
 const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
 
+test('the test file is that of the example (npm run docs copies it)', () => {
+  expect(readme).toContain('defineTest');
+  expect(readme).toBe(withFileContents(readme, exampleFile));
+});
+
 test('the sample output matches what its command prints', () => {
-  const [, flags, output] = /^\$ npx hermes (fuzz .*)\n([\s\S]*?)^```$/m.exec(readme) ?? [];
+  const [, flags, output] =
+    /^\$ npx hermes (fuzz --runtime sim .*)\n([\s\S]*?)^```$/m.exec(readme) ?? [];
   const store = mkdtempSync(join(tmpdir(), 'hermes-readme-'));
   try {
     const stdout = runInvalid([...String(flags).split(' '), '--store', store]);
