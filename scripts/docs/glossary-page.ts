@@ -5,25 +5,30 @@ import { type Word, WORDS } from '../../src/base/words.ts';
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
-    'chain, checker, divergent, elle, evidence, frontier, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stats, valid, watch, watch-log, weak, wgl, zones',
+    'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
+  '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, shape, throttle, upgrade',
+    'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, rollout, shape, throttle, upgrade',
   '[The Hermes protocol](../internals/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
   '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
   '[Injectable bugs](bugs.md)': 'bug',
+  '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
+  '[Protocols](../internals/protocols.md)': 'protocol',
   '[Running replicas manually](../guides/replica.md)': 'RESP',
-  '[Runs](runs.md)': 'crash, log-pattern, netns, outage, panic, runtime',
+  '[Runs](runs.md)': 'crash, log-pattern, netns, outage, output, panic, runtime, updates',
   '[Sharding](../guides/shards.md)': 'shard',
   '[The simulator](../internals/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
+  '[Suites](../guides/suites.md)': 'suite',
   '[Targets](targets.md)': 'knob, target',
-  '[Test files](tests.md)': 'action, always, assertion, eventually, observation, settle, sometimes',
+  '[Test files](tests.md)':
+    'action, always, assertion, custom, eventually, observation, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
-    'budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, nothing-to-check, supervisor, unknown',
+    'ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown',
   '[Workloads](workloads.md)': 'mutex, workload',
 };
 
