@@ -6,6 +6,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { aborted } from '../../../base/aborted.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -142,10 +143,14 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
 
   /** Connects to a process that runs `inside/tunnel.ts`. */
   protected async openTunnel({ stdin, stdout, stderr }: ChildProcess): Promise<Tunnel> {
+    const { signal } = this.removing;
+    signal.throwIfAborted();
     const errors = text(stderr as Readable);
     const tunnel = new Tunnel(stdout as Readable, stdin as Writable);
-    await tunnel.opened().catch(async (error: Error) => {
+    // The removal kills the process and waits for this call, but the session does not always notice that.
+    await Promise.race([tunnel.opened(), aborted(signal)]).catch(async (error: Error) => {
       stdin?.end();
+      signal.throwIfAborted();
       throw toEngineError('run the gateway for clients', await errors, error);
     });
     return tunnel;
