@@ -95,7 +95,7 @@ export function aimAtGroups(
     );
     const group = order[index] as NodeName[];
     counts.set(group, (counts.get(group) ?? 0) + 1);
-    return moves[index] ?? onOneNode(fault, source.pick(group), layout);
+    return moves[index] ?? aimAtOneNode(fault, source.pick(group), layout);
   });
 }
 
@@ -137,7 +137,7 @@ function moveFault(
   if (selection === undefined || selection.nodes === 'leader') {
     const suitsOneNode =
       group.length === 1 && !NEEDS_SEVERAL.has(fault.shape) && fault.kind !== 'corrupt';
-    return suitsOneNode ? onOneNode(fault, group[0] as NodeName, layout) : undefined;
+    return suitsOneNode ? aimAtOneNode(fault, group[0] as NodeName, layout) : undefined;
   }
   const { nodes, params } = selection;
   const senders = nodes.length > 0 ? nodes : [...new Set(selection.links.map(([from]) => from))];
@@ -148,7 +148,11 @@ function moveFault(
 }
 
 /** Aims a fault at a single node, and at all its links if it affects links. */
-function onOneNode(fault: Fault, node: NodeName, { groups }: NodeGroups): Fault {
+export function aimAtOneNode(
+  fault: Fault,
+  node: NodeName,
+  { groups }: Pick<NodeGroups, 'groups'>,
+): Fault {
   if (fault.links.length === 0) return { ...fault, shape: 'one', nodes: [node] };
   const links = cut(
     [node],

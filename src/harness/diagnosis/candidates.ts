@@ -1,0 +1,62 @@
+/** Proposes the recipes that may reproduce a failure, and makes them more likely to fail. */
+import { withSteps } from './plan-trial.ts';
+import { type CutRun, listRepeated, type Recipe, type Step, withDuration } from './recipe.ts';
+import { nameStep } from './recipe-text.ts';
+
+/** The number of single faults, and of pairs, that one attempt tries. */
+const MAX_SUSPECTS = 3;
+const LOAD_FACTOR = 3;
+/** The clients of several trials share one machine, so the load is not raised beyond this rate. */
+const MAX_OPS_PER_SECOND = 300;
+
+/**
+ * Returns the candidates of an attempt, with the most promising first: single faults, adjacent pairs, no faults and all of
+ * them. The second attempt has more load. Later ones also last longer, and add a fault that followed the violation.
+ */
+export function listCandidates({ recipe, suspects, later }: CutRun, attempt: number): Recipe[] {
+  const steps = listRepeated(recipe.steps);
+  const background = recipe.steps.filter(({ isBackground }) => isBackground);
+  const positions = suspects.map((id) => steps.findIndex((step) => step.id === id));
+  const singles = selectDistinct(positions.map((i) => steps.slice(i, i + 1)));
+  const pairs = selectDistinct(
+    positions
+      .flatMap((i) => [steps.slice(Math.max(0, i - 1), i + 1), steps.slice(i, i + 2)])
+      .filter(({ length }) => length === 2),
+  );
+  const [nearest = []] = singles;
+  const added = attempt < 2 ? [] : selectDistinct(later.map((step) => append(nearest, step)));
+  const short = [...singles.flatMap((single, i) => [single, ...pairs.slice(i, i + 1)]), ...added];
+  const lists = [...short, ...(steps.length > 2 || short.length === 0 ? [steps] : [])]
+    .map((list) => [...background, ...list])
+    .toSpliced(2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
+  return lists.map((list) => amplify(withSteps(recipe, list), attempt));
+}
+
+/** Level 1 raises the load, and level 2 also doubles the duration. */
+export function amplify(recipe: Recipe, level: number): Recipe {
+  if (level === 0) return recipe;
+  const { plan } = recipe;
+  const { pacing } = plan.clients;
+  const rate = (plan.ops * 1000) / plan.timeLimitMs;
+  const factor =
+    pacing === 'max' ? 1 : Math.max(1, Math.min(LOAD_FACTOR, MAX_OPS_PER_SECOND / rate));
+  const clients = {
+    ...plan.clients,
+    pacing:
+      typeof pacing === 'object'
+        ? { opsPerSecond: Math.round(pacing.opsPerSecond * factor) }
+        : pacing,
+  };
+  const loaded = { ...recipe, plan: { ...plan, clients, ops: Math.ceil(plan.ops * factor) } };
+  return level === 1 ? loaded : withDuration(loaded, 2 * plan.timeLimitMs);
+}
+
+function append(steps: readonly Step[], step: Step): Step[] {
+  const endNs = Math.max(0, ...steps.map(({ atNs, forNs, healNs }) => atNs + forNs + healNs));
+  return [...steps, { ...step, atNs: endNs, isAdded: true }];
+}
+
+function selectDistinct(lists: readonly Step[][]): Step[][] {
+  const names = lists.map((list) => list.map(nameStep).join());
+  return lists.filter((_, i) => names.indexOf(names[i] as string) === i).slice(0, MAX_SUSPECTS);
+}

@@ -1,0 +1,120 @@
+/** Cuts a failed run at the first violation of each of its symptoms. It runs nothing. */
+import { given } from '../../base/given.ts';
+import { isPath } from '../../base/modules/user-module.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
+import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Target } from '../target.ts';
+import { readSteps } from './read-steps.ts';
+import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
+import { getSymptom, isInternal } from './symptom.ts';
+
+export interface FailedRun extends Pick<Recipe, 'knobs'> {
+  readonly plan: Plan;
+  readonly history: History;
+  readonly anomalies: readonly Anomaly[];
+  readonly target: Pick<Target, 'survives'>;
+  readonly logPatterns?: readonly string[] | undefined;
+}
+
+export function cutRun(run: FailedRun): CutRun[] {
+  const { plan, history, target, knobs, logPatterns } = run;
+  const steps = readSteps(plan, history.nemesis);
+  const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));
+  return Array.from(Map.groupBy(run.anomalies, getSymptom), ([symptom, anomalies]): CutRun => {
+    const { evidence, endNs } = findFirstViolation(anomalies, history);
+    const earlier = steps.filter(({ atNs }) => atNs <= endNs);
+    const recipe: Recipe = {
+      symptom,
+      plan: toTemplate(plan, history, endNs),
+      steps: earlier,
+      peers: listPeers(plan),
+      // A test file kills only services that it expects to restart.
+      isVolatile: target.survives?.data !== 'disk' && plan.workload.isTest !== true,
+      knobs,
+      uncited: listUncited(plan, evidence),
+      stopsEarly: observed.size === 1 && observed.has(symptom),
+      ...given({ logPatterns }),
+    };
+    return {
+      recipe,
+      suspects: rankSteps(listRepeated(earlier), evidence),
+      later: steps.filter((step) => !earlier.includes(step)),
+      signatures: [...new Set(anomalies.map(getSignature))],
+    };
+  });
+}
+
+/**
+ * An assertion is violated when it is evaluated, which may be long after the operations that it cites. An anomaly
+ * without any time, such as a crash, is attributed to the end of the run.
+ */
+function findFirstViolation(
+  anomalies: readonly Anomaly[],
+  { events }: History,
+): { readonly evidence: readonly HistoryEvent[]; readonly endNs: number } {
+  const [first] = sortByTime(anomalies, events);
+  const { observedNs, reportedNs = observedNs } = (first?.anomaly ?? anomalies[0])?.detail ?? {};
+  const endNs = typeof reportedNs === 'number' ? reportedNs : (first?.endNs ?? Infinity);
+  return { evidence: first?.evidence ?? [], endNs };
+}
+
+/** Returns the plan without its faults. It lasts until the violation, and has the rate of operations that the run had. */
+function toTemplate(plan: Plan, history: History, endNs: number): Plan {
+  const { adaptive: _, untilHealed: __, ...rest } = plan;
+  const { pacing } = plan.clients;
+  const invoked = history.events.filter(({ type }) => type === 'invoke').slice(0, plan.ops);
+  const loadNs = Math.max(1e6, invoked.at(-1)?.time ?? 0);
+  const opsPerSecond =
+    typeof pacing === 'object'
+      ? pacing.opsPerSecond
+      : pacing === 'bursts'
+        ? (plan.ops * 1e9) / Math.max(loadNs, scheduleEndNs(plan.faults))
+        : (invoked.length * 1e9) / loadNs;
+  const seconds = Math.max(1, Math.ceil(Math.min(endNs, loadNs) / 1e9));
+  // Another seed would otherwise choose another template of a suite.
+  const template = listSuiteEvents(history, 'template')[0]?.name || undefined;
+  return {
+    ...rest,
+    ...(template !== undefined && { flags: { ...plan.flags, template } }),
+    faults: [],
+    timeLimitMs: seconds * 1000,
+    ops: Math.max(1, Math.ceil(opsPerSecond * seconds)),
+  };
+}
+
+/** The faults of a test file or of a user's nemesis may avoid nodes on purpose, so they move only among their own. */
+function listPeers({ services, nodes, faults, nemesis, workload }: Plan): NodeName[][] {
+  const isUserDefined = workload.isTest === true || nemesis.some((word) => isPath(word));
+  const allowed = isUserDefined ? faults.flatMap((fault) => fault.nodes) : services?.aimed;
+  return (services?.groups ?? [nodes]).map((group) =>
+    group.filter((node) => allowed?.includes(node) ?? true),
+  );
+}
+
+/** The most frequent operation is never listed, so that a workload remains without the others. */
+function listUncited({ workload }: Plan, evidence: readonly HistoryEvent[]): OpName[] {
+  if (evidence.length === 0 || workload.txnLength !== undefined) return [];
+  const max = Math.max(...Object.values(workload.mix));
+  return Object.entries(workload.mix)
+    .filter(([f, weight]) => weight > 0 && weight < max && !evidence.some((each) => each.f === f))
+    .map(([f]) => f);
+}
+
+/** Sorts the steps by their distance from the nearest event of the evidence. The later step wins a tie. */
+function rankSteps(steps: readonly Step[], evidence: readonly HistoryEvent[]): number[] {
+  const measure = ({ atNs, forNs, healNs }: Step): number =>
+    evidence.reduce(
+      (least, { time }) => Math.min(least, Math.max(0, atNs - time, time - atNs - forNs - healNs)),
+      Number.MAX_VALUE,
+    );
+  return steps
+    .toReversed()
+    .toSorted((a, b) => measure(a) - measure(b))
+    .map(({ id }) => id);
+}

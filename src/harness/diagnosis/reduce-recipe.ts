@@ -1,0 +1,126 @@
+/** Finds a recipe for one failure, weakens it, and confirms it with new trials and controls. */
+import { amplify, listCandidates } from './candidates.ts';
+import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
+import { type CutRun, type Recipe, withDuration } from './recipe.ts';
+import { runBatch, Sample, type TrialOptions } from './trials.ts';
+
+export interface ReductionOptions extends TrialOptions {
+  /** The number of trials that a recipe must pass before it is rejected. */
+  readonly tries: number;
+  /** Returns the time that is left for the diagnosis. */
+  readonly getRemainingMs: () => number;
+}
+
+/** What is known about a recipe. */
+export interface Finding {
+  readonly sample: Sample;
+  readonly controls: readonly { readonly name: string; readonly sample: Sample }[];
+  readonly isConfirmed: boolean;
+}
+
+/** One failure would also accept a weaker recipe that fails too rarely to test a fix. */
+const FAILURES_TO_ACCEPT = 2;
+/** With these numbers, five failures of the recipe and none of a control are significant. */
+const CONFIRMING_TRIALS = 9;
+const CONTROL_TRIALS = 6;
+const MAX_CONTROLS = 3;
+/** The trials of a flaky recipe are extended up to this length. */
+const MAX_EXTENDED_MS = 30_000;
+/** Weakening gets this share of the remaining time, so that the rest can confirm its result. */
+const WEAKENING_SHARE = 0.5;
+
+/** Races the candidates of one attempt, and returns the shortest one that failed. */
+export async function reproduce(
+  cut: CutRun,
+  attempt: number,
+  options: ReductionOptions,
+): Promise<Sample | undefined> {
+  const samples = listCandidates(cut, attempt).map((recipe) => new Sample(recipe));
+  const rounds = Math.ceil(options.tries / samples.length);
+  const listFailed = (): Sample[] => samples.filter(({ failures }) => failures > 0);
+  await runBatch(
+    Array<Sample[]>(rounds).fill(samples).flat(),
+    options,
+    () => listFailed().length > 0,
+  );
+  return listFailed().toSorted((a, b) => a.recipe.steps.length - b.recipe.steps.length)[0];
+}
+
+/** Returns the weakest recipe that still fails reliably. `onChange` receives each recipe that replaces the previous one. */
+export async function weaken(
+  first: Sample,
+  options: ReductionOptions,
+  onChange: (sample: Sample) => void,
+): Promise<Sample> {
+  const reservedMs = (1 - WEAKENING_SHARE) * options.getRemainingMs();
+  const hasTime = (): boolean => !options.stop.aborted && options.getRemainingMs() > reservedMs;
+  let best = first;
+  const adopt = async (recipe: Recipe): Promise<boolean> => {
+    const needed = best.recipe.steps.length > MAX_STEPS ? 1 : FAILURES_TO_ACCEPT;
+    const sample = await test(recipe, needed, options);
+    if (sample.failures >= needed) onChange((best = sample));
+    return best === sample;
+  };
+  // A weaker recipe could not be told from one that rarely fails, so such a recipe is amplified first.
+  if (first.recipe.steps.length <= MAX_STEPS)
+    for (const level of [0, 1, 2])
+      if (!hasTime() || (await adopt(amplify(first.recipe, level)))) break;
+  const tried = new Set<string>();
+  while (hasTime()) {
+    const next = listWeakenings(best.recipe).find(({ name }) => !tried.has(name));
+    if (next === undefined) break;
+    tried.add(next.name);
+    await adopt(next.recipe);
+  }
+  return best;
+}
+
+async function test(recipe: Recipe, needed: number, options: ReductionOptions): Promise<Sample> {
+  const sample = new Sample(recipe);
+  const { tries } = options;
+  const batch = Array<Sample>(tries + needed - 1).fill(sample);
+  await runBatch(batch, options, () => sample.failures >= needed || sample.passes >= tries);
+  return sample;
+}
+
+/**
+ * Runs a fixed number of new trials, because the counts of the search favour the recipe that it selected. They alternate
+ * with the first control, so that a change in the machine's load affects both. The other controls follow, so that they do
+ * not delay the confirmation. `onChange` receives the counts as they become known.
+ */
+export async function confirm(
+  best: Sample,
+  options: ReductionOptions,
+  onChange: (finding: Finding) => void,
+): Promise<void> {
+  const sample = new Sample(extendIfFlaky(best));
+  const all = listControls(sample.recipe)
+    .slice(0, MAX_CONTROLS)
+    .map(({ name, recipe }) => ({ name, sample: new Sample(recipe) }));
+  const controls = all.slice(0, 1);
+  const batch = Array.from({ length: CONFIRMING_TRIALS }, (_, i) => [
+    sample,
+    ...(i < CONTROL_TRIALS ? controls.map((control) => control.sample) : []),
+  ]);
+  await runBatch(batch.flat(), options, () => {
+    if (sample.tries >= best.tries) onChange({ sample, controls, isConfirmed: false });
+    return false;
+  });
+  if (options.stop.aborted || sample.tries === 0) return;
+  const isConfirmed = sample.failures > 0;
+  onChange({ sample, controls, isConfirmed });
+  for (const [i, control] of all.entries()) {
+    if (i === 0 || !isConfirmed) continue;
+    await runBatch(Array<Sample>(CONTROL_TRIALS).fill(control.sample), options, () => false);
+    onChange({ sample, controls: all.slice(0, i + 1), isConfirmed });
+  }
+}
+
+/** A longer trial repeats the faults more often, which makes a flaky recipe more reliable. */
+function extendIfFlaky({ recipe, passes, failures }: Sample): Recipe {
+  const { timeLimitMs } = recipe.plan;
+  const isFlaky = passes > 0 || failures < FAILURES_TO_ACCEPT;
+  return isFlaky && timeLimitMs < MAX_EXTENDED_MS
+    ? withDuration(recipe, Math.min(MAX_EXTENDED_MS, 2 * timeLimitMs))
+    : recipe;
+}

@@ -1,0 +1,22 @@
+/** Decides which anomalies count as the same failure when a run is reduced. */
+import { getSignature } from '../../checkers/signature.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+
+const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern)(?::|$)/;
+/** The types that name one violated property, whatever the workload and the timing. */
+const SPECIFIC_TYPE = /^(?:assertion|failed-command|invariant-violation|outage|\w+-event)$/;
+
+/**
+ * Returns the anomaly's signature, or `consistency`. The workload and the timing decide whether a lost write appears as a
+ * stale read, a cycle or a divergent replica, so all of those are one symptom.
+ */
+export function getSymptom(anomaly: Pick<Anomaly, 'type' | 'form'>): string {
+  return isInternal(anomaly.type) || SPECIFIC_TYPE.test(anomaly.type)
+    ? getSignature(anomaly)
+    : 'consistency';
+}
+
+/** Returns whether a type of anomaly, or a symptom, occurs without any client observing it. */
+export function isInternal(symptom: string): boolean {
+  return INTERNAL_TYPE.test(symptom);
+}
