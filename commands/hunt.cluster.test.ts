@@ -123,8 +123,10 @@ test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster",
   const { code, result } = await huntUntil('failed', 1, ...flags, '--jobs', '2');
   expect([code, result.groups[0]?.signature]).toEqual([1, 'crash: panic: corrupt WAL']);
   expect(existsSync(join(result.groups[0]?.examples[0]?.dir ?? '', 'report.html'))).toBe(true);
+  const { failures, recipes = [] } = result.diagnosis ?? {};
+  expect(failures).toBeGreaterThan(0);
   expect(readdirSync(result.files['dir'] as string)).toHaveLength(
-    2 + (result.groups[0]?.examples.length ?? 0),
+    2 + (result.groups[0]?.examples.length ?? 0) + recipes.length,
   );
   expect(
     readdirSync(env.HERMES_STATE, { recursive: true, encoding: 'utf8' }).filter((name) =>

@@ -3,9 +3,9 @@ import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ShrinkCommand extends HermesCommand {
-  static override summary = 'reduce a failing run to a minimal example';
+  static override summary = 'reduce a failing run to a recipe or a minimal example';
   static override description =
-    'Removes everything after the first anomaly, and then faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is then reduced step by step. The resulting plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory of the run. On a real cluster, candidates run in parallel, and the smallest plan is run up to ten times to measure how often it fails. Ctrl-C keeps the smallest plan found so far.';
+    'On a real cluster, first finds a recipe: a few faults, a workload and the settings that repeat the failure with new seeds. It is written to the "recipe-1" subdirectory of the run, which hermes replay accepts. Then, and for a simulated or exact run, removes everything after the first anomaly, and faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is also reduced step by step. The smallest plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory. Ctrl-C keeps what has been found so far.';
   static override examples = [
     '<%= config.bin %> shrink',
     '<%= config.bin %> shrink histories/rmw/latest --tries 10 --for 15m',
@@ -17,17 +17,23 @@ export default class ShrinkCommand extends HermesCommand {
     tries: Flags.integer({
       default: 3,
       min: 1,
-      description: 'real clusters: number of runs before a plan counts as passing',
+      description: 'real clusters: number of runs before a candidate counts as passing',
     }),
     jobs: Flags.integer({
       min: 1,
       description:
-        'real clusters: number of candidates that run in parallel (default: the number of cores, from 2 to 4)',
+        'real clusters: number of candidates that run in parallel (default: two per core, up to 8)',
     }),
     for: Flags.string({
       aliases: ['time-limit'],
       default: '10m',
       description: 'time budget, after which the smallest plan so far is kept: 90s, 10m',
+    }),
+    operations: Flags.boolean({
+      allowNo: true,
+      default: true,
+      description:
+        'real clusters: after finding the recipe, also reduce the operations of one of its runs',
     }),
     yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
     target: Flags.string({
@@ -46,11 +52,13 @@ export default class ShrinkCommand extends HermesCommand {
       return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
     }
     const { shrinkRun } = await import('../src/harness/shrink/shrink-run.ts');
-    const { describeSize } = await import('../src/harness/shrink/shrink-plan.ts');
+    const { singleLine } = await import('../src/report/hunt/safe-lines.ts');
     const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     const { parseBudgetSeconds } = await import('../src/cli/time-budget.ts');
-    using signals = listenToSignals(() => this.note('stopping: keeping the smallest plan so far'));
+    using signals = listenToSignals(() =>
+      this.note('stopping: keeping what has been found so far'),
+    );
     const result = await shrinkRun({
       run: args.run,
       store: flags.store,
@@ -59,23 +67,17 @@ export default class ShrinkCommand extends HermesCommand {
       tries: flags.tries,
       jobs: flags.jobs,
       timeLimitS: parseBudgetSeconds(flags.for),
+      reducesOperations: flags.operations,
       tools: HARNESS_TOOLS,
-      note: (line) => this.progress(line),
+      note: (line) => this.progress(singleLine(line)),
       interrupt: signals.interrupt,
       abort: signals.abort,
     });
     const { updateLinks } = await import('../src/report/html/update-links.ts');
     await updateLinks(dirname(dirname(result.files['plan'] ?? '.')));
-    const { before, after, reproduction, steps, files, tries, notes, page } = result;
-    const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
-    this.log(result.diagram);
-    this.log(
-      `✔ from  ${describeSize(before)}\n  to    ${describeSize(after)}${stepText}   (${tries} tries)`,
-    );
-    this.log(`  fails in ${reproduction.failures} of ${reproduction.tries} runs`);
-    this.log(`  files ${Object.values(files).join('\n        ')}`);
-    if (page !== undefined) this.log(`  page  ${page}`);
-    for (const note of notes) this.note(`warning: ${note}`);
+    const { formatShrink } = await import('../src/report/shrink-text.ts');
+    this.log(formatShrink(result, flags.operations));
+    for (const note of result.notes) this.note(`warning: ${singleLine(note)}`);
     return result;
   }
 }

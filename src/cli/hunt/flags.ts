@@ -17,7 +17,7 @@ export const HUNT_FLAGS = {
   ...toFlags(huntOptions),
   for: Flags.string({
     default: '10m',
-    description: 'time budget, including shrinking: 90s, 10m, 8h',
+    description: 'time budget, including the reduction of failures: 90s, 10m, 8h',
   }),
   jobs: Flags.integer({
     char: 'j',
@@ -32,7 +32,7 @@ export const HUNT_FLAGS = {
   shrink: Flags.boolean({
     allowNo: true,
     default: true,
-    description: 'spend up to 30% of the budget on shrinking the failures',
+    description: 'reduce the failures to recipes, or shrink them in the simulator and with --exact',
   }),
   seed: Flags.integer({ description: 'seed from which the runs are drawn (default: random)' }),
   shard: Flags.string({

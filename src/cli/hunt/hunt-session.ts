@@ -4,6 +4,7 @@ import { hunt, type HuntOptions, type HuntView } from '../../harness/hunt/hunt.t
 import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { listenToSignals, type Signals } from '../fuzz/signals.ts';
+import { HARNESS_TOOLS } from '../harness-tools.ts';
 
 export interface HuntSession extends HuntOptions {
   readonly openView: () => Promise<HuntView>;
@@ -17,6 +18,7 @@ export async function runHunt(session: HuntSession): Promise<HuntResult> {
   try {
     return await hunt(session, {
       worker: HUNT_WORKER,
+      drawFailure: HARNESS_TOOLS.drawFailure,
       page: huntPage,
       async start() {
         const view = await session.openView();

@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
-import { group, manyGroups, progress, SHRUNK, unsafeHunt } from '../../report/hunt/hunt.case.ts';
+import {
+  DIAGNOSIS,
+  group,
+  manyGroups,
+  progress,
+  RECIPE,
+  SHRUNK,
+  unsafeHunt,
+} from '../../report/hunt/hunt.case.ts';
 import { openHuntView } from './hunt-view.ts';
 import { liveLines } from './live-lines.ts';
 
@@ -26,6 +34,23 @@ test('prints one line for each new group, shrunk group and job limit', async () 
     '2 s          now running 2 of 4 jobs, because the machine is overloaded',
     expect.stringMatching(/^3 s +shrank "lost-event: the first change" to 0 faults, 4 operations/),
     '4 s          now running 4 jobs',
+  ]);
+});
+
+test('prints the cut at once, and a recipe when it is found and when it is confirmed', async () => {
+  const states = [
+    [],
+    [{ ...RECIPE, confirmed: false }],
+    [{ ...RECIPE, confirmed: false, tries: 10 }],
+    [RECIPE],
+  ];
+  const updates = states.map((recipes, s) =>
+    progress({ durationMs: s * 1000, groups: [], diagnosis: { ...DIAGNOSIS, recipes } }),
+  );
+  expect(await plainLines(updates)).toEqual([
+    '0 s          crash first occurred after 1 fault (pause:one)',
+    `1 s          recipe 1 for ${RECIPE.symptom}: ${RECIPE.title}; ${RECIPE.again}`,
+    '3 s          recipe 1 is confirmed: it failed in 7 of 9 new runs',
   ]);
 });
 

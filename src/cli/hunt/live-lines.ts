@@ -4,7 +4,7 @@ import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
 import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns } from '../../report/hunt/hunt-summary.ts';
-import { singleLine } from '../../report/hunt/hunt-text.ts';
+import { singleLine } from '../../report/hunt/safe-lines.ts';
 import { aligned } from '../../report/text.ts';
 import { describeJobs, describeTimeLeft } from './plain-view.ts';
 

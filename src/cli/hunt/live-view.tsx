@@ -4,8 +4,10 @@ import type { ReactElement } from 'react';
 import { fold } from '../../base/fold.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
+import { summarizeRecipe } from '../../harness/diagnosis/recipe-text.ts';
 import type { HuntView } from '../../harness/hunt/hunt.ts';
 import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
+import { singleLine } from '../../report/hunt/safe-lines.ts';
 import { liveLines } from './live-lines.ts';
 
 /** Creates the live view. It renders to stderr, so that stdout carries only the result. */
@@ -24,14 +26,22 @@ export function liveHuntView(): HuntView {
         ))}
     </Box>
   );
+  const reported = new Set<string>();
+  const add = (line: string): void => {
+    messages = [...messages, fold(rewriteCommands(printable(line)), stderr.columns)];
+  };
   const ink = render(frame(), { stdout: stderr, exitOnCtrlC: false, patchConsole: false });
   return {
     update(progress) {
       latest = progress;
+      for (const line of progress.result.diagnosis?.recipes.map(summarizeRecipe) ?? []) {
+        if (!reported.has(line)) add(singleLine(line));
+        reported.add(line);
+      }
       ink.rerender(frame());
     },
     say(line) {
-      messages = [...messages, fold(rewriteCommands(printable(line)), stderr.columns)];
+      add(line);
       ink.rerender(frame());
     },
     close() {

@@ -1,12 +1,13 @@
 /** Reports the progress of a hunt as plain lines, which are few enough for the log of a CI job that runs for hours. */
 import { plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
+import { describeCut, summarizeRecipe } from '../../harness/diagnosis/recipe-text.ts';
 import type { HuntView } from '../../harness/hunt/hunt.ts';
 import type { FailureGroup, HuntProgress } from '../../harness/hunt/hunt-result.ts';
 import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { describeShrunk, STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns, huntHeadline } from '../../report/hunt/hunt-summary.ts';
-import { singleLine } from '../../report/hunt/hunt-text.ts';
+import { singleLine } from '../../report/hunt/safe-lines.ts';
 
 const FIRST_STATUS_MS = 10_000;
 const MAX_STATUS_INTERVAL_MS = 300_000;
@@ -20,9 +21,9 @@ export function plainHuntView(note: (line: string) => void): HuntView {
       const { durationMs } = result;
       const print = (text: string): void =>
         note(`${formatElapsed(durationMs).padEnd(11)}  ${singleLine(text)}`);
-      for (const line of result.groups.flatMap(groupEvents)) {
-        if (!reported.has(line)) print(line);
-        reported.add(line);
+      for (const [key, line] of listEvents(result)) {
+        if (!reported.has(key)) print(line);
+        reported.add(key);
       }
       if (jobs.limit !== (jobLimit ?? jobs.max)) print(`now running ${describeJobs(jobs)}`);
       jobLimit = jobs.limit;
@@ -33,6 +34,20 @@ export function plainHuntView(note: (line: string) => void): HuntView {
     say: (line) => note(printable(line)),
     close: () => undefined,
   };
+}
+
+/** Returns a line for each fact in the result, with a key. A line is printed when its key first appears. */
+function listEvents({ groups, diagnosis }: HuntProgress['result']): [key: string, line: string][] {
+  const lines = [
+    // With a diagnosis, the outcome of shrinking only repeats a recipe.
+    ...groups.flatMap((group) => groupEvents(group).slice(0, diagnosis && 1)),
+    ...(diagnosis?.recipes.map(summarizeRecipe) ?? []),
+  ];
+  const cuts = diagnosis?.unexplained.map(({ signature, faults }): [string, string] => [
+    signature,
+    `${signature} first occurred ${describeCut(faults)}`,
+  ]);
+  return [...lines.map((line): [string, string] => [line, line]), ...(cuts ?? [])];
 }
 
 function groupEvents({ status, signature, shrunk }: FailureGroup): string[] {

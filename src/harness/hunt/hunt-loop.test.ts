@@ -1,12 +1,15 @@
 /** Tests how the loop spends its budget, in virtual time. `commands/hunt.cluster.test.ts` uses real workers. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { testDirectory } from '../../history/directory.case.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import { JobLimit } from './job-limit.ts';
+import { createCut } from '../diagnosis/recipe.case.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
-import type { RunTask, ShrinkTask } from './hunt-task.ts';
+import type { RunTask, ShrinkTask, TrialTask } from './hunt-task.ts';
 
-type Task = RunTask | ShrinkTask;
+type Task = RunTask | ShrinkTask | TrialTask;
 
+const dir = testDirectory();
 const SIZE = { faults: 1, operations: 1, keys: 1, clients: 1, nodes: 1 };
 const COUNTED = {
   features: {},
@@ -33,18 +36,26 @@ const WORKLOAD = {
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers().restoreAllMocks());
 
-/** Hunts for ten minutes with one job. A run takes 20 s, and shrinking takes 60 s. */
+interface Scenario {
+  /** The outcomes of the shrink tasks. If they are given, the runs are exact. */
+  readonly shrinks?: object[];
+  readonly shared?: boolean;
+  readonly jobs?: number;
+  /** Whether the failed runs are diagnosed. All trials pass. */
+  readonly diagnoses?: boolean;
+}
+
+/** Hunts for ten minutes. A run or a trial takes 20 s, and shrinking takes 60 s. */
 async function runLoop(
   runs: readonly (ClassifiedRun | Error)[],
-  shrinks: object[] = [],
-  shared = false,
-  jobs = 1,
+  { shrinks, shared = false, jobs = 1, diagnoses = false }: Scenario = {},
 ) {
   const started: { kind: string; atS: number; task: Task }[] = [];
   const perform = async (task: Task) => {
     started.push({ kind: task.kind, atS: loop.elapsedMs / 1000, task });
-    await new Promise((resolve) => setTimeout(resolve, task.kind === 'run' ? 20_000 : 60_000));
-    if (task.kind === 'shrink') return shrinks.shift();
+    await new Promise((resolve) => setTimeout(resolve, task.kind === 'shrink' ? 60_000 : 20_000));
+    if (task.kind === 'shrink') return shrinks?.shift();
+    if (task.kind === 'trial') return { outcome: 'passed' };
     const run = runs[started.length - 1] ?? PASSED;
     if (run instanceof Error) throw run;
     const isKept = run === FAILED && task.saturated.length === 0;
@@ -54,10 +65,12 @@ async function runLoop(
       size: SIZE,
       ...(shared && !task.fresh && { repeated: false }),
     };
-    return { runs: [{ run, ...(isKept && { recorded }) }], overloaded: false, warm: false };
+    const cuts =
+      diagnoses && run === FAILED ? [createCut('kill:one n1', 'pause:one n2', 'power:one n3')] : [];
+    return { runs: [{ run, cuts, ...(isKept && { recorded }) }], overloaded: false, warm: false };
   };
   const space = {
-    fixed: {},
+    fixed: { exact: shrinks && true },
     simulated: false,
     failoverMs: 1000,
     nodeCounts: [],
@@ -68,6 +81,7 @@ async function runLoop(
   const stop = new AbortController().signal;
   const fixed = {
     stream: '1',
+    dir,
     budgetMs: 600_000,
     jobs,
     initialJobs: 1,
@@ -82,7 +96,7 @@ async function runLoop(
     pool: { perform, closeIdle: async () => [] },
   } as unknown as LoopOptions);
   await Promise.all([loop.run(), vi.advanceTimersByTimeAsync(700_000)]);
-  return { tally: loop.tally, started };
+  return { tally: loop.tally, diagnosis: loop.diagnosis?.result, started };
 }
 
 test('without failures, runs with distinct seeds fill the budget', async () => {
@@ -93,10 +107,19 @@ test('without failures, runs with distinct seeds fill the budget', async () => {
 
 test('shrinking waits for the end, tries another example if it must, and returns the time that it does not use', async () => {
   const shrunk = { size: SIZE };
-  const { tally, started } = await runLoop(Array(5).fill(FAILED), [{ error: 'no' }, shrunk]);
+  const { tally, started } = await runLoop(Array(5).fill(FAILED), {
+    shrinks: [{ error: 'no' }, shrunk],
+  });
   expect(started.filter(({ kind }) => kind === 'shrink').map(({ atS }) => atS)).toEqual([420, 480]);
   expect(started.at(-1)).toMatchObject({ kind: 'run', atS: 560 });
   expect(tally.groups).toMatchObject([{ count: 5, shrunk, examples: { length: 3 } }]);
+});
+
+test('trials start after the first failure, get as much time as the search, and all of it near the end', async () => {
+  const { started, diagnosis } = await runLoop([PASSED, PASSED, FAILED], { diagnoses: true });
+  const kinds = started.map(({ kind }) => kind[0]).join('');
+  expect(kinds).toMatch(/^rrrt{4}(?:rt){7}t{9}/);
+  expect(diagnosis?.unexplained).toMatchObject([{ count: 1, exhausted: true }]);
 });
 
 test('the hunt gives up if its first runs are all wasted, but not later', async () => {
@@ -108,7 +131,9 @@ test('the hunt gives up if its first runs are all wasted, but not later', async 
 });
 
 test('a failure on a shared cluster is repeated on a new one until that succeeds', async () => {
-  const { tally, started } = await runLoop([FAILED, PASSED, FAILED, FAILED, FAILED], [], true);
+  const { tally, started } = await runLoop([FAILED, PASSED, FAILED, FAILED, FAILED], {
+    shared: true,
+  });
   const tasks = started.slice(0, 6).map(({ task }) => task as RunTask);
   expect(tasks.map(({ fresh }) => fresh)).toEqual([false, true, false, true, false, false]);
   expect(tasks[3]).toMatchObject({ seed: tasks[2]?.seed, requests: tasks[2]?.requests });
@@ -124,7 +149,7 @@ test('a job that the limit allows starts without waiting for a round to end', as
     this.limit = 2;
   });
   vi.spyOn(JobLimit.prototype, 'record').mockReturnValue();
-  const { started } = await runLoop([], [], false, 2);
+  const { started } = await runLoop([], { jobs: 2 });
   expect(started.slice(0, 4).map(({ atS }) => atS)).toEqual([0, 10, 20, 30]);
 });
 

@@ -1,4 +1,7 @@
-/** Spends the time budget of a hunt: it starts drawn rounds, and reserves the last part for shrinking the failures. */
+/**
+ * Spends the time budget of a hunt: it starts drawn rounds, and reduces their failures. Those of real clusters are
+ * diagnosed as they occur, and simulated or exact runs are shrunk at the end.
+ */
 import { rm } from 'node:fs/promises';
 import { setMaxListeners } from 'node:events';
 import { given } from '../../base/given.ts';
@@ -26,7 +29,10 @@ import {
 } from './hunt-tally.ts';
 import { JobLimit, WINDOW_MS } from './job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../plan/plan-request.ts';
+import { HuntDiagnosis } from './hunt-diagnosis.ts';
+import { listKnobs } from './knobs.ts';
 import { type RoundOutcome, type RunTask, toWastedRound } from './hunt-task.ts';
+import type { DrawFailure } from '../shrink/shrink-trial.ts';
 import type { WorkerPool } from './worker-pool.ts';
 
 export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
@@ -39,6 +45,7 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
   readonly shrink: boolean;
   readonly known: ReadonlySet<string>;
   readonly pool: Pick<WorkerPool, 'perform' | 'closeIdle'>;
+  readonly drawFailure: DrawFailure;
   /** Aborting this signal abandons the active runs. */
   readonly stop: AbortSignal;
   /** Called after each run, with the command that repeats it. */
@@ -46,7 +53,7 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
 }
 
 /** The time that is reserved for shrinking each group, and the largest share of the budget that shrinking gets. */
-const SHRINK_MS = { simulated: 5_000, real: 300_000 };
+const SHRINK_MS = { simulated: 5_000, exact: 300_000 };
 const MAX_SHRINK_SHARE = 0.3;
 /** The hunt gives up if it starts with this many wasted rounds, because its flags or its client are probably wrong. */
 const MAX_WASTED_AT_START = 6;
@@ -58,11 +65,13 @@ const ROUND_MS = 45_000;
 const ROUND_OVERHEAD_MS = 15_000;
 /** The number of consecutive rounds with the same settings, as long as their cluster stays healthy. */
 const ROUNDS_PER_CLUSTER = 3;
+const IDLE_POLL_MS = 100;
 
 export class HuntLoop {
   tally: Tally = EMPTY_TALLY;
   readonly jobs: JobLimit;
   readonly notes = new Set<string>();
+  readonly diagnosis: HuntDiagnosis | undefined;
   readonly #options: LoopOptions;
   readonly #startedAt = performance.now();
   readonly #active = new Set<Omit<ActiveTask, 'elapsedMs'> & { readonly startMs: number }>();
@@ -75,6 +84,11 @@ export class HuntLoop {
   readonly #firstRounds: Round[];
   /** The settings of the cluster that the worker which finished last has kept, and its number of rounds. */
   #warm: { readonly request: PlanRequest; readonly rounds: number } | undefined;
+  readonly #ended = new AbortController();
+  /** The time that the finished tasks of each kind have taken. */
+  readonly #spentMs = { run: 0, shrink: 0, trial: 0 };
+  /** Ends the loop's current wait. */
+  #wake = (): void => {};
   #drawnRounds = 0;
   #finishedRounds = 0;
   #shortestRunMs = 0;
@@ -85,6 +99,15 @@ export class HuntLoop {
     this.#options = options;
     this.jobs = new JobLimit(options.initialJobs, options.jobs);
     this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
+    const { simulated, fixed } = options.space;
+    if (options.shrink && !simulated && fixed.exact !== true)
+      this.diagnosis = new HuntDiagnosis({
+        ...options,
+        fixed,
+        stop: this.#ended.signal,
+        getRemainingMs: () => options.budgetMs - this.elapsedMs,
+        onQueued: () => this.#wake(),
+      });
   }
 
   get elapsedMs(): number {
@@ -102,6 +125,7 @@ export class HuntLoop {
   async run(): Promise<void> {
     const stop = AbortSignal.any([this.#options.stop, AbortSignal.timeout(this.#options.budgetMs)]);
     setMaxListeners(0, stop);
+    stop.addEventListener('abort', () => this.#ended.abort());
     const tasks = new Set<Promise<void>>();
     let closing = Promise.resolve();
     for (;;) {
@@ -113,15 +137,19 @@ export class HuntLoop {
       this.#warm = undefined;
       // An idle worker's cluster would load the machine.
       closing = Promise.all([closing, this.#closeIdle()]).then(() => {});
-      if (tasks.size === 0) return closing;
+      if (tasks.size === 0 && (stop.aborted || this.diagnosis?.isActive !== true)) break;
       await this.#waitForChange(tasks);
     }
+    this.#ended.abort();
+    await Promise.all([closing, this.diagnosis?.finish()]);
   }
 
-  /** Returns when a task has ended, or after the job limit has been reconsidered. */
+  /** Returns when a task has ended or a trial is waiting, or after the job limit has been reconsidered. */
   async #waitForChange(tasks: ReadonlySet<Promise<void>>): Promise<void> {
     const window = Promise.withResolvers<void>();
-    const timer = setTimeout(window.resolve, WINDOW_MS);
+    this.#wake = window.resolve;
+    // No task announces the end of a diagnosis, so an idle loop polls for it.
+    const timer = setTimeout(window.resolve, tasks.size === 0 ? IDLE_POLL_MS : WINDOW_MS);
     await Promise.race([...tasks, window.promise]).finally(() => clearTimeout(timer));
     // The load says nothing about the limit while another number of tasks is running.
     if (tasks.size === this.jobs.limit) this.jobs.update(this.elapsedMs);
@@ -135,12 +163,22 @@ export class HuntLoop {
   #startNext(stop: AbortSignal): Promise<void> | undefined {
     const { budgetMs, space } = this.#options;
     const leftMs = budgetMs - this.elapsedMs;
-    const waiting = this.#listUnshrunk();
-    const perGroupMs = space.simulated ? SHRINK_MS.simulated : SHRINK_MS.real;
+    const mustEnd = this.#mustEnd();
+    const isLate = leftMs <= budgetMs * MAX_SHRINK_SHARE || mustEnd;
+    // The trials get as much time as the search, and all of it near the end.
+    if (
+      this.diagnosis?.isActive === true &&
+      (isLate || this.#sumMs('trial') <= this.#sumMs('run'))
+    ) {
+      const trial = this.diagnosis.takeTrial();
+      if (trial !== undefined) return this.#track({ kind: 'trial', text: trial.text }, trial.run());
+      if (isLate) return undefined;
+    }
+    const waiting = this.diagnosis === undefined ? this.#listUnshrunk() : [];
+    const perGroupMs = space.simulated ? SHRINK_MS.simulated : SHRINK_MS.exact;
     const rounds = Math.ceil(waiting.length / this.jobs.limit);
     const reservedMs = Math.min(budgetMs * MAX_SHRINK_SHARE, rounds * perGroupMs);
     const [first] = waiting;
-    const mustEnd = this.#mustEnd();
     if (first !== undefined && leftMs > this.#shortestRunMs && (leftMs <= reservedMs || mustEnd))
       return this.#shrink(...first, leftMs / rounds, stop);
     if (leftMs <= this.#shortestRunMs || mustEnd) return undefined;
@@ -150,6 +188,11 @@ export class HuntLoop {
       Math.max(ROUND_OVERHEAD_MS, leftMs - reservedMs - ROUND_OVERHEAD_MS),
     );
     return this.#repeatNext(limitMs, stop) ?? this.#search(limitMs, stop);
+  }
+
+  #sumMs(kind: ActiveTask['kind']): number {
+    const active = this.active.filter((task) => task.kind === kind);
+    return active.reduce((sum, { elapsedMs }) => sum + elapsedMs, this.#spentMs[kind]);
   }
 
   #mustEnd(): boolean {
@@ -225,7 +268,7 @@ export class HuntLoop {
   ): Promise<RoundOutcome | null> {
     const { space, settings, dir, pool, known, onRun } = this.#options;
     const { seed, requests } = round;
-    const knobs = listKnobs(requests[0], space);
+    const knobs = listKnobs(requests[0], space.knobs);
     const saturated = this.tally.groups
       .filter(({ examples }) => examples.length >= MAX_EXAMPLES)
       .map(getGroupKey);
@@ -254,19 +297,19 @@ export class HuntLoop {
     const endMs = this.elapsedMs;
     if (!space.simulated && !space.fixed.exact)
       this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
-    for (const [i, { run, recorded }] of outcome.runs.entries()) {
+    for (const [i, { run, recorded, cuts = [] }] of outcome.runs.entries()) {
       const request = requests[i] as PlanRequest;
       if (run.class === 'passed')
         this.#shortestRunMs = Math.min(this.#shortestRunMs || Infinity, endMs - startMs);
       this.tally = addTallies(this.tally, tallyRun(run, endMs, recorded));
       onRun(run, formatRepeatCommand(request, seed, { ...settings, allowMissingFaults: true }));
-      if (recorded === undefined) continue;
       // Concurrent rounds may have filled the group in the meantime.
-      if (
-        this.tally.groups.some(({ examples }) => examples.some((each) => each.dir === recorded.dir))
-      )
-        this.#requests.set(recorded.dir, request);
-      else await rm(recorded.dir, { recursive: true, force: true });
+      const kept = this.tally.groups
+        .flatMap(({ examples }) => examples)
+        .find((each) => each.dir === recorded?.dir);
+      this.diagnosis?.addRun(cuts, request, kept?.dir);
+      if (kept !== undefined) this.#requests.set(kept.dir, request);
+      else if (recorded !== undefined) await rm(recorded.dir, { recursive: true, force: true });
     }
     return outcome;
   }
@@ -304,18 +347,9 @@ export class HuntLoop {
   async #track<T>(task: Omit<ActiveTask, 'elapsedMs'>, work: Promise<T>): Promise<T> {
     const entry = { ...task, startMs: this.elapsedMs };
     this.#active.add(entry);
-    return work.finally(() => this.#active.delete(entry));
+    return work.finally(() => {
+      this.#active.delete(entry);
+      this.#spentMs[task.kind] += this.elapsedMs - entry.startMs;
+    });
   }
-}
-
-/** Returns the values of the knobs that the request has set. A value that is part of a longer one does not count. */
-function listKnobs(request: PlanRequest, { knobs }: SearchSpace): string[] {
-  const words = ` ${[...(request.args ?? []), ...(request.options ?? [])].join(' ')} `;
-  return Object.values(knobs).flatMap((values) =>
-    values
-      .map(({ args = [], options = [] }) => [...args, ...options].join(' '))
-      .filter((setting) => words.includes(` ${setting} `))
-      .toSorted((a, b) => b.length - a.length)
-      .slice(0, 1),
-  );
 }

@@ -1,5 +1,6 @@
 /** The result of `hermes hunt` as plain data. It is stored as `hunt.json`, and `--json` prints it. */
 import type { Verdict } from '../../checkers/verdict.ts';
+import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { Shard } from '../plan/shard.ts';
 import type { PlanSize } from '../shrink/shrink-plan.ts';
 
@@ -31,6 +32,8 @@ export interface HuntResult {
   readonly runs: Readonly<Record<RunClass, number>>;
   /** The groups by status, in the order of `GroupStatus`, and then by the time of their first run. */
   readonly groups: readonly FailureGroup[];
+  /** The recipes for the new failures of real clusters. It is absent if there were none, and in older results. */
+  readonly diagnosis?: DiagnosisResult;
   /** The signatures in `--known` that did not occur. */
   readonly knownNotSeen: readonly string[];
   readonly coverage: Coverage;
@@ -70,7 +73,7 @@ export interface FailureGroup {
   readonly common: readonly string[];
   /** One to three recorded runs, with the smallest first. */
   readonly examples: readonly Example[];
-  /** The outcome of shrinking, if it was attempted. */
+  /** The outcome of shrinking, if it was attempted. On real clusters, it describes the first recipe that matches. */
   readonly shrunk?: Shrunk;
 }
 
@@ -156,8 +159,8 @@ export interface HuntProgress {
 }
 
 export interface ActiveTask {
-  readonly kind: 'run' | 'shrink';
-  /** The seed and the main flags of a run, or the signature that is being shrunk. */
+  readonly kind: 'run' | 'shrink' | 'trial';
+  /** The seed and the main flags of a run, the signature that is being shrunk, or the recipe of a trial. */
   readonly text: string;
   readonly elapsedMs: number;
 }

@@ -3,6 +3,8 @@ import { redact } from '../../base/secrets.ts';
 import { toForm } from '../../checkers/signature.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import type { Workload } from '../clients/workload.ts';
+import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
+import type { TrialResult } from '../diagnosis/run-trial.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type { Round } from './draw-round.ts';
@@ -49,6 +51,8 @@ export interface RunOutcome {
   readonly run: ClassifiedRun;
   /** Set if the run was kept on disk. */
   readonly recorded?: Omit<Example, 'why'>;
+  /** The new failures of a run on a real cluster, each up to its first violation. */
+  readonly cuts?: readonly CutRun[];
 }
 
 export interface RoundOutcome {
@@ -83,14 +87,23 @@ export interface ShrinkTask {
   readonly timeLimitS: number;
 }
 
+export interface TrialTask {
+  readonly kind: 'trial';
+  readonly request: PlanRequest;
+  readonly recipe: Recipe;
+  readonly seed: number;
+  readonly store: string;
+}
+
 export interface Outcomes {
+  readonly trial: TrialResult;
   readonly run: RoundOutcome;
   readonly shrink: Shrunk;
   /** The resources that the worker could not remove. */
   readonly close: readonly string[];
 }
 
-export type Task = RunTask | ShrinkTask | { readonly kind: 'close' };
+export type Task = RunTask | ShrinkTask | TrialTask | { readonly kind: 'close' };
 
 /** A worker performs one task at a time, and responds to each with its outcome, or with null if it was aborted. */
 export type WorkerMessage = Task | { readonly kind: 'abort' };

@@ -10,6 +10,7 @@ import { drawRequest } from './draw-request.ts';
 import { limitToGuests } from './guest-space.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntProgress, type HuntResult } from './hunt-result.ts';
 import { countUseful } from './hunt-tally.ts';
+import { addRecipes } from './add-recipes.ts';
 import { conclude } from './hunt-verdict.ts';
 import { surveySystem } from './search-space.ts';
 import { makePlan } from '../plan/make-plan.ts';
@@ -44,6 +45,7 @@ export interface HuntOptions extends Pick<
 export interface HuntHost {
   /** The module of the worker processes. */
   readonly worker: URL;
+  readonly drawFailure: LoopOptions['drawFailure'];
   /** Renders `report.html`. */
   page(result: HuntResult): string;
   /** Is called when the search starts. The hunt ends early if the signal is aborted. */
@@ -106,6 +108,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     pool,
     stop,
     onRun,
+    drawFailure: host.drawFailure,
   });
   const snapshot = (finished = false): HuntResult => {
     const conclusion = conclude({
@@ -132,11 +135,16 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
       finished,
       interrupted: stop.aborted,
       ...conclusion,
+      ...addRecipes(groups, loop.diagnosis?.result, finished),
       knownNotSeen: [...known].filter(
         (signature) => !groups.some((group) => matchesSignature(signature, group.signature)),
       ),
       files,
-      notes: [...loop.notes, ...(isMostlyWasted && firstWasted !== undefined ? [firstWasted] : [])],
+      notes: [
+        ...loop.notes,
+        ...(loop.diagnosis?.notes ?? []),
+        ...(isMostlyWasted && firstWasted !== undefined ? [firstWasted] : []),
+      ],
     };
   };
   let saving = save(snapshot(), host);

@@ -1,5 +1,6 @@
 /** Combines the shards of a hunt into one result (`hermes merge`). */
 import { UserError } from '../../base/user-error.ts';
+import { mergeDiagnoses } from './add-recipes.ts';
 import type { HuntResult } from './hunt-result.ts';
 import { addTallies, EMPTY_TALLY } from './hunt-tally.ts';
 import { conclude } from './hunt-verdict.ts';
@@ -36,6 +37,7 @@ export function mergeHunts(
     ...problems,
   ];
   const conclusion = conclude(results.reduce(addTallies, EMPTY_TALLY));
+  const diagnoses = results.flatMap(({ diagnosis }) => diagnosis ?? []);
   const max = (field: 'budgetMs' | 'durationMs'): number =>
     Math.max(...results.map((each) => each[field]));
   return {
@@ -43,6 +45,7 @@ export function mergeHunts(
     ...conclusion,
     ...(conclusion.valid === true &&
       gaps.length > 0 && { valid: 'unknown', why: 'Not every shard has a result.' }),
+    ...(diagnoses.length > 0 && { diagnosis: mergeDiagnoses(diagnoses) }),
     budgetMs: max('budgetMs'),
     durationMs: max('durationMs'),
     finished: results.every(({ finished }) => finished),

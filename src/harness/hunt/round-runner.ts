@@ -49,7 +49,7 @@ export class RoundRunner {
   async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
     const { setup, directory } = runs[0] as RoundRun;
     if (!setup.isolatesRuns || setup.context.exact || options.fresh === true) {
-      if (!canRunInParallel(setup.context)) await this.#stopCluster();
+      if (!canRunInParallel(setup.context)) await this.stopCluster();
       this.wasShared = false;
       return [await runAlone(setup, { ...options, directory })];
     }
@@ -84,12 +84,12 @@ export class RoundRunner {
       const left = await Promise.all(removals);
       if (isExisting) this.left.push(...left.flat());
       await Promise.all(joined.map(({ system }) => system.stop()));
-      if (!isReusable) await this.#stopCluster();
+      if (!isReusable) await this.stopCluster();
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#stopCluster(), this.#checker?.close()]);
+    await Promise.all([this.stopCluster(), this.#checker?.close()]);
   }
 
   /** All histories are checked in one thread, because starting a thread costs more than most checks. */
@@ -98,7 +98,7 @@ export class RoundRunner {
       (this.#checker ??= new FileChecker(limits, { soon: false })).check(job),
     );
 
-  async #stopCluster(): Promise<void> {
+  async stopCluster(): Promise<void> {
     const cluster = this.#cluster;
     this.#cluster = undefined;
     this.left.push(...((await cluster?.stop()) ?? []));
@@ -106,7 +106,7 @@ export class RoundRunner {
 
   async #acquire(setup: TestSetup, options: RoundOptions): Promise<WarmCluster> {
     const plan = planRun(withGroups(setup, this.#cluster), options);
-    if ((await this.#cluster?.fits(setup, plan)) === false) await this.#stopCluster();
+    if ((await this.#cluster?.fits(setup, plan)) === false) await this.stopCluster();
     return (this.#cluster ??= await WarmCluster.start(setup, plan, options.store, options.abort));
   }
 }

@@ -1,7 +1,10 @@
 /** Performs one round of a hunt in a worker process, and keeps on disk only the runs that are needed as examples. */
 import { rm } from 'node:fs/promises';
+import { given } from '../../base/given.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import { getSignature } from '../../checkers/signature.ts';
+import { cutRun } from '../diagnosis/cut-run.ts';
+import type { CutRun } from '../diagnosis/recipe.ts';
 import { keepSnapshot } from '../exact/exact-record.ts';
 import {
   classifyRun,
@@ -121,7 +124,7 @@ async function record(
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
     const delaysMs: number[] = [];
     let injected: readonly FaultResult[] = [];
-    for (const result of finished) {
+    for (const [i, result] of finished.entries()) {
       if (result instanceof Error) {
         outcomes.push(toWasted(result));
         continue;
@@ -132,9 +135,9 @@ async function record(
         classifyRun({ ...result, faults, leaderChanges }, task),
         outcomes.map((each) => each.run),
       );
-      outcomes.push(
-        isNeeded(run, task) ? { run, recorded: await keep(result, task, worker) } : { run },
-      );
+      const cuts = cutNewFailures(result, run, (runs[i] as RoundRun).setup, task);
+      const recorded = isNeeded(run, task) ? await keep(result, task, worker) : undefined;
+      outcomes.push({ run, cuts, ...given({ recorded }) });
       rounds.left.push(...left);
       injected = faults.filter(({ startMs }) => startMs !== null);
       // Without faults, the clients saturate the machine on purpose.
@@ -157,6 +160,22 @@ async function record(
       if (outcomes[i]?.recorded === undefined)
         await rm(directory.dir, { recursive: true, force: true });
   }
+}
+
+/** Simulated and exact runs repeat exactly, so they are shrunk instead of being diagnosed. */
+function cutNewFailures(
+  { plan, history, results }: FuzzResult,
+  run: ClassifiedRun,
+  { context }: TestSetup,
+  { knobs, settings: { logPatterns } }: RunTask,
+): CutRun[] {
+  if (run.class !== 'failed' || plan.sim !== undefined || plan.exact !== undefined) return [];
+  const isNew = (signature: string): boolean =>
+    run.failures.some((failure) => failure.status === 'new' && failure.signature === signature);
+  const { target } = context.subject;
+  return cutRun({ plan, history, anomalies: results.anomalies, target, knobs, logPatterns })
+    .map((cut) => ({ ...cut, signatures: cut.signatures.filter(isNew) }))
+    .filter(({ signatures }) => signatures.length > 0);
 }
 
 async function keep(

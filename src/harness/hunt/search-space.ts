@@ -18,6 +18,7 @@ import type { TestSetup } from '../plan/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../plan/user-modules.ts';
 import { canCheck } from '../runner/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
+import { selectKnobs } from './knobs.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../plan/plan-suite.ts';
 import { given } from '../../base/given.ts';
@@ -252,28 +253,4 @@ function explainUnchecked(
   if (promises !== undefined && !canCheck(workload, promises))
     return `it cannot check ${promises.join(', ')}${expect === undefined ? ` (mode ${mode?.name})` : ''}`;
   return mode?.workloadCaveats?.[workload.name];
-}
-
-/** Leaves out the knobs that the user has set. */
-function selectKnobs(
-  { args = [], options = [] }: PlanRequest,
-  { subject, build }: PlanContext,
-): SearchSpace['knobs'] {
-  // A setting may be one argument (`--name=value`) or two (`--name`, `value` or `-c`, `name=value`).
-  const namesIn = (words: readonly string[]): string[] =>
-    words.flatMap((word) => /^(?:--[^=]+|[^=]+(?==))/.exec(word) ?? []);
-  const fixed = new Set([
-    ...namesIn(args),
-    ...options.flatMap((text) => text.split(',')).map((text) => text.split('=')[0]),
-  ]);
-  const knobs: SearchSpace['knobs'] = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
-  return Object.fromEntries(
-    Object.entries(knobs).filter(
-      ([, values]) =>
-        values.length > 0 &&
-        !values.some((value) =>
-          namesIn(value.args ?? value.options ?? []).some((name) => fixed.has(name)),
-        ),
-    ),
-  );
 }

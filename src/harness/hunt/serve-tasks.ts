@@ -1,13 +1,11 @@
 /** The main loop of a hunt's worker process. */
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
+import { runTrial, type TrialResult } from '../diagnosis/run-trial.ts';
 import type { Shrunk } from './hunt-result.ts';
 import { RoundRunner } from './round-runner.ts';
-import type { FuzzResult } from '../runner/fuzz-run.ts';
-import { createRunIn } from '../../history/store.ts';
-import { makeDirectory } from '../../history/make-directory.ts';
-import type { HuntTools, ShrinkTask, Task, WorkerMessage } from './hunt-task.ts';
+import type { HuntTools, ShrinkTask, Task, TrialTask, WorkerMessage } from './hunt-task.ts';
 import { performRound, prepare, type WorkerState } from './run-task.ts';
 
 /** Performs the tasks that the parent process sends. The process cleans up and exits when its parent does. */
@@ -36,6 +34,8 @@ function perform(task: Task, worker: WorkerState, signal: AbortSignal): Promise<
   switch (task.kind) {
     case 'run':
       return performRound(task, worker, signal);
+    case 'trial':
+      return performTrial(task, worker, signal);
     case 'shrink':
       return performShrink(task, worker, signal);
     case 'close':
@@ -43,10 +43,20 @@ function perform(task: Task, worker: WorkerState, signal: AbortSignal): Promise<
   }
 }
 
+async function performTrial(
+  { request, recipe, seed, store }: TrialTask,
+  { rounds }: WorkerState,
+  stop: AbortSignal,
+): Promise<TrialResult> {
+  // The trial starts its own cluster, and an idle one would load the machine.
+  await rounds.stopCluster();
+  return runTrial(await prepare(request), recipe, seed, store, stop);
+}
+
 /** Stopping the task keeps the smallest plan so far. */
 async function performShrink(
   task: ShrinkTask,
-  { rounds, tools }: WorkerState,
+  { tools }: WorkerState,
   stopped: AbortSignal,
 ): Promise<Shrunk> {
   const { shrinkRun } = await import('../shrink/shrink-run.ts');
@@ -57,17 +67,6 @@ async function performShrink(
       store: task.dir,
       system: task.request.system,
       setup: await prepare(task.request),
-      async perform(setup, seed, options) {
-        makeDirectory(options.store);
-        const directory = await createRunIn(options.store, { seed, startedAt: new Date() });
-        const [result] = await rounds.run([{ setup, directory }], {
-          ...options,
-          seed,
-          store: dirname(task.dir),
-        });
-        if (result instanceof Error) throw result;
-        return result as FuzzResult;
-      },
       tries: 2,
       jobs: 1,
       tools,

@@ -1,70 +1,104 @@
-/** Searches for the smallest failing plan on real clusters, within a time limit. */
+/** Searches real clusters for a recipe, and then for the smallest failing plan, within a time limit. */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { getSignature } from '../../checkers/signature.ts';
+import { given } from '../../base/given.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { getSymptom } from '../diagnosis/symptom.ts';
+import type { Plan } from '../plan/plan.ts';
 import { restoreSetup } from '../runner/restore-setup.ts';
-import { canRunInParallel, shrinkInParallel } from './shrink-parallel.ts';
+import { diagnoseRun } from './diagnose-run.ts';
+import { canRunInParallel, type Failure, shrinkInParallel } from './shrink-parallel.ts';
+import type { ExplicitPlan } from './shrink-plan.ts';
 import { RealTrial } from './shrink-real.ts';
 import { type Found, reportProgress, type Search } from './shrink-search.ts';
 
 /** The time at the end of the limit that is reserved for removing the clusters: a fraction of it, up to a maximum. */
 const CLEANUP_SHARE = 0.2;
 const MAX_CLEANUP_MS = 15_000;
-/** The search gets this fraction of the remaining time. The rest measures the failure rate of the smallest plan. */
+/** The search for the smallest plan gets this fraction of its time. The rest measures the plan's failure rate. */
 const SEARCH_SHARE = 0.85;
+/** Fixed operations rarely meet a fault at the same moment again, so their reduction gets only this share of the limit. */
+const FAULTY_SHARE = 0.2;
+const MAX_DEFAULT_JOBS = 8;
 
-export async function searchReal(
-  { request, recorded, output, attempts }: Search,
-  anomaly: string,
-): Promise<Found> {
-  const {
-    interrupt,
-    abort,
-    tries,
-    jobs = recorded.plan.exact
-      ? availableParallelism()
-      : Math.min(4, Math.max(2, availableParallelism())),
-  } = request;
+export async function searchReal(search: Search, anomalyType: string): Promise<Found> {
+  const { request, recorded, output } = search;
+  const { interrupt, abort, tries, reducesOperations = true } = request;
   const limitMs = request.timeLimitS * 1000;
-  const usableMs = limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);
-  const [searchEnd, end] = [deadline(usableMs * SEARCH_SHARE), deadline(usableMs)];
-  const isParallel = canRunInParallel(recorded.plan);
-  if (!isParallel && (request.jobs ?? 1) > 1)
-    request.note('  --jobs is ignored, because all candidates use the same nodes or hosts');
-  const assertion = ['assertion', 'failed-command'].includes(anomaly)
-    ? recorded.anomalies.find(({ type }) => type === anomaly)
-    : undefined;
-  const trial = new RealTrial(anomaly, {
-    setup: request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes)),
-    // Different assertions are different failures, although their anomalies have one type.
-    signature: request.signature ?? (assertion && getSignature(assertion)),
-    perform: request.perform,
+  const endMs = performance.now() + limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);
+  const getRemainingMs = (): number => endMs - performance.now();
+  const stopAfter = (ms: number): AbortSignal => AbortSignal.any([interrupt, abort, deadline(ms)]);
+  const setup = request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes));
+  const jobs = chooseJobs(search);
+  const stop = stopAfter(getRemainingMs());
+  const { diagnosis, example } = canDiagnose(recorded.plan)
+    ? await diagnoseRun(search, setup, { width: jobs, stop, getRemainingMs })
+    : {};
+  const anomaly =
+    example?.anomaly ?? (recorded.anomalies.find(({ type }) => type === anomalyType) as Anomaly);
+  const isFaulty = example !== undefined && example.plan.faults.length > 0;
+  const availableMs = Math.min(getRemainingMs(), isFaulty ? FAULTY_SHARE * limitMs : Infinity);
+  const stageMs = reducesOperations ? availableMs : 0;
+  const trial = new RealTrial(getSymptom(anomaly), {
+    setup,
+    signature: request.signature,
     drawFailure: request.tools.drawFailure,
     store: join(output.dir, 'tries'),
     tries,
-    jobs: isParallel ? jobs : 1,
-    stopSearch: AbortSignal.any([interrupt, abort, searchEnd]),
-    stopMeasuring: AbortSignal.any([interrupt, abort, end]),
+    jobs,
+    stopSearch: stopAfter(stageMs * SEARCH_SHARE),
+    stopMeasuring: stopAfter(stageMs),
   });
-  const start = await trial.reproduce(recorded);
-  if (start === undefined) return { anomaly, trial, best: undefined, timedOut: searchEnd.aborted };
+  const searchEnd = deadline(availableMs * SEARCH_SHARE);
+  const start = example ? trial.adopt(example) : await trial.reproduce(recorded);
+  const best = start && reducesOperations ? await reducePlan(search, trial, start) : start?.plan;
+  return {
+    anomaly: anomaly.type,
+    trial,
+    best,
+    timedOut: searchEnd.aborted,
+    ...given({ diagnosis }),
+  };
+}
+
+/** An exact run repeats anyway, fixed operations would not vary with the seed, and an upgrade cannot be repeated. */
+function canDiagnose({ exact, operations, upgrade }: Plan): boolean {
+  return (exact ?? operations ?? upgrade) === undefined;
+}
+
+/** A guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
+function chooseJobs({ request: { jobs, note }, recorded: { plan } }: Search): number {
+  const cores = availableParallelism();
+  if (canRunInParallel(plan))
+    return jobs ?? (plan.exact ? cores : Math.min(MAX_DEFAULT_JOBS, 2 * cores));
+  if ((jobs ?? 1) > 1)
+    note('  --jobs is ignored, because all candidates use the same nodes or hosts');
+  return 1;
+}
+
+function reducePlan(
+  { request, attempts }: Search,
+  trial: RealTrial,
+  start: Failure,
+): Promise<ExplicitPlan> {
   const report = reportProgress(request, trial);
+  const earlierErrors = attempts.failed.length;
   let smallest = start.plan;
   report(smallest, true);
-  const best = await shrinkInParallel(start, async (candidates) => {
+  return shrinkInParallel(start, async (candidates) => {
     // After an error, the smallest plan so far is kept.
-    if (attempts.failed.length > 0) return undefined;
+    if (attempts.failed.length > earlierErrors) return undefined;
     const before = trial.tries;
     const failure = await attempts.try('shrinking further', () => trial.race(candidates));
     smallest = failure?.plan ?? smallest;
     if (trial.tries > before) report(smallest, failure !== undefined);
     return failure;
   });
-  return { anomaly, trial, best, timedOut: searchEnd.aborted };
 }
 
 /** Returns a signal that is aborted after `ms`. A longer delay would overflow the timer, which then fires at once. */
 function deadline(ms: number): AbortSignal {
+  if (ms <= 0) return AbortSignal.abort();
   const controller = new AbortController();
   setTimeout(() => controller.abort(), Math.min(ms, 2 ** 31 - 1)).unref();
   return controller.signal;

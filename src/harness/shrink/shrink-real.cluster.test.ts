@@ -12,7 +12,7 @@ const store = testDirectory();
 const state = join(store, 'state');
 process.env['HERMES_STATE'] = state;
 
-test('an interrupt aborts the candidates, removes their clusters and keeps the smallest plan', async () => {
+test('an interrupt aborts the candidates, removes their clusters and keeps the recipe', async () => {
   const system = fileURLToPath(new URL('../../../examples/counter/target.ts', import.meta.url));
   const { dir } = await fuzz({
     system,
@@ -25,7 +25,7 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the s
     store,
   });
   const interrupt = new AbortController();
-  const { before, after, diagram, files, notes } = await shrinkRun({
+  const { diagnosis, diagram, files, notes } = await shrinkRun({
     run: dir,
     store,
     system: undefined,
@@ -33,12 +33,14 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the s
     jobs: 2,
     timeLimitS: 100,
     tools: HARNESS_TOOLS,
-    // The first line reports the run that ends at the first anomaly, and the next candidates start right after it.
-    note: () => void setTimeout(() => interrupt.abort(), 200),
+    // The next trials have already started when the recipe is reported.
+    note: (line) => line.includes('recipe 1') && interrupt.abort(),
     interrupt: interrupt.signal,
     abort: new AbortController().signal,
   });
-  expect(after.operations).toBeLessThan(before.operations);
+  expect(diagnosis?.recipes).toMatchObject([{ title: 'rmw, without faults', confirmed: false }]);
+  expect(existsSync(join(dir, 'recipe-1/recipe.json'))).toBe(true);
+  expect(existsSync(join(dir, '.trials'))).toBe(false);
   expect(diagram).toContain('✘');
   expect(readFileSync(files['report'] ?? '', 'utf8')).toContain('● started');
   expect(notes).toEqual([]);

@@ -1,12 +1,12 @@
 /**
- * Shrinks plans on real clusters, where a failing plan does not fail every time. The failure rate of earlier plans
- * determines how many runs a smaller plan gets before it counts as passing.
+ * Runs the candidates of the shrinker on real clusters, where a failing plan does not fail every time.
  */
 import { rm } from 'node:fs/promises';
 import { mapConcurrently } from '../../base/in-order.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
-import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import { getSymptom, isInternal } from '../diagnosis/symptom.ts';
 import { keepSnapshot } from '../exact/exact-record.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
@@ -14,19 +14,22 @@ import type { BestEffort } from '../runner/best-effort.ts';
 import { type FuzzResult, fuzzRun } from '../runner/fuzz-run.ts';
 import { copyRun } from './copy-run.ts';
 import { type Failure, followEvidence } from './shrink-parallel.ts';
-import { type ExplicitPlan, makeExplicit, withoutIdleStart } from './shrink-plan.ts';
+import {
+  type ExplicitPlan,
+  makeExplicit,
+  withoutIdleStart,
+  withRecordedFaults,
+} from './shrink-plan.ts';
 import type { DrawFailure, Presentation, Trial } from './shrink-trial.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
-  /** Performs a run. The default starts a new cluster for each. */
-  readonly perform?: typeof fuzzRun | undefined;
   readonly drawFailure: DrawFailure;
   /** If set, only an anomaly with this signature counts as the same failure. */
   readonly signature?: string | undefined;
   /** The directory in which the candidates' runs are recorded. */
   readonly store: string;
-  /** The number of runs before a plan counts as passing, while its failure rate is still unknown. */
+  /** The number of runs before a plan counts as passing. */
   readonly tries: number;
   /** The number of clusters that run at the same time. */
   readonly jobs: number;
@@ -35,8 +38,8 @@ export interface RealTrialOptions {
   readonly stopMeasuring: AbortSignal;
 }
 
-/** The accepted probability of treating a plan as passing although it fails as often as the earlier plans did. */
-const MISS_PROBABILITY = 0.1;
+type FailedRun = Omit<FuzzResult, 'verdict'>;
+
 /** The total number of runs that measure the failure rate of the smallest plan. */
 const MEASURED_RUNS = 10;
 const MEASURED_EXACT_RUNS = 2;
@@ -48,18 +51,15 @@ const FIRST_PLAN_FACTOR = 3;
 export class RealTrial implements Trial {
   /** The number of runs that finished. Aborted runs do not count. */
   tries = 0;
-  readonly #anomaly: string;
+  readonly #symptom: string;
   readonly #options: RealTrialOptions;
   /** The plans that passed all their runs. */
   readonly #passing = new Set<string>();
   /** The last failed run, with the number of runs that its plan took to fail. */
-  #failed: { readonly result: FuzzResult; readonly tries: number } | undefined;
-  /** The failure and run counts, summed over all plans that failed. */
-  #failures = 0;
-  #runs = 0;
+  #failed: { readonly result: FailedRun; readonly tries: number } | undefined;
 
-  constructor(anomaly: string, options: RealTrialOptions) {
-    this.#anomaly = anomaly;
+  constructor(symptom: string, options: RealTrialOptions) {
+    this.#symptom = symptom;
     this.#options = options;
   }
 
@@ -82,6 +82,15 @@ export class RealTrial implements Trial {
     return fresh && this.race([makeExplicit(plan, fresh.result.history.events)]);
   }
 
+  /** Starts from a run that has just failed. Its faults keep the times at which they occurred. */
+  adopt(result: FailedRun): Failure {
+    const { history, results } = result;
+    this.#failed = { result, tries: 1 };
+    const plan = withRecordedFaults({ ...result.plan, adaptive: true }, history.nemesis);
+    const { events } = history;
+    return { plan: makeExplicit(plan, events), events, anomalies: this.#select(results.anomalies) };
+  }
+
   /** Returns the first failure of any candidate, or undefined if they all pass or the search was stopped. */
   async race(candidates: readonly ExplicitPlan[], tries?: number): Promise<Failure | undefined> {
     const plans = new Map(
@@ -89,7 +98,7 @@ export class RealTrial implements Trial {
         // Clients cannot observe an anomaly without any operations.
         .filter(
           ({ operations, suite }) =>
-            operations.length > 0 || suite !== undefined || INTERNAL_ANOMALIES.has(this.#anomaly),
+            operations.length > 0 || suite !== undefined || isInternal(this.#symptom),
         )
         .map((plan) => [JSON.stringify(plan), plan] as const)
         .filter(([text]) => !this.#passing.has(text)),
@@ -99,15 +108,13 @@ export class RealTrial implements Trial {
         ? this.#options.tries * FIRST_PLAN_FACTOR
         : this.#options.setup.context.exact
           ? 1
-          : requiredTries(this.#failures, this.#runs, this.#options.tries);
+          : this.#options.tries;
     const failed = await this.#firstFailure([...plans.values()], tries ?? maxTries);
     if (failed === undefined) {
       if (tries === undefined) for (const text of plans.keys()) this.#passing.add(text);
       return undefined;
     }
     this.#failed = failed;
-    this.#failures++;
-    this.#runs += failed.tries;
     const { plan, history, results } = failed.result;
     return {
       plan: plan as ExplicitPlan,
@@ -140,7 +147,9 @@ export class RealTrial implements Trial {
   }
 
   #select(anomalies: readonly Anomaly[]): readonly Anomaly[] {
-    return selectBySignature(anomalies, this.#options.signature);
+    return selectBySignature(anomalies, this.#options.signature).filter(
+      (each) => getSymptom(each) === this.#symptom,
+    );
   }
 
   /** Runs each plan up to `maxTries` times, in rounds, and aborts the other runs as soon as one fails. */
@@ -178,9 +187,7 @@ export class RealTrial implements Trial {
       if (signal.aborted) return;
       const result = await runCandidate(plan, this.#options, signal);
       this.tries++;
-      const failed =
-        failsAlike(result.verdict, this.#anomaly) &&
-        this.#select(result.results.anomalies).length > 0;
+      const failed = this.#select(result.results.anomalies).length > 0;
       onResult(result, failed);
       if (!failed) await rm(result.directory.dir, { recursive: true, force: true });
     };
@@ -195,7 +202,7 @@ export class RealTrial implements Trial {
 /** Runs a plan once, unless `stop` aborts it. */
 function runCandidate(
   plan: Plan,
-  { setup, store, perform = fuzzRun }: RealTrialOptions,
+  { setup, store }: RealTrialOptions,
   stop: AbortSignal,
 ): Promise<FuzzResult> {
   const options = {
@@ -211,33 +218,5 @@ function runCandidate(
     interrupt: new AbortController().signal,
     abort: stop,
   } as const;
-  return perform(setup, plan.seed, options, {});
-}
-
-/** Returns how many runs make it unlikely to miss a plan that fails at the rate `failures / runs`, up to a limit. */
-export function requiredTries(failures: number, runs: number, defaultTries: number): number {
-  const rate = (failures + 1) / (runs + 2);
-  return Math.min(
-    Math.ceil(Math.log(MISS_PROBABILITY) / Math.log(1 - rate)),
-    defaultTries * FIRST_PLAN_FACTOR,
-  );
-}
-
-/** The anomalies that clients do not observe. Each type counts as a distinct failure. */
-const INTERNAL_ANOMALIES: ReadonlySet<string> = new Set([
-  'crash',
-  'panic',
-  'stuck',
-  'invariant',
-  'log-pattern',
-]);
-
-/**
- * Whether the verdict shows the same failure. All client-visible anomalies count as one, because timing decides which
- * of them appears.
- */
-export function failsAlike(verdict: Verdict, anomaly: string): boolean {
-  if (verdict.valid !== false) return false;
-  const kind = (type: string): string => (INTERNAL_ANOMALIES.has(type) ? type : 'seen');
-  return verdict.anomalies.some(({ type }) => kind(type) === kind(anomaly));
+  return fuzzRun(setup, plan.seed, options, {});
 }

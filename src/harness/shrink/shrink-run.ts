@@ -1,10 +1,11 @@
 /**
  * Implements `hermes shrink RUN`: finds the smallest plan that fails as the run did, measures how often it fails, and
  * draws a sequence diagram. A simulated plan fails every time, so it is shrunk to a minimum and then step by step. A
- * real plan fails only sometimes, so each candidate runs several times.
+ * real plan fails only sometimes, so it is first reduced to a recipe, and each candidate runs several times.
  */
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
@@ -31,14 +32,16 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  const { events, nemesis } = (await readHistory(directory.history)).history;
+  const { history } = await readHistory(directory.history);
+  const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
   const first = makeExplicit(plan, events);
   const output = runDirectory(join(directory.dir, 'shrunk'));
   await rm(output.dir, { recursive: true, force: true });
   makeDirectory(output.dir);
   const attempts = new BestEffort();
-  const search = { request, recorded: { plan, events, anomalies }, first, output, attempts };
+  const run = { dir: directory.dir, plan: stored, history };
+  const search = { request, run, recorded: { plan, events, anomalies }, first, output, attempts };
   try {
     const found = await (plan.sim === undefined
       ? searchReal(search, anomalyType)
@@ -53,15 +56,17 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
 /** Writes the smallest plan and its diagram. */
 async function finish(
   { request, first, output, attempts }: Search,
-  { anomaly, trial, best, timedOut }: Found,
+  { anomaly, trial, best, timedOut, diagnosis }: Found,
 ): Promise<Omit<ShrinkResult, 'run'>> {
+  const tries = trial.tries + (diagnosis?.trials ?? 0);
   if (best === undefined) {
     await rm(output.dir, { recursive: true, force: true });
     request.interrupt.throwIfAborted();
+    for (const note of attempts.failed) request.note(`warning: ${note}`);
     throw new UserError(
-      trial.tries === 0
+      tries === 0
         ? `no replay of ${dirname(output.dir)} finished within the time limit.`
-        : `the plan of ${dirname(output.dir)} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
+        : `the plan of ${dirname(output.dir)} did not reproduce "${anomaly}" in ${tries} tries.`,
       timedOut ? 'The time ran out; raise --for.' : 'Allow more runs, for example with --tries 20.',
     );
   }
@@ -75,7 +80,8 @@ async function finish(
     anomaly,
     before: sizeOf(first),
     after: sizeOf(best),
-    tries: trial.tries,
+    tries: trial.tries + (diagnosis?.trials ?? 0),
+    ...given({ diagnosis }),
     ...(presentation ?? NO_DIAGRAM),
     notes: [
       ...attempts.failed,

@@ -1,13 +1,13 @@
 /** Defines what the searches of `hermes shrink` in the simulator and on real clusters have in common. */
-import type { HistoryEvent } from '../../history/event.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import type { BestEffort } from '../runner/best-effort.ts';
 import type { StopSignals } from '../runner/stop-signals.ts';
 import type { Failure } from './shrink-parallel.ts';
 import { describeSize, type ExplicitPlan, sizeOf } from './shrink-plan.ts';
-import type { RealTrialOptions } from './shrink-real.ts';
 import type { DrawFailure, Trial } from './shrink-trial.ts';
 
 /** The parts of shrinking that need the simulator or the reports, which the harness does not import. */
@@ -20,7 +20,7 @@ export interface ShrinkTools {
   readonly drawFailure: DrawFailure;
 }
 
-export interface ShrinkRequest extends StopSignals, Pick<RealTrialOptions, 'perform'> {
+export interface ShrinkRequest extends StopSignals {
   /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
@@ -32,6 +32,8 @@ export interface ShrinkRequest extends StopSignals, Pick<RealTrialOptions, 'perf
   /** On real clusters, the number of candidates that run at the same time. The default depends on the processor count. */
   readonly jobs?: number | undefined;
   readonly timeLimitS: number;
+  /** If false, the search on a real cluster ends with the recipe. */
+  readonly reducesOperations?: boolean;
   /** The signature of the anomaly to preserve, if the run has several. */
   readonly signature?: string;
   /** The setup that the run used. By default, it is restored from the plan, which lacks secrets. */
@@ -45,6 +47,7 @@ export interface ShrinkRequest extends StopSignals, Pick<RealTrialOptions, 'perf
 export interface Search {
   readonly request: ShrinkRequest;
   readonly recorded: Failure<Plan>;
+  readonly run: { readonly dir: string; readonly plan: Plan; readonly history: History };
   readonly first: ExplicitPlan;
   readonly output: RunDirectory;
   readonly attempts: BestEffort;
@@ -57,6 +60,7 @@ export interface Found {
   readonly best: ExplicitPlan | undefined;
   /** Whether the time limit ended the search. */
   readonly timedOut: boolean;
+  readonly diagnosis?: DiagnosisResult;
 }
 
 /** Prefers a client-visible anomaly to a violated invariant. */

@@ -2,6 +2,7 @@
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { BestEffort } from '../runner/best-effort.ts';
 import type { ExplicitPlan, PlanSize } from './shrink-plan.ts';
 
@@ -21,6 +22,8 @@ export interface ShrinkResult {
   readonly diagram: string;
   /** For a simulated run, a playground link that replays the steps. */
   readonly page?: string;
+  /** On a real cluster, the recipes that repeat the failure. */
+  readonly diagnosis?: DiagnosisResult;
   /** Secondary problems, such as files that could not be written. */
   readonly notes: readonly string[];
 }

@@ -1,7 +1,12 @@
 /** Describes a group of failed runs. */
 import { shellQuote } from '../../base/shell-quote.ts';
-import { count, plural } from '../../base/format.ts';
-import type { FailureGroup, GroupStatus, Shrunk } from '../../harness/hunt/hunt-result.ts';
+import { count, joinList, plural } from '../../base/format.ts';
+import type {
+  FailureGroup,
+  GroupStatus,
+  HuntResult,
+  Shrunk,
+} from '../../harness/hunt/hunt-result.ts';
 import { describeSize } from '../../harness/shrink/shrink-plan.ts';
 import { type Line, withText } from '../text.ts';
 import { formatElapsed } from './elapsed.ts';
@@ -37,18 +42,36 @@ export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
   },
 };
 
-/** Formats how often and how early a failure occurred, such as `22 runs, first after 49 s`. */
-export function describeOccurrence(group: FailureGroup): string {
-  return `${plural(group.count, 'run')}, first after ${formatElapsed(group.firstMs)}`;
+/** Formats how often and how early a failure occurred, such as `22 runs, first after 49 s; see recipe 1`. */
+export function describeOccurrence(
+  group: FailureGroup,
+  result: Pick<HuntResult, 'diagnosis'>,
+): string {
+  const numbers = listRecipes(group, result).map(String);
+  const recipes =
+    numbers.length === 0 ? '' : `; see recipe${numbers.length > 1 ? 's' : ''} ${joinList(numbers)}`;
+  return `${plural(group.count, 'run')}, first after ${formatElapsed(group.firstMs)}${recipes}`;
+}
+
+/** Returns the numbers of the recipes that match runs of the group. */
+export function listRecipes(
+  { status, signature }: FailureGroup,
+  { diagnosis }: Pick<HuntResult, 'diagnosis'>,
+): number[] {
+  return (diagnosis?.recipes ?? []).flatMap(({ signatures }, i) =>
+    status === 'new' && signatures.includes(signature) ? i + 1 : [],
+  );
 }
 
 /** Returns a group's facts, without its commands and files, which each format presents differently. */
-export function groupLines(group: FailureGroup): Line[] {
-  const { examples, caveat, common, shrunk } = group;
+export function groupLines(group: FailureGroup, result: Pick<HuntResult, 'diagnosis'>): Line[] {
+  const { examples, caveat, common } = group;
+  // With a diagnosis, `shrunk` only repeats a recipe.
+  const shrunk = result.diagnosis === undefined ? group.shrunk : undefined;
   const [example] = examples;
   const isShrunk = shrunk !== undefined && 'dir' in shrunk;
   return withText([
-    ['occurred in', describeOccurrence(group)],
+    ['occurred in', describeOccurrence(group, result)],
     ['example', example?.why],
     ['new cluster', describeRepetition(group)],
     ['caveat', caveat],

@@ -3,8 +3,9 @@ import type { FailureGroup, HuntResult } from '../../harness/hunt/hunt-result.ts
 import { junitSuite, type TestOutcome } from '../junit.ts';
 import type { Line } from '../text.ts';
 import { coverageLines } from './coverage-lines.ts';
-import { commandLines, groupLines, STATUSES } from './group-lines.ts';
+import { commandLines, groupLines, listRecipes, STATUSES } from './group-lines.ts';
 import { huntCommand, huntHeadline } from './hunt-summary.ts';
+import { recipeLines } from './recipe-lines.ts';
 
 const ELEMENTS = {
   new: 'failure',
@@ -21,21 +22,25 @@ export function huntJunitXml(result: HuntResult): string {
       classname,
       name: group.signature,
       durationMs: 0,
-      outcome: groupOutcome(group),
+      outcome: groupOutcome(group, result),
     })),
     { classname, name: 'hunt', durationMs: result.durationMs, outcome: huntOutcome(result) },
   ]);
 }
 
-function groupOutcome(group: FailureGroup): TestOutcome {
+function groupOutcome(group: FailureGroup, result: HuntResult): TestOutcome {
   const { status, examples, signature } = group;
+  const recipes = listRecipes(group, result).flatMap(
+    (number) => result.diagnosis?.recipes[number - 1] ?? [],
+  );
   return {
     element: ELEMENTS[status],
     type: status,
     message: examples[0]?.why ?? signature,
     text: format([
       [status, STATUSES[status].meaning],
-      ...groupLines(group),
+      ...groupLines(group, result),
+      ...recipes.flatMap((recipe): Line[] => [['recipe', recipe.title], ...recipeLines(recipe)]),
       ...commandLines(group),
     ]),
   };

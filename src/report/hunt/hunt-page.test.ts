@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { huntPage } from './hunt-page.ts';
-import { group, hunt, manyGroups, RUN_ID, SHRUNK, unsafeHunt } from './hunt.case.ts';
+import { DIAGNOSIS, group, hunt, manyGroups, RUN_ID, SHRUNK, unsafeHunt } from './hunt.case.ts';
 
 function links(result: HuntResult): (string | undefined)[] {
   return [...huntPage(result).matchAll(/href="(.*?)"/g)].map(([, href]) => href);
@@ -18,6 +18,14 @@ test('links to the files of its runs with relative paths', () => {
   ]);
   expect(links(hunt({ groups, runtime: 'sim' }))).toEqual([...common, `${shrunk}/diagram.svg`]);
   expect(links(hunt({ groups, files: {} }))).toEqual([]);
+});
+
+test('leads with the recipes', () => {
+  const result = hunt({ groups: [group({ shrunk: SHRUNK })], diagnosis: DIAGNOSIS });
+  expect(links(result)).toEqual(['hunt.json', './recipe-1/report.html', `./${RUN_ID}/report.html`]);
+  expect(huntPage(result)).toMatch(
+    /1 recipe matches 9 of 11 failures[^]*7 of 9 runs[^]*unexplained[^]*id="failure-1"/,
+  );
 });
 
 test('has an overview that links to every group', () => {

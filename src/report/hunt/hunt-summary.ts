@@ -11,11 +11,13 @@ export function huntHeadline(result: HuntResult): string {
   const { groups } = result;
   const runs = plural(totalRuns(result), 'run');
   if (groups.length === 0) return `no failures in ${runs}`;
+  // A diagnosis counts failed runs as failures, so the groups then need another name.
+  const noun = result.diagnosis === undefined ? 'failure' : 'signature';
   const statuses = [...Map.groupBy(groups, ({ status }) => status)];
   const counts = statuses.map(([status, { length }]) => `${count(length)} ${status}`);
   return statuses.length === 1
-    ? `${counts[0]} ${groups.length === 1 ? 'failure' : 'failures'} in ${runs}`
-    : `${count(groups.length)} distinct failures (${counts.join(', ')}) in ${runs}`;
+    ? `${counts[0]} ${noun}${groups.length === 1 ? '' : 's'} in ${runs}`
+    : `${count(groups.length)} distinct ${noun}s (${counts.join(', ')}) in ${runs}`;
 }
 
 function totalRuns({ runs }: HuntResult): number {

@@ -2,9 +2,46 @@ import { expect, test } from 'vitest';
 import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { formatElapsed } from './elapsed.ts';
 import { formatHunt } from './hunt-text.ts';
-import { group, hunt, HUNT_ID, manyGroups, RUN_ID, SHRUNK, unsafeHunt } from './hunt.case.ts';
+import {
+  DIAGNOSIS,
+  group,
+  hunt,
+  HUNT_ID,
+  manyGroups,
+  RUN_ID,
+  SHRUNK,
+  unsafeHunt,
+} from './hunt.case.ts';
 
 const format = (result: HuntResult, verbose = false): string => formatHunt(result, { verbose });
+
+test('leads with the recipes, and lists the signatures that they match briefly', () => {
+  const dir = `histories/${HUNT_ID}`;
+  expect(format(hunt({ groups: [group({ shrunk: SHRUNK })], diagnosis: DIAGNOSIS }))).toContain(`\
+✘ invalid   1 new signature in 96 runs
+
+1 recipe matches 9 of 11 failures
+
+1 kill:one, then power:one on the same node
+  shows        lost-event: the first change
+  faults       kill:one for 90 ms
+               power:one for 120 ms
+  workload     watch, 6 clients on 3 nodes
+  fails        7 of 9 runs, in about 12 s
+  control      0 of 6 without power:one: needed
+               3 of 6 without kill:one: not established
+  repeat       hermes replay ${dir}/recipe-1
+  bug report   hermes report ${dir}/recipe-1 \\
+                 --markdown
+
+  unexplained  crash (2 runs), after 1 fault (pause:one); the time ran out
+               hermes shrink \\
+                 ${dir}/${RUN_ID}
+
+✘ new          lost-event: the first change
+               22 runs, first after 49 s; see recipe 1
+`);
+});
 
 test('shows a failure with its smallest run, its commands and the coverage', () => {
   const run = `histories/${HUNT_ID}/${RUN_ID}`;

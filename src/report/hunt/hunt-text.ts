@@ -1,14 +1,21 @@
 /** Formats the final summary of a hunt for the terminal. */
-import { printable } from '../../base/printable.ts';
 import { truncate } from '../../base/truncate.ts';
 import { wrap } from '../../base/wrap.ts';
 import { type FailureGroup, HUNT_FILES, type HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { formatDirectory } from '../run-text.ts';
-import { COLUMNS, labelled, labelRows, type Line, painter, wantsColor, withText } from '../text.ts';
+import { COLUMNS, labelRows, type Line, painter, wantsColor, withText } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
-import { commandLines, describeOccurrence, groupLines, STATUSES } from './group-lines.ts';
+import { formatDiagnosis } from './diagnosis-text.ts';
+import {
+  commandLines,
+  describeOccurrence,
+  groupLines,
+  listRecipes,
+  STATUSES,
+} from './group-lines.ts';
 import { adviceLines, huntCommand, huntHeadline } from './hunt-summary.ts';
+import { formatLines, singleLine } from './safe-lines.ts';
 
 /** Without `--verbose`, further groups get only their signature and count. */
 const MAX_DETAILED_GROUPS = 5;
@@ -21,10 +28,10 @@ export const TONE_STYLES = { good: 'green', bad: 'red', doubt: 'yellow', soft: '
 export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: boolean }): string {
   const paint = painter(wantsColor(process.stdout, process.env));
   const { word, tone } = verdictSign(result.valid);
-  const { groups, files, why, interrupted } = result;
-  const detailed = verbose
-    ? groups
-    : groups.filter(({ status }) => status !== 'known').slice(0, MAX_DETAILED_GROUPS);
+  const { groups, diagnosis, files, why, interrupted } = result;
+  const needsDetail = (group: FailureGroup): boolean =>
+    group.status !== 'known' && listRecipes(group, result).length === 0;
+  const detailed = verbose ? groups : groups.filter(needsDetail).slice(0, MAX_DETAILED_GROUPS);
   const brief = groups.filter((group) => !detailed.includes(group));
   // The signature is not wrapped, so that it can be copied into the file for `--known`.
   const heading = ({ status, signature }: FailureGroup): string =>
@@ -40,15 +47,22 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
       (line, i) =>
         `${i === 0 ? paint(TONE_STYLES[tone], word.padEnd(11)) : ' '.repeat(11)} ${line}`,
     ),
-    ...detailed.map((group) => [heading(group), ...format(detailLines(group, verbose))]),
-    brief.flatMap((group) => [heading(group), ...format([['', describeOccurrence(group)]])]),
-    format([
+    ...(diagnosis === undefined ? [] : formatDiagnosis(diagnosis, true)),
+    ...detailed.map((group) => [
+      heading(group),
+      ...formatLines(detailLines(group, result, verbose)),
+    ]),
+    brief.flatMap((group) => [
+      heading(group),
+      ...formatLines([['', describeOccurrence(group, result)]]),
+    ]),
+    formatLines([
       ...withText([
         ['details', brief.length > 0 ? `${sources} every failure in full.` : undefined],
       ]),
       ...adviceLines(result),
     ]),
-    format(
+    formatLines(
       withText([
         ...coverageLines(result, verbose),
         ...labelRows('notes', result.notes),
@@ -60,14 +74,14 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n');
 }
 
-function detailLines(group: FailureGroup, verbose: boolean): Line[] {
+function detailLines(group: FailureGroup, result: HuntResult, verbose: boolean): Line[] {
   const { shrunk, examples } = group;
   const limit = verbose ? Infinity : MAX_FACT_LENGTH;
   const reports = examples
     .slice(0, verbose ? undefined : 1)
     .map(({ dir }) => `${formatDirectory(dir)}report.html`);
   return withText([
-    ...groupLines(group).map(([label, text]): Line => [label, truncate(text, limit)]),
+    ...groupLines(group, result).map(([label, text]): Line => [label, truncate(text, limit)]),
     [
       'diagram',
       shrunk && 'dir' in shrunk ? `${formatDirectory(shrunk.dir)}diagram.txt` : undefined,
@@ -75,13 +89,4 @@ function detailLines(group: FailureGroup, verbose: boolean): Line[] {
     ...commandLines(group),
     ...labelRows('report', reports),
   ]);
-}
-
-function format(lines: readonly Line[]): string[] {
-  return lines.flatMap(([label, text]) => labelled([label, singleLine(text)]));
-}
-
-/** Neutralizes control characters and line breaks, with which a log message could imitate a line of hermes. */
-export function singleLine(text: string): string {
-  return printable(text.replaceAll(/\r?\n|\t/g, ' '));
 }

@@ -1,4 +1,5 @@
 /** The results of hunts for the tests of their reports and views. */
+import type { DiagnosisResult, RecipeReport } from '../../harness/diagnosis/diagnosis-result.ts';
 import {
   type FailureGroup,
   HUNT_FORMAT,
@@ -40,6 +41,43 @@ export const SHRUNK = {
   again: `hermes replay ${DIR}/${RUN_ID}/shrunk`,
   size: { faults: 0, operations: 4, keys: 1, clients: 2, nodes: 1 },
   reproduction: { failures: 8, tries: 10 },
+};
+
+export const RECIPE: RecipeReport = {
+  title: 'kill:one, then power:one on the same node',
+  symptom: 'lost-event: the first change',
+  shows: ['lost-event: the first change'],
+  faults: ['kill:one for 90 ms', 'power:one for 120 ms'],
+  workload: 'watch, 6 clients on 3 nodes',
+  settings: [],
+  failures: 7,
+  tries: 9,
+  medianMs: 12_000,
+  confirmed: true,
+  controls: [
+    { without: 'power:one', failures: 0, tries: 6, needed: true },
+    { without: 'kill:one', failures: 3, tries: 6, needed: false },
+  ],
+  matches: 9,
+  signatures: ['lost-event: the first change'],
+  dir: `${DIR}/recipe-1`,
+  size: SHRUNK.size,
+  again: `hermes replay ${DIR}/recipe-1`,
+};
+
+export const DIAGNOSIS: DiagnosisResult = {
+  failures: 11,
+  trials: 40,
+  recipes: [RECIPE],
+  unexplained: [
+    {
+      signature: 'crash',
+      count: 2,
+      faults: ['pause:one'],
+      exhausted: false,
+      dir: `${DIR}/${RUN_ID}`,
+    },
+  ],
 };
 
 export const EVERY_STATUS: readonly FailureGroup[] = [
@@ -99,6 +137,11 @@ export function unsafeHunt(): HuntResult {
     why: text,
     system: text,
     groups: [group({ signature: text, caveat: text, examples, shrunk: { error: text } })],
+    diagnosis: {
+      ...DIAGNOSIS,
+      recipes: [{ ...RECIPE, title: text, shows: [text], faults: [text], settings: [text] }],
+      unexplained: [{ signature: text, count: 2, faults: [text], exhausted: true }],
+    },
     knownNotSeen: [text],
     notes: [text],
     coverage: {
