@@ -2,11 +2,12 @@ import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
 export default class ReplayCommand extends HermesCommand {
-  static override summary = 'repeat a recorded run, or step through a named trace';
+  static override summary = 'repeat a recipe or a recorded run, or step through a named trace';
   static override description =
-    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
+    'A recipe from hermes hunt or hermes shrink runs with new seeds on the current source, and stops at the first failure. Otherwise, RUN is a run directory, a file in it, or a seed; the default is the latest run. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
   static override examples = [
     '<%= config.bin %> replay',
+    '<%= config.bin %> replay histories/latest/recipe-1 --tries 10 --against ./fixed-server',
     '<%= config.bin %> replay histories/rmw/latest --verify-trace',
     '<%= config.bin %> replay histories/latest --shell-at 812',
     '<%= config.bin %> replay G3 --rules published',
@@ -14,9 +15,19 @@ export default class ReplayCommand extends HermesCommand {
     '<%= config.bin %> replay scenario.json --protocol raft --runtime process',
   ];
   static override args = {
-    run: Args.string({ description: 'run or trace to replay (default: the latest run)' }),
+    run: Args.string({ description: 'recipe, run or trace to replay (default: the latest run)' }),
   };
   static override flags = {
+    tries: Flags.integer({
+      min: 1,
+      description: 'recipes: number of seeds to try (default: 5)',
+      exclusive: ['verify-trace', 'shell-at'],
+    }),
+    against: Flags.string({
+      description:
+        'recipes: also try the same seeds on this other executable or image, and compare the results',
+      exclusive: ['verify-trace', 'shell-at'],
+    }),
     'verify-trace': Flags.boolean({
       aliases: ['trace'],
       description: 'check the recorded steps against fresh state machines',

@@ -8,6 +8,8 @@ export interface ReplayOptions {
   readonly trace: boolean;
   readonly shellAt: number | undefined;
   readonly rules: 'ours' | 'published' | undefined;
+  readonly tries: number | undefined;
+  readonly against: string | undefined;
   readonly yes: boolean;
   readonly target: string | undefined;
   readonly protocol: string;

@@ -1,0 +1,82 @@
+/** Implements `hermes replay` for a recipe. */
+import { plural } from '../../base/format.ts';
+import { UserError } from '../../base/user-error.ts';
+import { worst } from '../../checkers/verdict.ts';
+import type { StoredRecipe } from '../../harness/diagnosis/recipe-files.ts';
+import { repeatRecipe, type Repetition } from '../../harness/diagnosis/repeat-recipe.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import type { TestSetup } from '../../harness/plan/test-setup.ts';
+import { freshSeed } from '../../harness/runner/fuzz-batch.ts';
+import { requireReplayable, restoreSetup } from '../../harness/runner/restore-setup.ts';
+import { checkStoreWritable } from '../../history/store.ts';
+import { runFigure } from '../../report/charts/throughput-figure.ts';
+import { pageOfRun } from '../../report/html/run-page.ts';
+import { singleLine } from '../../report/hunt/safe-lines.ts';
+import {
+  compareRepetitions,
+  formatRepetition,
+  toRepetitionDocument,
+} from '../../report/repetition-text.ts';
+import { formatRunLine } from '../../report/run-text.ts';
+import { listenToSignals } from '../fuzz/signals.ts';
+import type { Replayed, ReplayOptions } from './replay-options.ts';
+
+const DEFAULT_TRIES = 5;
+
+export async function replayRecipe(
+  { recipe, report }: StoredRecipe,
+  options: ReplayOptions,
+): Promise<Replayed> {
+  const { store, print, tries = DEFAULT_TRIES } = options;
+  const note = (line: string): void =>
+    options.silent ? undefined : options.note(singleLine(line));
+  requireReplayable(recipe.plan, options.target);
+  checkStoreWritable(store);
+  // Preparing both builds now reports a missing one before the first run starts.
+  const setups: TestSetup[] = [];
+  for (const plan of listPlans(recipe.plan, options.against))
+    setups.push(await restoreSetup(plan, options.target, options.yes));
+  using signals = listenToSignals(() => options.note('stopping: checking the history so far'));
+  const seed = freshSeed();
+  const repetitions: Repetition[] = [];
+  for (const setup of setups) {
+    if (signals.interrupt.aborted) break;
+    const build = setups.length > 1 ? ` on ${setup.context.build?.path}` : '';
+    note(
+      `repeating "${report.title}"${build}: up to ${plural(tries, 'run')} of ${recipe.plan.timeLimitMs / 1000} s`,
+    );
+    const repetition = await repeatRecipe(setup, recipe, {
+      tries,
+      seed,
+      store,
+      draw: runFigure,
+      page: pageOfRun,
+      interrupt: signals.interrupt,
+      abort: signals.abort,
+      onRun: (run, trial) =>
+        note(
+          trial.outcome === 'inconclusive'
+            ? `  seed ${run.plan.seed}   ? inconclusive   ${trial.why}`
+            : `  ${formatRunLine(run)}`,
+        ),
+    });
+    repetitions.push(repetition);
+    print(formatRepetition(repetition, report, options));
+  }
+  const documents = repetitions.map((each) => toRepetitionDocument(each, report));
+  if (setups.length === 1) return { valid: worst(repetitions), document: documents[0] ?? {} };
+  print(`\n${compareRepetitions(repetitions)}`);
+  const valid = worst(
+    repetitions.length < setups.length ? [...repetitions, { valid: 'unknown' }] : repetitions,
+  );
+  return { valid, document: { valid, builds: documents } };
+}
+
+function listPlans(plan: Plan, against: string | undefined): Plan[] {
+  if (against === undefined) return [plan];
+  if (plan.build !== undefined) return [plan, { ...plan, build: { ...plan.build, path: against } }];
+  throw new UserError(
+    '--against replaces a server executable or image, but this recipe names none.',
+    'Replay it without --against before and after your change, because it always uses the current files.',
+  );
+}

@@ -1,0 +1,88 @@
+/** Presents the result of replaying a recipe. */
+import { plural } from '../base/format.ts';
+import type { RecipeReport } from '../harness/diagnosis/diagnosis-result.ts';
+import type { Repetition } from '../harness/diagnosis/repeat-recipe.ts';
+import { estimateMissProbability } from '../harness/diagnosis/statistics.ts';
+import { formatCounts } from './hunt/recipe-lines.ts';
+import { formatLines } from './hunt/safe-lines.ts';
+import { formatRun, type SummaryOptions } from './run-text.ts';
+import { aligned, withText } from './text.ts';
+import { verdictSign } from './verdict-sign.ts';
+
+/** Passing runs are good evidence of a fix if they would have less than this probability without one. */
+const CONVINCING_PROBABILITY = 0.05;
+const MAX_SUGGESTED_TRIES = 100;
+
+export function formatRepetition(
+  repetition: Repetition,
+  report: RecipeReport,
+  options: SummaryOptions,
+): string {
+  const { valid, passes, hasSymptom, runs } = repetition;
+  const last = runs.at(-1);
+  if (valid === false && last !== undefined) {
+    const difference = hasSymptom ? '' : `, but did not show ${report.shows.join(' or ')}`;
+    const line = `${report.title} failed in run ${runs.length}${difference}`;
+    return [formatRun(last, options), ...formatLines([['recipe', line]])].join('\n');
+  }
+  const inconclusive =
+    runs.length > passes ? `, and ${runs.length - passes} more were inconclusive` : '';
+  const lines = withText([
+    [
+      'recipe',
+      `${report.title} had failed in ${formatCounts(report)}${report.confirmed ? '' : ' (not confirmed)'}`,
+    ],
+    ['by chance', passes === 0 ? undefined : describeChance(report, passes)],
+  ]);
+  return [
+    `${verdictSign(valid).word}   ${plural(passes, 'run')} passed${inconclusive}`,
+    ...formatLines(lines),
+  ].join('\n');
+}
+
+function describeChance(report: RecipeReport, passes: number): string {
+  const percent = 100 * estimateMissProbability(report, passes);
+  const probability = percent < 1 ? 'less than 1%' : `about ${Math.round(percent)}%`;
+  let enough = passes;
+  while (
+    enough < MAX_SUGGESTED_TRIES &&
+    estimateMissProbability(report, enough) >= CONVINCING_PROBABILITY
+  )
+    enough++;
+  const advice = enough > passes ? ` For better evidence, use --tries ${enough}.` : '';
+  return `Without a fix, the probability that ${passes === 1 ? 'one run passes' : `${passes} runs all pass`} is ${probability}.${advice}`;
+}
+
+/** Formats the table of `--against`, with a column for each build. */
+export function compareRepetitions(repetitions: readonly Repetition[]): string {
+  const columns = repetitions.map(({ valid, passes, runs }) => {
+    const { build } = runs[0]?.plan ?? {};
+    const failures = Number(valid === false);
+    const counts = formatCounts({ failures, tries: passes + failures });
+    return [
+      build?.path,
+      build?.version,
+      build?.sha256.slice(0, 12),
+      verdictSign(valid).word,
+      counts,
+    ];
+  });
+  const labels = ['', 'version', 'sha256', 'verdict', 'failed in'];
+  return aligned(
+    labels.map((label, row) => [label, ...columns.map((cells) => cells[row] ?? '-')]),
+  ).join('\n');
+}
+
+export function toRepetitionDocument(
+  { valid, passes, hasSymptom, runs }: Repetition,
+  report: RecipeReport,
+): object {
+  return {
+    valid,
+    recipe: report,
+    reproduced: hasSymptom,
+    passes,
+    missProbability: valid === false ? null : estimateMissProbability(report, passes),
+    results: runs.map(({ results }) => results),
+  };
+}
