@@ -1,0 +1,67 @@
+/** Follows the counter example's race through the built commands: from a failed run to a recipe, a report and a fix. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { type Ended, start } from '../src/cli/start.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const store = testDirectory();
+const run = join(store, 'latest');
+let recipe = '';
+let shrunk: Ended;
+
+function hermes(command: string, env = {}): Promise<Ended> {
+  const argv = [...command.split(' '), '--store', store];
+  return start(argv, { CI: '1', HERMES_STATE: join(store, 'state'), ...env }).ended;
+}
+
+beforeAll(async () => {
+  const flags = '--runtime process --nodes 1 --keys 1 --ops 100 --nemesis none --no-report --json';
+  const { stdout } = await hermes(`fuzz --target examples/counter/target.ts ${flags}`);
+  recipe = join(JSON.parse(stdout).files.dir, 'recipe-1');
+  mkdirSync(join(run, 'recipe-notes'));
+  shrunk = await hermes(`shrink ${run} --no-operations --jobs 2`);
+}, 120_000);
+
+test('shrink prints the cut and the recipe as they become known, and confirms it', () => {
+  expect(shrunk.stderr).toMatch(/first occurred before any fault\n +recipe 1 for an inconsistency/);
+  expect(shrunk.stdout).toMatch(/^1 recipe matches 1 of 1 failure\n\n1 rmw, without faults\n/);
+  expect(shrunk.stdout).toMatch(/fails +\d of 9 runs, in about [\d.]+ s\n/);
+  expect(shrunk.code).toBe(0);
+  expect(existsSync(join(run, 'recipe-notes'))).toBe(true);
+});
+
+test('report --markdown has the recipe and the evidence', async () => {
+  const { stdout } = await hermes(`report --markdown ${recipe}`);
+  expect(readFileSync(stdout.trim(), 'utf8')).toMatch(
+    /^# counter: nonlinearizable[^]* of 9 runs[^]*hermes replay recipe-1[^]*## Evidence[^]*✘/,
+  );
+});
+
+test('replay stops at the first failure, and passes once the source is fixed', async () => {
+  const [broken, fixed] = await Promise.all([
+    hermes(`replay ${recipe} --json`),
+    hermes(`replay ${recipe} --tries 1`, { COUNTER_FIXED: '1' }),
+  ]);
+  const { reproduced, results, passes } = JSON.parse(broken.stdout);
+  expect([broken.code, reproduced, results.length]).toEqual([1, true, passes + 1]);
+  expect(fixed.stdout).toMatch(/^✔ valid +1 run passed[^]*Without a fix[^]*\d+%[^]*--tries \d/);
+  expect(fixed.code).toBe(0);
+});
+
+test('replay says what is wrong with its arguments', async () => {
+  const damaged = join(store, 'damaged');
+  mkdirSync(damaged);
+  writeFileSync(join(damaged, 'recipe.json'), '{"format":');
+  const commands = [
+    `replay ${recipe}/plan.json --tries 2`,
+    `replay ${recipe} --against x`,
+    `replay ${damaged}`,
+  ];
+  const ended = await Promise.all(commands.map((command) => hermes(command)));
+  expect(ended.map(({ code, stderr }) => [code, stderr.replaceAll(/\s+/g, ' ')])).toEqual([
+    [254, expect.stringContaining('--tries needs a recipe')],
+    [254, expect.stringContaining('this recipe names none')],
+    [254, expect.stringContaining('is not a recipe in a supported format')],
+  ]);
+});

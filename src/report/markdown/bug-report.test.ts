@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { rememberSecrets } from '../../base/secrets.ts';
+import { createRun } from '../../harness/diagnosis/recipe.case.ts';
+import type { Results } from '../../harness/runner/results.ts';
+import { RECIPE } from '../hunt/hunt.case.ts';
+import { type BugReportInput, formatBugReport } from './bug-report.ts';
+
+/** Returns the report of a crash, whose node logged a line in every second and `text` at the time of the crash. */
+function formatCrash(text: string, changes: Partial<BugReportInput> = {}): string {
+  const { plan, history } = createRun([], 1, { system: 'db', args: ['--sync=always'] });
+  const anomalies = [{ type: 'crash', why: text, operations: [] }];
+  const results = {
+    valid: false,
+    anomalies,
+    faults: [],
+    again: 'hermes fuzz --seed 1',
+  } as unknown as Results;
+  const lines = Array.from({ length: 1000 }, (_, line) => ({
+    line,
+    timeNs: line * 1e9,
+    text: line === 500 ? text : `line ${line}`,
+  }));
+  const logs = {
+    focus: { name: 'the exit of n1', timeNs: 500e9 },
+    nodes: [{ node: 'n1', startNs: 0, total: 1000, lines }],
+  };
+  return formatBugReport({
+    plan,
+    results,
+    history,
+    logs,
+    recipe: { ...RECIPE, shows: [text] },
+    ...changes,
+  });
+}
+
+test('has the settings, the counts and the log lines around the failure', () => {
+  const report = formatCrash('out of range');
+  for (const part of [
+    '--sync=always',
+    '7 of 9 runs',
+    '0 of 6 without power:one',
+    'line 499\n',
+    'line 501\n',
+  ])
+    expect(report).toContain(part);
+  expect(report).not.toMatch(/line [17]00\n/);
+});
+
+test('a run without a recipe gets its repeat command', () => {
+  expect(formatCrash('', { recipe: undefined })).toContain('```text\nhermes fuzz --seed 1\n```');
+});
+
+test('masks secrets, also where it escapes or wraps text', () => {
+  rememberSecrets({ DB_PASSWORD: 'top_secret value' });
+  for (let padding = 0; padding < 80; padding++)
+    expect(
+      formatCrash(`${'x'.repeat(padding)} top_secret value at postgres://app:hunter22@db`),
+    ).not.toMatch(/top|hunter/);
+});
+
+test("the system's text stays text", () => {
+  const report = formatCrash('``` <img src=x> @all [a](b)');
+  const outside = report.replaceAll(/^(`{3,})text\n[^]*?\n\1$/gm, '');
+  expect(outside).toContain('img src');
+  expect(outside).not.toMatch(/(?<!\\)[<@[`]/);
+});

@@ -1,0 +1,144 @@
+/** Renders a failed run, and its recipe if it has one, as a bug report in Markdown. */
+import { plural } from '../../base/format.ts';
+import { escapeBidi, printable } from '../../base/printable.ts';
+import { redact } from '../../base/secrets.ts';
+import type { Invalid } from '../../checkers/verdict.ts';
+import type { RecipeReport } from '../../harness/diagnosis/diagnosis-result.ts';
+import { listSettings } from '../../harness/diagnosis/recipe-text.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
+import type { LogExcerpt } from '../../harness/runner/log-excerpt.ts';
+import type { Results } from '../../harness/runner/results.ts';
+import type { History } from '../../history/event.ts';
+import { recipeLines } from '../hunt/recipe-lines.ts';
+import { formatLines } from '../hunt/safe-lines.ts';
+import { labelRows, type Line, withText } from '../text.ts';
+import { headline, verdictText } from '../verdict-text.ts';
+
+export interface BugReportInput {
+  readonly plan: Plan;
+  /** The results of an invalid run. */
+  readonly results: Results;
+  readonly history: History;
+  readonly logs: LogExcerpt | undefined;
+  readonly recipe: RecipeReport | undefined;
+}
+
+/** These limits keep a report below the 65,536 characters that a GitHub issue may have. */
+const MAX_LOG_LINES = 90;
+const MAX_FAULTS = 20;
+/** The share of the log lines that may follow the violation. */
+const AFTER_SHARE = 0.25;
+
+/** All text from the system under test is in code blocks or escaped, so it cannot add links, mentions or markup. */
+export function formatBugReport(raw: BugReportInput): string {
+  const input = {
+    ...raw,
+    results: maskStrings(raw.results),
+    recipe: raw.recipe && maskStrings(raw.recipe),
+  };
+  const { plan, results, history, recipe, logs } = input;
+  const verdict = { ...results, operations: results.ops } as Invalid;
+  const evidence = verdictText({
+    verdict,
+    history,
+    more: labelRows('faults', listFaults(results)),
+  });
+  const sections = [
+    `# ${escape(formatTitle(input))}`,
+    results.caveat !== undefined && `**Caveat:** ${escape(results.caveat)}`,
+    '## Versions and settings',
+    block(formatLines(listVersions(plan))),
+    '## How to reproduce',
+    ...(recipe === undefined ? [block([results.again])] : describeRecipe(recipe)),
+    '## Evidence',
+    `All times are relative to the start of the run with the seed ${plan.seed}.`,
+    // The help command would show the path of this installation.
+    block([evidence.replace(/\n {2}help {2}[^]*$/, '')]),
+    ...(logs === undefined ? [] : describeLogs(logs)),
+  ];
+  return `${escapeBidi(redact(sections.filter(Boolean).join('\n\n')))}\n`;
+}
+
+/** A secret would no longer be recognized once it has been wrapped or escaped. */
+function maskStrings<T>(document: T): T {
+  return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
+    typeof value === 'string' ? redact(value) : value,
+  ) as T;
+}
+
+function formatTitle({ plan, results: { anomalies }, recipe }: BugReportInput): string {
+  const [first] = anomalies;
+  const failure = recipe?.shows[0] ?? (first && headline(first));
+  return `${nameSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
+}
+
+function nameSystem({ system, build, workload }: Plan): string {
+  return workload.isTest ? workload.name : [system, build?.version].filter(Boolean).join(' ');
+}
+
+function listVersions(plan: Plan): Line[] {
+  const { build, services, nodes, runtime, flags, checks, version, commit } = plan;
+  const members =
+    services === undefined
+      ? plural(nodes.length, 'node')
+      : [...services.groups.flat(), ...services.spared].join(', ');
+  return withText([
+    ['system', nameSystem(plan)],
+    ['sha256', build?.sha256],
+    ['cluster', `${members} (${runtime} runtime)`],
+    ['address', flags?.address],
+    ['settings', listSettings(plan).join(' ') || 'the defaults'],
+    ['checks', checks?.join(', ')],
+    ['hermes', commit ? `${version} (${commit})` : version],
+  ]);
+}
+
+function describeRecipe(recipe: RecipeReport): string[] {
+  const repetition =
+    recipe.faults.length === 0 ? '' : ', and repeats the faults on one node after another';
+  return [
+    `Each run starts a new cluster with a new seed${repetition}. A control is the same test without one ingredient.`,
+    block(formatLines(recipeLines(recipe))),
+    'With a copy of the directory of the recipe, this command repeats it:',
+    block([`hermes replay ${recipe.dir.split(/[\\/]/).findLast(Boolean)}`]),
+  ];
+}
+
+function listFaults({ faults }: Results): string[] {
+  const seconds = (ms: number | null): string =>
+    ms === null ? 'the end' : `${(ms / 1000).toFixed(3)} s`;
+  const lines = faults
+    .filter(({ startMs }) => startMs !== null)
+    .map(({ text, startMs, stopMs }) => `${text} from ${seconds(startMs)} to ${seconds(stopMs)}`);
+  return lines.length <= MAX_FAULTS
+    ? lines
+    : [...lines.slice(0, MAX_FAULTS), `and ${lines.length - MAX_FAULTS} more`];
+}
+
+function describeLogs({ focus, nodes }: LogExcerpt): string[] {
+  const logged = nodes.filter(({ lines }) => lines.length > 0);
+  const limit = Math.ceil(MAX_LOG_LINES / logged.length);
+  const excerpts = logged.flatMap(({ node, lines }) => {
+    const before = lines.filter(({ timeNs }) => timeNs <= focus.timeNs).length;
+    const shown = lines.slice(0, before + Math.ceil(limit * AFTER_SHARE)).slice(-limit);
+    return [
+      `### ${escape(node)}`,
+      block(shown.map(({ timeNs, text }) => `${(timeNs / 1e9).toFixed(3)} s  ${text}`)),
+    ];
+  });
+  const introduction = `These lines surround ${escape(focus.name)}, at ${(focus.timeNs / 1e9).toFixed(3)} s.`;
+  return excerpts.length === 0 ? [] : ['## Logs', introduction, ...excerpts];
+}
+
+/** The fence is longer than any run of backticks in the text, which therefore cannot close it. */
+function block(lines: readonly string[]): string {
+  const text = lines.join('\n');
+  const fence = '`'.repeat(
+    Math.max(2, ...(text.match(/`+/g) ?? []).map(({ length }) => length)) + 1,
+  );
+  return `${fence}text\n${text}\n${fence}`;
+}
+
+function escape(text: string): string {
+  return printable(text.replaceAll(/\s+/g, ' ')).replaceAll(/[\\`*_[\]<>&#@|~]/g, '\\$&');
+}

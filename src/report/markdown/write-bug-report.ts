@@ -1,0 +1,76 @@
+/** Implements `hermes report --markdown`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { rememberSecrets } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import {
+  listRecipeDirectories,
+  readRecipe,
+  type StoredRecipe,
+} from '../../harness/diagnosis/recipe-files.ts';
+import { getSymptom } from '../../harness/diagnosis/symptom.ts';
+import { readLogExcerpt } from '../../harness/runner/log-excerpt.ts';
+import { readRun } from '../../harness/runner/read-run.ts';
+import { readSamples } from '../../harness/runner/read-samples.ts';
+import type { History } from '../../history/event.ts';
+import { readHistory } from '../../history/read.ts';
+import { locate } from '../../history/store.ts';
+import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
+import type { ReportDocument, ReportOptions } from '../html/read-report.ts';
+import { formatBugReport } from './bug-report.ts';
+
+/** Throws a `UserError` unless the argument is a recipe or an invalid run. */
+export async function writeBugReport(
+  argument: string | undefined,
+  { store, out }: ReportOptions,
+): Promise<ReportDocument> {
+  rememberSecrets(process.env);
+  const stored = await findRecipe(argument, store);
+  const { directory, plan, results: all } = await readRun(stored?.report.dir ?? argument, store);
+  if (all?.valid !== false)
+    throw new UserError(
+      `${directory.dir} has no invalid verdict, so there is no bug to report.`,
+      'Give a recipe or an invalid run, or remove --markdown.',
+    );
+  const file = out ?? join(directory.dir, 'report.md');
+  await expectWritable(file);
+  const { history } = await readHistory(directory.history);
+  const relevant = all.anomalies.filter(
+    (each) => stored === undefined || getSymptom(each) === stored.recipe.symptom,
+  );
+  const results = { ...all, anomalies: selectFirst(relevant, history) };
+  const samples = await readSamples(directory.events).catch(() => []);
+  const logs = await readLogExcerpt(directory, { plan, history, samples }, results);
+  const text = formatBugReport({ plan, results, history, logs, recipe: stored?.report });
+  await writeAtomically(file, [text]);
+  return { file, bytes: Buffer.byteLength(text), valid: false, history: directory.history };
+}
+
+/** Returns the earliest anomaly of each signature, because the later ones are often its consequences. */
+function selectFirst(anomalies: readonly Anomaly[], { events }: History): Anomaly[] {
+  const sorted = [...sortByTime(anomalies, events).map(({ anomaly }) => anomaly), ...anomalies];
+  return [...Map.groupBy(sorted, getSignature).values()].flatMap((same) => same.slice(0, 1));
+}
+
+/** Returns the recipe that the argument names, or the only one of a hunt or of a shrunk run. */
+async function findRecipe(
+  argument: string | undefined,
+  store: string,
+): Promise<StoredRecipe | undefined> {
+  const dir =
+    argument !== undefined && existsSync(argument)
+      ? argument
+      : (await locate(argument, store)).run?.dir;
+  if (dir === undefined) return undefined;
+  const own = await readRecipe(dir);
+  if (own !== undefined) return own;
+  const inner = listRecipeDirectories(dir);
+  if (inner.length <= 1) return readRecipe(inner[0] ?? dir);
+  throw new UserError(
+    `${dir} has ${inner.length} recipes, and a bug report describes one.`,
+    `Choose one, for example: hermes report ${inner[0]} --markdown`,
+  );
+}
