@@ -27,7 +27,7 @@ export default class ShrinkCommand extends HermesCommand {
     for: Flags.string({
       aliases: ['time-limit'],
       default: '10m',
-      description: 'time budget, after which the smallest plan so far is kept: 90s, 10m',
+      description: 'time budget, after which the result so far is kept: 90s, 10m',
     }),
     operations: Flags.boolean({
       allowNo: true,

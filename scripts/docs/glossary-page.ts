@@ -14,6 +14,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
   '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
+  '[Recipes](../guides/recipes.md)': 'recipe',
   '[Injectable bugs](bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
   '[Protocols](../internals/protocols.md)': 'protocol',

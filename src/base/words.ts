@@ -435,6 +435,10 @@ read-committed-biswas, read-atomic-biswas, causal-biswas
 Read committed, read atomic and causal consistency as defined by Biswas and Enea, and as checked by dbcop, Plume and AWDIT. They respect the order of each client's transactions, so they are stronger than Elle's read-committed, read-atomic and causal-cerone.
 hermes check txns.json --expect causal-biswas
 
+recipe, recipes, control
+A few faults, a workload and the server settings that repeat a failure of a real cluster with new seeds. hermes hunt and hermes shrink find recipes. A control is a recipe without one ingredient, which is called needed if the control fails significantly less often.
+hermes replay histories/latest/recipe-1 --tries 10
+
 recorder
 The component that records the invocation and completion of each operation. Delays in its event loop inflate the recorded latencies, and --verbose reports them if they are significant. Such delays do not affect the order of events or the verdict.
 hermes fuzz --verbose
