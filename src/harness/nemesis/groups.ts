@@ -28,6 +28,8 @@ export interface NodeGroups {
   readonly kubernetes?: {
     /** Whether the pods were already running, so that they and their data outlive the run. */
     readonly existing: boolean;
+    /** Whether the user has named the namespace, so that only one run at a time can have it. */
+    readonly hasFixedNamespace?: boolean;
     /** The nodes whose data disappears with their pod. */
     readonly volatile: readonly NodeName[];
     /** The nodes whose data disappears even when their container restarts. Plans of earlier versions have none. */

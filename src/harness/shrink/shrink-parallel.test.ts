@@ -123,3 +123,12 @@ test.each([
   expect((await shrink(plan, () => true)).best.nodes).toHaveLength(nodes);
   expect(canRunInParallel(plan)).toBe(isParallel);
 });
+
+test.each([
+  [{ existing: false, hasFixedNamespace: false }, true],
+  [{ existing: false, hasFixedNamespace: true }, false],
+  [{ existing: true }, false],
+])('Kubernetes with %j; parallel: %s', (kubernetes, isParallel) => {
+  const services = { kubernetes } as NonNullable<typeof PLAN.services>;
+  expect(canRunInParallel({ runtime: 'kubernetes', services })).toBe(isParallel);
+});

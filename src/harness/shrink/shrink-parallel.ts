@@ -45,12 +45,13 @@ export function canRemoveNodes({ runtime, hosts }: Plan): boolean {
 }
 
 /** Whether every run of a plan gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */
-export function canRunInParallel(
-  plan: Pick<Plan, 'runtime' | 'hosts' | 'services' | 'flags'>,
-): boolean {
-  const { runtime, hosts, services, flags } = plan;
-  const hasOneNamespace = services?.kubernetes?.existing === true || flags?.namespace !== undefined;
-  if (hasOneNamespace || services?.hasFixedSubnet === true) return false;
+export function canRunInParallel({
+  runtime,
+  hosts,
+  services,
+}: Pick<Plan, 'runtime' | 'hosts' | 'services'>): boolean {
+  const { existing, hasFixedNamespace } = services?.kubernetes ?? {};
+  if (existing || hasFixedNamespace || services?.hasFixedSubnet) return false;
   return hosts === undefined && !/^(?:address|cluster)\b/.test(runtime);
 }
 

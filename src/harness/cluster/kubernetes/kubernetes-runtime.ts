@@ -29,10 +29,11 @@ export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtim
   );
   const volatile = data.filter(({ isPersistent }) => !isPersistent).map(({ name }) => name);
   const withoutVolume = data.filter(({ hasVolume }) => !hasVolume).map(({ name }) => name);
+  const hasFixedNamespace = survey.namespace !== undefined;
   const layout = {
     ...roles,
     warnings: [...survey.warnings, ...roles.warnings],
-    kubernetes: { existing: !objects, volatile, withoutVolume },
+    kubernetes: { existing: !objects, hasFixedNamespace, volatile, withoutVolume },
   };
   const defersAgents = !objects && request.nemesis?.includes('none') === true;
   const runtime = createRuntime({ name: 'kubernetes', isRemote: async () => true }, async () => ({
