@@ -8,7 +8,7 @@ export default class ReportCommand extends HermesCommand {
   static override examples = [
     '<%= config.bin %> report',
     '<%= config.bin %> report histories/examples/read-while-invalid.jsonl --out example.html',
-    '<%= config.bin %> report --markdown histories/latest/recipe-1 --out issue.md',
+    '<%= config.bin %> report histories/latest/recipe-1 --markdown',
   ];
   static override args = {
     run: Args.string({ description: 'run to report on (default: the latest)' }),
