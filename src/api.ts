@@ -39,7 +39,10 @@ export type {
 export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
 export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.ts';
 export type { StateMachine } from './kv/replicated/state-machine.ts';
-export type { Client, NodeInfo, Program, Responses, Target } from './harness/target.ts';
+export type { Client, Responses } from './harness/target/client.ts';
+export type { NodeInfo } from './harness/target/node-info.ts';
+export type { Program } from './harness/target/program.ts';
+export type { Target } from './harness/target.ts';
 export {
   advertisedAddress,
   closeOnFailure,

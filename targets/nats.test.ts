@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Definite } from '../src/harness/target-api.ts';
-import type { NodeInfo, Program } from '../src/harness/target.ts';
+import type { NodeInfo } from '../src/harness/target/node-info.ts';
+import type { Program } from '../src/harness/target/program.ts';
 import { loadUrlTarget } from '../src/harness/target/url-target.ts';
 import nats from './nats.ts';
 import { type Context, invoke } from './nats/operations.ts';

@@ -11,7 +11,7 @@ import {
 import type { Mode } from '../src/base/mode.ts';
 import { checkHistory } from '../src/checkers/check.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { planMode } from '../src/harness/plan/make-plan.ts';
+import { planMode } from '../src/harness/plan/plan-checks.ts';
 import type { Plan } from '../src/harness/plan/plan.ts';
 import { loadWorkload } from '../src/harness/plan/user-modules.ts';
 import { buildHeader } from '../src/harness/runner/history-header.ts';

@@ -9,7 +9,7 @@ import { loadWorkload } from '../src/harness/plan/user-modules.ts';
 import { buildHeader } from '../src/harness/runner/history-header.ts';
 import { RunClock } from '../src/harness/runner/run-clock.ts';
 import { Runner } from '../src/harness/runner/runner.ts';
-import type { Session } from '../src/harness/target.ts';
+import type { Session } from '../src/harness/system.ts';
 import { recordInMemory } from '../src/history/recorder.ts';
 
 type MicroOp = readonly [f: string, key: number, value: Value];

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
 import { ensureBase } from '../../src/harness/cluster/docker/image/base-image.ts';
 import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
-import type { NeededProgram } from '../../src/harness/target.ts';
+import type { NeededProgram } from '../../src/harness/target/program.ts';
 
 interface Service {
   readonly image?: string;

@@ -9,7 +9,7 @@ import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts'
 import { listClusters } from '../../src/harness/cluster/supervisor/supervisor-client.ts';
 import type { Results } from '../../src/harness/runner/results.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
-import type { NeededProgram } from '../../src/harness/target.ts';
+import type { NeededProgram } from '../../src/harness/target/program.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 import mariadb from '../../targets/mariadb.ts';
 import { MysqlClient } from '../../targets/mysql/client.ts';

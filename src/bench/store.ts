@@ -7,7 +7,9 @@ import {
   type SupervisorClient,
 } from '../harness/cluster/supervisor/supervisor-client.ts';
 import { processRuntime } from '../harness/cluster/local/local-runtime.ts';
-import type { NodeInfo, System, Target } from '../harness/target.ts';
+import type { NodeInfo } from '../harness/target/node-info.ts';
+import type { System } from '../harness/system.ts';
+import type { Target } from '../harness/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
 import type { Address } from '../harness/cluster/driver.ts';
 import { tmpfsDirectory, withStateDirectory } from './tmpfs.ts';

@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, Outcome } from '../base/operation.ts';
 import type { Fault, FaultReport, Link } from './nemesis/fault.ts';
-import type { System } from './target.ts';
+import type { System } from './system.ts';
 
 export interface LinkConformance {
   readonly name: string;

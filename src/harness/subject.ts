@@ -10,8 +10,9 @@ import type { Workload } from './clients/workload.ts';
 import type { MessageTypes } from './nemesis/fault.ts';
 import type { Plan } from './plan/plan.ts';
 import type { SimConditions } from './plan/sim-conditions.ts';
-import type { Capabilities, KnobValue, Runtime, System, Target } from './target.ts';
-import type { Build } from './target/find-program.ts';
+import type { Capabilities, System } from './system.ts';
+import type { KnobValue, Target } from './target.ts';
+import type { Build, Runtime } from './runtime.ts';
 
 export interface Subject {
   /** The target with default settings. It describes the system and is used to probe for the possible faults. */

@@ -9,17 +9,10 @@ export { Definite, type Op, type Outcome, Unavailable, type Value } from '../bas
 export { redact, rememberSecrets } from '../base/secrets.ts';
 export { UserError } from '../base/user-error.ts';
 export type { SqlRows } from './sql/sql-access.ts';
-export type {
-  Client,
-  Endpoint,
-  Knobs,
-  KnobValue,
-  NodeInfo,
-  NodePlace,
-  Program,
-  StartOptions,
-  Target,
-} from './target.ts';
+export type { Client } from './target/client.ts';
+export type { Endpoint, NodeInfo, NodePlace } from './target/node-info.ts';
+export type { Knobs, KnobValue, Target } from './target.ts';
+export type { Program, StartOptions } from './target/program.ts';
 export { advertisedAddress, dial } from './target/dial.ts';
 export { LoginError } from './target/login-error.ts';
 export type { TlsSettings, UrlClient, UrlSettings } from './target/url-target.ts';

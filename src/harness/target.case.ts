@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
 import { FAULT_KINDS, type Fault, type FaultReport, type Link } from './nemesis/fault.ts';
-import type { Session, System, SystemEvent } from './target.ts';
+import type { Session, System, SystemEvent } from './system.ts';
 
 /** A system that was started for the suite. */
 export interface SystemUnderTest {

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Unavailable } from '../../src/base/operation.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
 import { LoginError } from '../../src/harness/target/login-error.ts';
-import type { Client } from '../../src/harness/target.ts';
+import type { Client } from '../../src/harness/target/client.ts';
 import { keyPrefix } from '../shared/key-prefix.ts';
 import { withChannel } from './amqp/connection.ts';
 import { loadUrl, PASSWORD, terminateTls, testUrlClient } from './url-client.case.ts';

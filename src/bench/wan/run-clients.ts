@@ -4,7 +4,7 @@ import type { Op, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { all, fromCallback, type Work } from '../../harness/nemesis/work.ts';
 import { longestRoundTripMs, type Regions } from '../../harness/regions/regions.ts';
-import type { Session, System } from '../../harness/target.ts';
+import type { Session, System } from '../../harness/system.ts';
 import type { Sample, WanOperation } from './latencies.ts';
 import type { WanWorkload } from './workloads.ts';
 

@@ -3,7 +3,7 @@ import { nodeName } from '../../base/node-name.ts';
 import { processRuntime } from '../../harness/cluster/local/local-runtime.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import { regionOptions, regionTimeScale, type Regions } from '../../harness/regions/regions.ts';
-import type { System } from '../../harness/target.ts';
+import type { System } from '../../harness/system.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { SimSystem } from '../../kv/sim/sim-system.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../harness/nemesis/effect-text.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';
 import type { FaultReport } from '../../harness/nemesis/fault.ts';
-import type { Capabilities } from '../../harness/target.ts';
+import type { Capabilities } from '../../harness/system.ts';
 import {
   parseNodeNames,
   injectFault,

@@ -2,8 +2,9 @@
 import { UserError } from '../../base/user-error.ts';
 import { clusterDir, FILES } from '../../harness/cluster/state/state-directory.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
-import type { Runtime, Target } from '../../harness/target.ts';
-import { planMode } from '../../harness/plan/make-plan.ts';
+import type { Runtime } from '../../harness/runtime.ts';
+import type { Target } from '../../harness/target.ts';
+import { planMode } from '../../harness/plan/plan-checks.ts';
 import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';

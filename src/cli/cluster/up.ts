@@ -2,7 +2,8 @@
 import { plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Runtime, Target } from '../../harness/target.ts';
+import type { Runtime } from '../../harness/runtime.ts';
+import type { Target } from '../../harness/target.ts';
 import {
   composeRuntime,
   type ComposeSettings,

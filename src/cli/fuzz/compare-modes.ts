@@ -1,6 +1,6 @@
 /** Runs the same test in several modes, and prints a line for each. */
 import { type Verdict, worst } from '../../checkers/verdict.ts';
-import { planMode } from '../../harness/plan/make-plan.ts';
+import { planMode } from '../../harness/plan/plan-checks.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { freshSeed } from '../../harness/runner/fuzz-batch.ts';
 import type { FuzzResult } from '../../harness/runner/fuzz-run.ts';

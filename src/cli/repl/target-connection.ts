@@ -1,7 +1,9 @@
 /** Adapts a third-party target's client to the REPL, converting commands to operations and outcomes to replies. */
 import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
-import type { Client, NodeInfo, Target } from '../../harness/target.ts';
+import type { Client } from '../../harness/target/client.ts';
+import type { NodeInfo } from '../../harness/target/node-info.ts';
+import type { Target } from '../../harness/target.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import type { ReplConnection } from './session.ts';
 

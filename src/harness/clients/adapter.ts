@@ -1,6 +1,6 @@
 /** Translates between the operations that a history records and those that a target implements. */
 import type { Op, Outcome, Value } from '../../base/operation.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 
 /** Translates the operations of one client. It may keep state, such as a consumer's position in a log. */
 export interface Adapter<V = Value> {

@@ -7,7 +7,7 @@ import type { Random } from '../../base/random.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';

@@ -5,7 +5,7 @@
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { Session, System } from '../target.ts';
+import type { Session, System } from '../system.ts';
 
 export interface FinalReadsOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'session'>;

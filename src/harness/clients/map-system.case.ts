@@ -7,7 +7,7 @@ import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import { outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { random, type Random } from '../../base/random.ts';
 import { FAULT_KINDS, type Fault, type FaultKind, type FaultReport } from '../nemesis/fault.ts';
-import type { Capabilities, Session, System, SystemEvent } from '../target.ts';
+import type { Capabilities, Session, System, SystemEvent } from '../system.ts';
 
 export interface MapOptions {
   readonly seed: number;

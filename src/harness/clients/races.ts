@@ -6,7 +6,7 @@
 import type { Outcome, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { KeyPool } from './key-pool.ts';
 import { observedValue, type Worker } from './worker.ts';
 import type { Workload } from './workload.ts';

@@ -3,7 +3,7 @@
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED } from '../../base/outcomes.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 
 export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
 

@@ -3,7 +3,7 @@
  * middle of its work, which is unlikely at the usual rate.
  */
 import type { NodeName } from '../../base/operation.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { Worker } from './worker.ts';
 
 const TICK_NS = 5e6;

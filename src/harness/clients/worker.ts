@@ -8,7 +8,7 @@ import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import { backsOff, NOT_CONNECTED } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Session, System } from '../target.ts';
+import type { Session, System } from '../system.ts';
 
 /** The interface of the client pool that a worker uses. */
 export interface WorkerPool {

@@ -1,5 +1,6 @@
 /** Checks that running pods have recovered from a fault. Another fault could turn a degraded cluster into a lasting outage. */
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 import { untilReady } from './until-ready.ts';
 

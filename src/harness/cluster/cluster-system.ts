@@ -6,15 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
-import type {
-  Capabilities,
-  NodeInfo,
-  Peek,
-  Session,
-  System,
-  SystemEvent,
-  Target,
-} from '../target.ts';
+import type { Capabilities, Session, System, SystemEvent } from '../system.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Peek, Target } from '../target.ts';
 import { WrongNode } from '../wrong-node.ts';
 import {
   type SupervisorClient,

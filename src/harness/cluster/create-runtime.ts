@@ -1,6 +1,9 @@
 /** Builds a `Runtime` from the part of a kind of cluster that runs before its supervisor: the probes. */
 import { UserError } from '../../base/user-error.ts';
-import type { Build, Capabilities, Program, Runtime, RuntimeOptions, Target } from '../target.ts';
+import type { Build, Runtime, RuntimeOptions } from '../runtime.ts';
+import type { Capabilities } from '../system.ts';
+import type { Program } from '../target/program.ts';
+import type { Target } from '../target.ts';
 import { resolveBuild } from '../target/find-program.ts';
 import { computeCapabilities, type Support } from './capabilities.ts';
 import { openCluster, type StartupSettings } from './open-cluster.ts';

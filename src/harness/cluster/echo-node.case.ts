@@ -10,7 +10,8 @@ import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { Definite, type NodeStatus, type Value } from '../../base/operation.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { FRAME_FORMAT, FrameReader, PROTOCOL_KIND } from '../wire/frames.ts';
 
 const EVERY_MS = 10;

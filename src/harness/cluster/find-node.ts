@@ -1,5 +1,5 @@
 import type { NodeName } from '../../base/operation.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 
 /** Returns the node with this name. Throws if it does not exist. */
 export function findNode(infos: readonly NodeInfo[], name: NodeName): NodeInfo {

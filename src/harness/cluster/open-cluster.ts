@@ -10,7 +10,10 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo, RuntimeOptions, System, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { RuntimeOptions } from '../runtime.ts';
+import type { System } from '../system.ts';
+import type { Target } from '../target.ts';
 import { ClusterSystem } from './cluster-system.ts';
 import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
 import {

@@ -5,7 +5,7 @@
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome, Value } from '../../base/operation.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { resetCluster, resetNode } from '../../cli/cluster/reset.ts';
 import type { ProgressObserver } from '../../cli/cluster/members.ts';
 import { requireSupervisor } from './supervisor/supervisor-client.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Fault } from '../nemesis/fault.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { resolveLeader } from './resolve-leader.ts';
 import { mostFrequentId } from '../nemesis/cluster-state.ts';
 

@@ -4,7 +4,8 @@ import type { NodeName } from '../../base/operation.ts';
 import { withLeader } from '../nemesis/engine.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { LIST_SOCKETS, parseListeningPorts } from './listening-ports.ts';
 import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
 import { clusterNames } from './state/state-directory.ts';
 import { resolveEngine } from './docker/engine.ts';

@@ -1,7 +1,7 @@
 /** Resolves `--runtime` and the flags that place the nodes. Each runtime is defined in the directory of its driver. */
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Runtime } from '../target.ts';
+import type { Runtime } from '../runtime.ts';
 import { dockerRuntime } from './docker/docker-runtime.ts';
 import { type DockerSettings, rejectDockerSettings } from './docker/docker-settings.ts';
 import { rejectHosts } from './hosts/host-names.ts';

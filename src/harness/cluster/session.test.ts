@@ -1,6 +1,8 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
-import type { Client, NodeInfo, Target } from '../target.ts';
+import type { Client } from '../target/client.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { ClusterSession, withQueuedConnects } from './session.ts';
 
 const READ: Op = { f: 'read', key: 1, value: null };

@@ -9,7 +9,10 @@ import { isProgrammingError, WorkloadError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { redact } from '../../base/secrets.ts';
-import type { Client, NodeInfo, Session, Target } from '../target.ts';
+import type { Client } from '../target/client.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Session } from '../system.ts';
+import type { Target } from '../target.ts';
 import { KeyedMutex } from './keyed-mutex.ts';
 
 /** The delay between connection attempts. */

@@ -2,7 +2,8 @@
 import { outcomeFromResponse } from '../../base/client-outcome.ts';
 import { describeError, targetError } from '../../base/client-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { withTimeout } from './with-timeout.ts';
 
 const SETUP_TIMEOUT_MS = 60_000;

@@ -1,7 +1,8 @@
 /** Polls a target until a node is ready, responds or has recovered. */
 import { aborted } from '../../base/aborted.ts';
 import { describeError, targetError } from '../../base/client-error.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { LoginError } from '../target/login-error.ts';
 
 /** The initial and maximum polling intervals. The interval grows so that a slow node is not flooded with requests. */

@@ -12,7 +12,7 @@ import { neededDisks } from '../plan/deployment.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { packageRoot } from '../runner/build-info.ts';
-import type { Program } from '../target.ts';
+import type { Program } from '../target/program.ts';
 import { findProgram } from '../target/find-program.ts';
 import type { ImageContents } from './guest-image.ts';
 import type { BootMessage } from './protocol.ts';

@@ -9,7 +9,7 @@ import { PACKET_FEATURES } from '../cluster/netns/probe.ts';
 import { PLAN_OPTIONS } from '../options/option-table.ts';
 import { type PlanRequest, withoutSecrets } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Runtime } from '../target.ts';
+import type { Runtime } from '../runtime.ts';
 import { findKernel } from './host-programs.ts';
 
 const MEMORY_MB = { default: 2048, min: 512, max: 65_536 };

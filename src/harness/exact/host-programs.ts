@@ -12,7 +12,7 @@ import {
 import { basename, extname, join, resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { findTool } from '../cluster/netns/tool.ts';
-import type { Build } from '../target.ts';
+import type { Build } from '../runtime.ts';
 import { identifyBuild } from '../target/find-program.ts';
 
 export const QEMU = 'qemu-system-x86_64';

@@ -6,7 +6,7 @@
 import type { Plan } from '../plan/plan.ts';
 import type { SetupPlan } from '../runner/restore-setup.ts';
 import type { Progress, RunRecord } from '../runner/run-record.ts';
-import type { RuntimeOptions } from '../target.ts';
+import type { RuntimeOptions } from '../runtime.ts';
 
 export const EXACT_FORMAT = 'hermes-exact/1';
 

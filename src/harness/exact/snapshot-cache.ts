@@ -18,7 +18,7 @@ import { makeDirectory } from '../../history/make-directory.ts';
 import { isAlive } from '../../history/spool.ts';
 import { cacheDirectory } from '../cluster/docker/image/image-lock.ts';
 import { runTool } from '../cluster/netns/tool.ts';
-import type { Build } from '../target.ts';
+import type { Build } from '../runtime.ts';
 
 const MAX_CACHE_BYTES = 8 * 2 ** 30;
 const WORK_PREFIX = '.work-';

@@ -10,7 +10,7 @@ import type { TestSetup } from '../plan/test-setup.ts';
 import { type FuzzResult, type FuzzRunOptions, fuzzRun } from '../runner/fuzz-run.ts';
 import { SharedNemesis } from '../runner/shared-nemesis.ts';
 import { canRunInParallel } from '../shrink/shrink-parallel.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { WarmCluster } from './warm-cluster.ts';
 
 export interface RoundRun {

@@ -15,7 +15,7 @@ import type { TestSetup } from '../plan/test-setup.ts';
 import { type FuzzResult, runName } from '../runner/fuzz-run.ts';
 import { explainStartError } from '../runner/start-hints.ts';
 import { nodeLogs } from '../runner/run-logs.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
 
 /** These faults excuse failures only in their own run, but their effects outlast it. */

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { FAULT_KINDS, type Nemesis } from '../nemesis/fault.ts';
 import store from '../../kv/target.ts';
-import type { Capabilities } from '../target.ts';
+import type { Capabilities } from '../system.ts';
 import rmw from '../../../workloads/rmw.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';

@@ -1,10 +1,10 @@
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
-import type { Build } from '../target/find-program.ts';
+import type { Build, Upgrade } from '../runtime.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { Regions } from '../regions/regions.ts';
-import type { Capabilities, Upgrade } from '../target.ts';
+import type { Capabilities } from '../system.ts';
 import type { Plan } from './plan.ts';
 import type { Subject } from '../subject.ts';
 import type { LoadedTest } from '../test-file/load-test.ts';

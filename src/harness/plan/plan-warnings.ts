@@ -1,6 +1,6 @@
 import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
 import type { Subject } from '../subject.ts';
-import { UNLIMITED_OPS } from './make-plan.ts';
+import { UNLIMITED_OPS } from './plan-limits.ts';
 import type { Plan } from './plan.ts';
 
 /** Returns the limitations of a run. They are printed before it starts and again with its verdict. */

@@ -1,4 +1,5 @@
 /** Plans the workload: the operation weights, the transaction length and the key distribution. */
+import { given } from '../../base/given.ts';
 import type { OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
@@ -6,6 +7,32 @@ import type { Target } from '../target.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import { requireInteger } from './plan-numbers.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+const DEFAULT_KEYS = 10;
+const DEFAULT_OPS_PER_KEY = 1000;
+
+export function planWorkload(
+  request: PlanRequest,
+  context: PlanContext,
+  mix: Plan['workload']['mix'],
+): Plan['workload'] {
+  const { workload, module, subject, test } = context;
+  const defaults = { ...subject.target.defaults, ...workload.defaults };
+  const opsPerKey = request.opsPerKey ?? defaults.opsPerKey ?? DEFAULT_OPS_PER_KEY;
+  return {
+    name: workload.name,
+    ...(test !== undefined && { isTest: true }),
+    ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
+    keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
+    opsPerKey: requireInteger('--ops-per-key', opsPerKey, 0, 1_000_000),
+    distribution: planDistribution(request.keyDistribution ?? 'uniform'),
+    mix,
+    valueBytes: requireInteger('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
+    shortValues: true,
+    ...planTxnLength(request.maxTxnLength, workload, context),
+  };
+}
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */
 export function checkNeeds(workload: Workload, { operations, system }: PlanContext): void {
@@ -44,6 +71,21 @@ export function planMix(
       : `${system} supports none of the updates in the workload ${workload.name}.`,
     `${system} supports: ${operations.join(', ')}. Choose another workload with --workload.`,
   );
+}
+
+/**
+ * Removes the operations that affect the whole store from the default mix. If `--mix` names one, it is rejected when
+ * the run starts.
+ */
+export function planStoreWide(
+  mix: Plan['workload']['mix'],
+  request: PlanRequest,
+  { storeWide = [] }: PlanContext,
+): Pick<Plan, 'withheld' | 'allowStoreWide'> & { readonly mix: Plan['workload']['mix'] } {
+  if (request.allowStoreWide === true) return { mix, allowStoreWide: true };
+  const withheld = storeWide.filter((f) => (mix[f] ?? 0) > 0);
+  if (withheld.length === 0 || request.mix !== undefined) return { mix };
+  return { mix: { ...mix, ...Object.fromEntries(withheld.map((f) => [f, 0])) }, withheld };
 }
 
 /** Returns the operations that the workload's adapter implements with those in `needs`. */
@@ -147,7 +189,7 @@ function formatMix(mix: Readonly<Record<string, number>>): string {
 }
 
 /** Parses `uniform`, or `zipf:` with a positive exponent. */
-export function planDistribution(text: string): Plan['workload']['distribution'] {
+function planDistribution(text: string): Plan['workload']['distribution'] {
   if (text === 'uniform') return text;
   const exponent = /^zipf:(\d+(?:\.\d+)?)$/.exec(text)?.[1];
   if (exponent !== undefined && Number(exponent) > 0) return { zipf: Number(exponent) };

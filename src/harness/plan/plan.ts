@@ -1,14 +1,13 @@
 /** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
-import type { Build } from '../target/find-program.ts';
+import type { Build, Upgrade } from '../runtime.ts';
 import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import type { Fault, Schedule } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
 import type { Regions } from '../regions/regions.ts';
-import type { Upgrade } from '../target.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';

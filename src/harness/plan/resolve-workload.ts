@@ -1,7 +1,7 @@
 /** Selects the requested workload, or else the first one that the system supports. */
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import { planBugs } from './make-plan.ts';
+import { planBugs } from './plan-bugs.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { type LoadedWorkload, loadWorkload, WORKLOADS } from './user-modules.ts';
 import { applyCheckFlags } from './workload-checks.ts';

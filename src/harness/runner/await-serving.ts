@@ -1,6 +1,6 @@
 /** Waits until every node is serving again after all faults are healed, or until the deadline. */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 
 /** A node that did not recover. */
 export interface NotRecovered {

@@ -11,13 +11,15 @@ import { NodeProcess } from '../wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
 import { validateResponse } from '../wire/node-protocol/schema.ts';
 import { type Body, readMessage } from '../wire/node-protocol/message.ts';
-import type { SendRequest } from '../wire/node-protocol/requests.ts';
-import type { Client, NodeInfo, Target } from '../target.ts';
 import {
   type MicroOperation,
   requestRegister,
   requestTransaction,
+  type SendRequest,
 } from '../wire/node-protocol/requests.ts';
+import type { Client } from '../target/client.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 
 /** The operations that a `--client` program supports. */
 export const CLIENT_OPERATIONS = ['read', 'write', 'cas', 'txn'] as const;

@@ -6,7 +6,8 @@
 import { copySorted } from '../../base/json.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { Peek, System } from '../target.ts';
+import type { Peek } from '../target.ts';
+import type { System } from '../system.ts';
 
 export interface ComparePeeksOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'peek'>;

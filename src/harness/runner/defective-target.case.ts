@@ -1,7 +1,8 @@
 /** A small HTTP store and its client, each of which can be given one defect. All nodes share one data directory. */
 import { dirname } from 'node:path';
 import { Definite, type Op, type Value } from '../../base/operation.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 
 const SERVER = `
   const fs = require('node:fs');

@@ -13,7 +13,7 @@ import { PostgresClient } from '../../../targets/postgres/client.ts';
 import { configureTarget } from '../target/configure-target.ts';
 import { listTargets } from '../plan/target-list.ts';
 import { loadTarget } from '../plan/user-modules.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());

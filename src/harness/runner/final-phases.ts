@@ -9,7 +9,7 @@ import type { ClientSystem } from '../clients/adapter.ts';
 import { runFinalReads, type FailedRead } from '../clients/final-reads.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 import { awaitReplication, comparePeeks } from './compare-peeks.ts';
 import { type FinalWrite, finalWrite, type WriteTemplate } from './final-write.ts';

@@ -4,7 +4,7 @@
  */
 import type { NodeName, Op, Value } from '../../base/operation.ts';
 import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 
 export interface FinalWriteOptions {
   readonly system: Sender & Pick<System, 'peek'>;

@@ -8,7 +8,7 @@ import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { History } from '../../history/event.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { BestEffort } from './best-effort.ts';
 import type { CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
 import { checkRecording } from './check-recording.ts';

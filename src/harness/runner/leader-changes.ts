@@ -1,6 +1,6 @@
 /** Counts the leader changes of a run, which show whether its faults made the system fail over. */
 import type { NodeName } from '../../base/operation.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { TimedChange } from './node-changes.ts';
 
 const POLL_INTERVAL_NS = 1e9;

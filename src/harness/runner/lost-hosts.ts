@@ -1,6 +1,6 @@
 /** Tracks hosts that become unreachable during a run, which is an unplanned fault for their nodes. */
 import type { NodeName } from '../../base/operation.ts';
-import type { SystemEvent } from '../target.ts';
+import type { SystemEvent } from '../system.ts';
 
 export interface LostHost {
   readonly host: string;

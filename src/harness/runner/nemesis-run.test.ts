@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
 
 const CUT: Fault = {

@@ -9,7 +9,7 @@ import { type Fault, type FaultReport, type Link, nameKind } from '../nemesis/fa
 import { retarget } from '../nemesis/retarget.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { Reactions } from './reactions.ts';
 
 /** The outcome of one planned fault. */

@@ -6,7 +6,7 @@ import type { NodeName, Value } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault, FaultKind } from '../nemesis/fault.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { writeTemplate } from './final-write.ts';
 
 const POLL_NS = 50e6;

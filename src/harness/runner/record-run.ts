@@ -8,7 +8,7 @@ import { openRecorder, type RecorderOptions } from '../../history/recorder.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { BestEffort } from './best-effort.ts';
 import { buildHeader } from './history-header.ts';
 import type { LogWatcher } from './log-times.ts';

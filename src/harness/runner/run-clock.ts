@@ -1,5 +1,5 @@
 /** The system's clock, offset so that the first operation is at time 0. */
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 
 export class RunClock {
   readonly #system: Pick<System, 'nowNs'>;

@@ -3,7 +3,7 @@ import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
 import type { FoundViolation } from '../../checkers/online/online-check.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
-import type { Reaction, SystemEvent } from '../target.ts';
+import type { Reaction, SystemEvent } from '../system.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';

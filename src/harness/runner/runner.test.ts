@@ -8,7 +8,7 @@ import { buildSchedule } from '../nemesis/fault-schedule.ts';
 import { parseNemesis } from '../nemesis/nemesis.ts';
 import { openRecorder } from '../../history/recorder.ts';
 import rmw from '../../../workloads/rmw.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import type { Progress } from './run-record.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -25,7 +25,7 @@ import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import type { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { Reaction, System, SystemEvent } from '../target.ts';
+import type { Reaction, System, SystemEvent } from '../system.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
 import { FinalPhases } from './final-phases.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';

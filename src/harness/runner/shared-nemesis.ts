@@ -1,6 +1,6 @@
 /** Executes one fault schedule for several concurrent runs on a cluster, and records it in the history of each. */
 import type { Fault } from '../nemesis/fault.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 
 /** The nemesis as a runner uses it. */

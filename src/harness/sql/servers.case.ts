@@ -9,7 +9,7 @@ import { afterAll, beforeAll, vi } from 'vitest';
 import mariadb from '../../../targets/mariadb.ts';
 import postgres from '../../../targets/postgres.ts';
 import { freePorts } from '../cluster/ports.ts';
-import type { NeededProgram } from '../target.ts';
+import type { NeededProgram } from '../target/program.ts';
 import { findProgram } from '../target/find-program.ts';
 import type { Dialect } from './sql-access.ts';
 

@@ -7,7 +7,7 @@ import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { start } from '../../cli/start.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { FILES, VERDICTS } from './files.case.ts';
 import {
   generateMysqlScript,

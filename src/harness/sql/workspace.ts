@@ -1,7 +1,7 @@
 /** The data of one run of a SQL workload: it is created in a sandbox, set up any number of times, and dropped. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { MysqlDatabases } from './sandbox/mysql-databases.ts';
 import { PostgresDatabase } from './sandbox/postgres-database.ts';
 import { PostgresSchema } from './sandbox/postgres-schema.ts';

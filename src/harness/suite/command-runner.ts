@@ -5,7 +5,7 @@ import { truncate } from '../../base/truncate.ts';
 import { type CommandResult, runsUnderFaults } from '../../checkers/suite/suite-events.ts';
 import type { Remote } from '../cluster/control/rpc.ts';
 import { waitAtMost } from '../cluster/with-timeout.ts';
-import type { Session } from '../target.ts';
+import type { Session } from '../system.ts';
 import type { Collector } from './collector.ts';
 import type { Exit, SuiteHost } from './suite-host.ts';
 import type { SuiteLog } from './suite-log.ts';

@@ -4,7 +4,7 @@ import { duration } from '../../base/format.ts';
 import { random } from '../../base/random.ts';
 import { requireSupervisor } from '../cluster/supervisor/supervisor-client.ts';
 import type { OpenOptions } from '../plan/deployment.ts';
-import type { System, SystemEvent } from '../target.ts';
+import type { System, SystemEvent } from '../system.ts';
 import { Collector } from './collector.ts';
 import { CommandRunner } from './command-runner.ts';
 import { Services } from './services.ts';

@@ -8,7 +8,7 @@ import { ClientPool } from '../clients/client-pool.ts';
 import { KeyPool } from '../clients/key-pool.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { CommandGenerator, RunningSuite, SuiteControls } from '../runner/running-suite.ts';
-import type { Session, System } from '../target.ts';
+import type { Session, System } from '../system.ts';
 import type { Collector } from './collector.ts';
 import type { CommandRunner } from './command-runner.ts';
 import type { Services } from './services.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Target } from '../target.ts';
 import { getSpec, withSpec } from './target-spec.ts';
 import { configureTarget } from './configure-target.ts';
 

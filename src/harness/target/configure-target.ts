@@ -1,6 +1,7 @@
 /** The user's choice of mode, build and arguments for an external system. */
 import type { Target } from '../target.ts';
-import { type Build, withBuild, withProgram } from './find-program.ts';
+import type { Build } from '../runtime.ts';
+import { withBuild, withProgram } from './find-program.ts';
 import { type ModuleSpec, getSpec, withSpec } from './target-spec.ts';
 
 interface TargetChoices {

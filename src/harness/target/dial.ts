@@ -1,6 +1,6 @@
 /** Connects a client to a node, or to an address that the node named in a redirect. */
 import type { Socket } from 'node:net';
-import type { Endpoint } from '../target.ts';
+import type { Endpoint } from './node-info.ts';
 import type { HostPort } from './address.ts';
 import { openSocket } from './open-socket.ts';
 

@@ -2,7 +2,9 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeInfo, StartOptions, Target } from '../target.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { StartOptions } from './program.ts';
+import type { Target } from '../target.ts';
 import { resolveBuild, findProgram, installCommand, withBuild } from './find-program.ts';
 
 let dir = '';

@@ -6,10 +6,10 @@ import { delimiter, dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { UserError } from '../../base/user-error.ts';
-import type { Build, NeededProgram, Program, Target } from '../target.ts';
+import type { Build } from '../runtime.ts';
+import type { NeededProgram, Program } from './program.ts';
+import type { Target } from '../target.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
-
-export type { Build };
 
 const VERSION_TIMEOUT_MS = 10_000;
 

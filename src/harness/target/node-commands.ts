@@ -1,7 +1,8 @@
 /** Builds the commands for a node's first start and for its restarts. */
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Target } from '../target.ts';
 import { exposeDataDirectory } from '../cluster/state/data-directory.ts';
 import type { Programs } from '../cluster/driver.ts';
 import { toSingleCommand } from './shell-program.ts';

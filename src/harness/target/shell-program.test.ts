@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { NodeInfo, Program } from '../target.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Program } from './program.ts';
 import { toSingleCommand } from './shell-program.ts';
 
 let dataDir = '';

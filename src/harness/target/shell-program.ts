@@ -3,7 +3,8 @@
  * then execs the program. Every runtime can then start it like any other command.
  */
 import { shellQuote } from '../../base/shell-quote.ts';
-import type { NodeInfo, Program } from '../target.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Program } from './program.ts';
 import type { Command } from '../cluster/driver.ts';
 
 /** This marker file exists once the set-up commands have succeeded. */

@@ -5,7 +5,7 @@
 import type { Target } from '../target.ts';
 import { FRAME_FORMAT } from '../wire/frames.ts';
 import type { DriverConfig } from '../cluster/driver.ts';
-import type { Build } from './find-program.ts';
+import type { Build } from '../runtime.ts';
 
 /** Identifies a target so that another process can recreate it. It contains no secrets. */
 export type TargetSpec =

@@ -5,7 +5,7 @@ import { random } from '../../base/random.ts';
 import { truncate } from '../../base/truncate.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import { matchNodes } from '../roles/scope.ts';
-import type { System } from '../target.ts';
+import type { System } from '../system.ts';
 import type { CustomFault, FaultContext, Test } from './test.ts';
 import type { TestClients } from './test-clients.ts';
 import { toJson } from './to-json.ts';

@@ -7,7 +7,7 @@ import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { LOOPBACK } from '../cluster/ports.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { findDefaultPort, type HostPort } from '../target/address.ts';
 import { dial } from '../target/dial.ts';
 

@@ -1,7 +1,7 @@
 /** Sends observations through a few clients of their own, so that they delay no action. */
 import type { Op, Outcome } from '../../base/operation.ts';
 import type { ClientSystem } from '../clients/adapter.ts';
-import type { Session } from '../target.ts';
+import type { Session } from '../system.ts';
 
 /** An observation has no id, which tells it from an action with the same name. */
 export function isObservation({ id }: Op): boolean {

@@ -6,7 +6,9 @@ import { describeException, toUserError } from '../../base/modules/user-exceptio
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultReport } from '../nemesis/fault.ts';
-import type { NodeInfo, System, SystemEvent, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { System, SystemEvent } from '../system.ts';
+import type { Target } from '../target.ts';
 import { getSecret, getSpec, withSpec } from '../target/target-spec.ts';
 import { CustomFaults } from './custom-faults.ts';
 import { hasAssertions } from './test-workload.ts';

@@ -2,7 +2,8 @@
 import { describeError, WorkloadError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
-import type { Client, NodeInfo } from '../target.ts';
+import type { Client } from '../target/client.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import { Credentials } from './credentials.ts';
 import { Network } from './network.ts';
 import { isObservation } from './observation-queue.ts';

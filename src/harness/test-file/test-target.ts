@@ -1,7 +1,8 @@
 /** Describes the system at a test's address. It has no client of its own, because the test's actions replace that. */
 import { Definite } from '../../base/operation.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
-import type { NodeInfo, Target } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
 import { type AddressUrl, isUrl, parseAddressList } from '../target/address.ts';
 import { advertisedAddress } from '../target/dial.ts';
 import { getSpec, withSpec } from '../target/target-spec.ts';

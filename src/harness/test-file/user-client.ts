@@ -1,7 +1,7 @@
 /** One simulated user of a test: the client that its `connect` returned, and the context of each of its calls. */
 import { isObject } from '../../base/modules/members.ts';
 import { Definite } from '../../base/operation.ts';
-import type { NodeInfo } from '../target.ts';
+import type { NodeInfo } from '../target/node-info.ts';
 import type { TlsSettings } from '../target/url-target.ts';
 import type { Credentials } from './credentials.ts';
 import { HttpClient, isHttpFailure, resolveUrl } from './http-client.ts';

@@ -18,7 +18,8 @@ import {
 import { runWork } from '../../harness/nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
-import type { Capabilities, Peek, Session, System, SystemEvent } from '../../harness/target.ts';
+import type { Capabilities, Session, System, SystemEvent } from '../../harness/system.ts';
+import type { Peek } from '../../harness/target.ts';
 import { drawSpan } from './conditions.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import type { Regions } from '../../harness/regions/regions.ts';

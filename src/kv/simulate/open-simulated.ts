@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { Workload } from '../../harness/clients/workload.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import { runDirectory } from '../../history/store.ts';
-import type { System } from '../../harness/target.ts';
+import type { System } from '../../harness/system.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { simulatedSystem } from './simulated-system.ts';
 

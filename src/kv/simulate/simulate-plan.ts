@@ -11,7 +11,7 @@ import { recordInMemory } from '../../history/recorder.ts';
 import type { Step } from '../sim/step.ts';
 import type { Failure } from '../sim/watcher.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
-import type { System } from '../../harness/target.ts';
+import type { System } from '../../harness/system.ts';
 import { Runner } from '../../harness/runner/runner.ts';
 import type { RunRecord } from '../../harness/runner/run-record.ts';
 import { getCustomChecks } from '../../checkers/custom-checks.ts';

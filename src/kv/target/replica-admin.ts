@@ -5,7 +5,7 @@
 import { utf8Text } from '../../base/encodings.ts';
 import type { NetConnectOpts } from 'node:net';
 import type { NodeStatus } from '../../base/operation.ts';
-import type { NodeInfo } from '../../harness/target.ts';
+import type { NodeInfo } from '../../harness/target/node-info.ts';
 import { WrongNode } from '../../harness/wrong-node.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { closeOnFailure } from '../../harness/target/open-socket.ts';

@@ -2,7 +2,8 @@
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import { getShapeSpec } from '../../harness/nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../harness/nemesis/program-effects.ts';
-import type { NodeInfo, ProgramFaults } from '../../harness/target.ts';
+import type { NodeInfo } from '../../harness/target/node-info.ts';
+import type { ProgramFaults } from '../../harness/target.ts';
 import { queryJson } from './replica-admin.ts';
 
 /** The measurements that a fault point returned, by name. */

@@ -2,7 +2,8 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { mostFrequentId } from '../../harness/nemesis/cluster-state.ts';
-import type { MemberChanges, NodeInfo } from '../../harness/target.ts';
+import type { MemberChanges } from '../../harness/target.ts';
+import type { NodeInfo } from '../../harness/target/node-info.ts';
 import { sendCommand, fetchStatus } from './replica-admin.ts';
 import { ReplicaError } from '../../harness/target/refused.ts';
 

@@ -15,14 +15,10 @@ import {
   toOutcome,
   type ValueEncoding,
 } from '../codec/translate.ts';
-import type {
-  Client,
-  NodeInfo,
-  Peek,
-  Program,
-  StartOptions,
-  Target,
-} from '../../harness/target.ts';
+import type { Client } from '../../harness/target/client.ts';
+import type { NodeInfo } from '../../harness/target/node-info.ts';
+import type { Peek, Target } from '../../harness/target.ts';
+import type { Program, StartOptions } from '../../harness/target/program.ts';
 import { FRAME_FORMAT } from '../../harness/wire/frames.ts';
 import { toRespArgs, parseResult } from '../resp/resp-command.ts';
 import { withSpec } from '../../harness/target/target-spec.ts';

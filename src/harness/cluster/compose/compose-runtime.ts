@@ -5,7 +5,7 @@ import { listSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Evidence } from '../../roles/evidence.ts';
 import type { FaultScope } from '../../roles/scope.ts';
-import type { Runtime, Upgrade } from '../../target.ts';
+import type { Runtime, Upgrade } from '../../runtime.ts';
 import { parseAddressList } from '../../target/address.ts';
 import { createRuntime } from '../create-runtime.ts';
 import { resolveEngine } from '../docker/engine.ts';

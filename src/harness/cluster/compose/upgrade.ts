@@ -1,6 +1,6 @@
 /** Prepares the rolling upgrade of a Compose project, in which Compose recreates each container from the new image. */
 import { UserError } from '../../../base/user-error.ts';
-import type { Upgrade } from '../../target.ts';
+import type { Upgrade } from '../../runtime.ts';
 import type { ContainerMount } from './data-directories.ts';
 import type { Layout } from './layout.ts';
 import type { Mount, Project, Service } from './project.ts';

@@ -1,7 +1,7 @@
 /** The runtime that runs each node in a container, on the Docker engine that the settings select. */
 import { UserError } from '../../../base/user-error.ts';
-import type { Runtime, Target } from '../../target.ts';
-import type { Build } from '../../target/find-program.ts';
+import type { Build, Runtime } from '../../runtime.ts';
+import type { Target } from '../../target.ts';
 import { FRAME_FORMAT } from '../../wire/frames.ts';
 import { createRuntime, logToStderr } from '../create-runtime.ts';
 import type { DryRun } from '../dry-run.ts';

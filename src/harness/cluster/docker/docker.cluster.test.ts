@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Link } from '../../nemesis/fault.ts';
-import type { System } from '../../target.ts';
+import type { System } from '../../system.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { stopCluster } from '../../../cli/cluster/down.ts';
 import { findSupervisor } from '../supervisor/supervisor-client.ts';

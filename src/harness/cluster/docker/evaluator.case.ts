@@ -1,7 +1,8 @@
 /** A target whose server evaluates the JavaScript that it receives. It runs on the hermes image. */
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import type { Endpoint, Target } from '../../target.ts';
+import type { Endpoint } from '../../target/node-info.ts';
+import type { Target } from '../../target.ts';
 import { dial } from '../../target/dial.ts';
 import { withSpec } from '../../target/target-spec.ts';
 import { INSIDE } from './inside-paths.ts';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { NodeName, Outcome } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
-import type { System } from '../../target.ts';
+import type { System } from '../../system.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
 import { dockerRuntime } from './docker-runtime.ts';
 import type { DockerSettings } from './docker-settings.ts';

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { stopAllClusters } from '../../../cli/cluster/down.ts';
 import { testDirectory } from '../../../history/directory.case.ts';
-import type { NodeInfo, Runtime, System, SystemEvent } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
+import type { Runtime } from '../../runtime.ts';
+import type { System, SystemEvent } from '../../system.ts';
 import { findCompose } from '../compose/compose-command.ts';
 import { composeRuntime } from '../compose/compose-runtime.ts';
 import {

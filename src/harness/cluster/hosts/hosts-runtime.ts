@@ -1,7 +1,7 @@
 /** Provides the process and netns runtimes on the remote hosts of `--hosts`. */
 import { fromKeys } from '../../../base/from-keys.ts';
 import { UserError } from '../../../base/user-error.ts';
-import type { Runtime } from '../../target.ts';
+import type { Runtime } from '../../runtime.ts';
 import { createRuntime, logToStderr } from '../create-runtime.ts';
 import {
   findNetnsBlocker,

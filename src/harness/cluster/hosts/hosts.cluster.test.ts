@@ -4,7 +4,8 @@ import { delimiter, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { FaultReport, Link } from '../../nemesis/fault.ts';
 import { conforms, type SystemUnderTest } from '../../target.case.ts';
-import type { System, SystemEvent, Target } from '../../target.ts';
+import type { System, SystemEvent } from '../../system.ts';
+import type { Target } from '../../target.ts';
 import { examineHosts } from '../../../cli/doctor/hosts.ts';
 import {
   eventually,

@@ -1,7 +1,7 @@
 /** Verifies that all hosts have the same build of an external system at the same path. */
 import { UserError } from '../../../base/user-error.ts';
 import type { Target } from '../../target.ts';
-import type { Build } from '../../target/find-program.ts';
+import type { Build } from '../../runtime.ts';
 import type { RemoteHost } from './remote-host.ts';
 import type { BuildResponse } from './inside/build.ts';
 import { runSsh } from './run-ssh.ts';

@@ -2,7 +2,7 @@
 import { fromKeys } from '../../../base/from-keys.ts';
 import { listSecrets } from '../../../base/secrets.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
-import type { Runtime } from '../../target.ts';
+import type { Runtime } from '../../runtime.ts';
 import type { Layout } from '../compose/layout.ts';
 import { createRuntime } from '../create-runtime.ts';
 import { planLayout } from './layout.ts';

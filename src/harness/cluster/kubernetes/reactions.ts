@@ -1,5 +1,5 @@
 /** Describes what the kubelet did to the containers of a pod between two of its versions. */
-import type { Reaction } from '../../target.ts';
+import type { Reaction } from '../../system.ts';
 import type { Member } from './members.ts';
 import { type ContainerStatus, findStatus, type Pod } from './objects.ts';
 

@@ -3,7 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
-import type { Program, Runtime, System, Target } from '../../target.ts';
+import type { Program } from '../../target/program.ts';
+import type { Runtime } from '../../runtime.ts';
+import type { System } from '../../system.ts';
+import type { Target } from '../../target.ts';
 import { inject, undo } from '../docker/lab.case.ts';
 
 /** Returns a script that logs one line for each fact. `canary` is a file that only root may read. */

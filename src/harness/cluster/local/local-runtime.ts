@@ -1,6 +1,6 @@
 /** The runtimes on this machine: `process` (plain processes on loopback) and `netns` (a network namespace per node). */
 import { UserError } from '../../../base/user-error.ts';
-import type { Runtime } from '../../target.ts';
+import type { Runtime } from '../../runtime.ts';
 import { createRuntime } from '../create-runtime.ts';
 import { findNetnsBlocker, getPacketSupport, type NetnsProbe, probeNetns } from '../netns/probe.ts';
 import type { LocalOptions } from './local-driver.ts';

@@ -2,7 +2,7 @@
  * Determines which shapes of the `link` fault are supported, given the kernel's features and whether the link proxy is
  * in use.
  */
-import type { Capabilities } from '../../target.ts';
+import type { Capabilities } from '../../system.ts';
 import type { PacketSupport } from './probe.ts';
 
 type LinkFeatures = Pick<PacketSupport, 'netem' | 'rate' | 'copies'>;

@@ -2,7 +2,7 @@
 import type { Server } from 'node:net';
 import { given } from '../../../base/given.ts';
 import type { NodeName } from '../../../base/operation.ts';
-import type { NodeInfo } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
 import type { Address, Command, MemberSpec, Placement, ProcessState, Programs } from '../driver.ts';
 import { LOOPBACK } from '../ports.ts';
 import { FILES } from '../state/state-directory.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { NodeInfo, Target } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
+import type { Target } from '../../target.ts';
 import { ProgramFaults } from './program-faults.ts';
 
 const info = (name: NodeName): NodeInfo => ({

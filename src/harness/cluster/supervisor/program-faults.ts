@@ -5,7 +5,8 @@
  */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { NodeInfo, ProgramFaults as TargetFaults, Target } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
+import type { ProgramFaults as TargetFaults, Target } from '../../target.ts';
 import { type ClockFaultContext, ClockFaults } from '../clock/clock-faults.ts';
 import { findNode } from '../find-node.ts';
 import { ReplicaError } from '../../target/refused.ts';

@@ -1,7 +1,9 @@
 /** Defines a supervisor's configuration, its description of the cluster and the calls on its control socket. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
-import type { Capabilities, NodeInfo, RuntimeOptions } from '../../target.ts';
+import type { Capabilities } from '../../system.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
+import type { RuntimeOptions } from '../../runtime.ts';
 import type { TargetSecret, TargetSpec } from '../../target/target-spec.ts';
 import type { Layout } from '../compose/layout.ts';
 import type { Command, DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';

@@ -1,7 +1,8 @@
 /** Helpers for commands that operate on a running cluster. */
 import type { NodeStatus } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
-import type { NodeInfo, Target } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
+import type { Target } from '../../target.ts';
 import { requireSupervisor, type SupervisorClient } from './supervisor-client.ts';
 import type { ClusterDescription } from './supervisor-config.ts';
 import { nameOfSpec, restoreTarget } from '../../target/restore-target.ts';

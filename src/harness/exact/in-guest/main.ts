@@ -12,7 +12,7 @@ import { LogWatcher } from '../../runner/log-times.ts';
 import { recordRun } from '../../runner/record-run.ts';
 import { restoreSetup } from '../../runner/restore-setup.ts';
 import type { Progress } from '../../runner/run-record.ts';
-import type { System } from '../../target.ts';
+import type { System } from '../../system.ts';
 import type { BootMessage, RunMessage } from '../protocol.ts';
 import { FileSender, header, pause, readMessage, send } from './devices.ts';
 import { runShell } from './shell.ts';

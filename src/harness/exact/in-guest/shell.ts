@@ -6,7 +6,7 @@ import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { closeSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunDirectory } from '../../../history/store.ts';
-import type { NodeInfo } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
 import { pause, readCommand, send } from './devices.ts';
 
 const TIMEOUT_MS = 20_000;

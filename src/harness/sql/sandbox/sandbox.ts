@@ -1,6 +1,6 @@
 /** The interface of the place on a server in which a SQL workload runs, and what its implementations share. */
 import type { WorkloadError } from '../../../base/client-error.ts';
-import type { NodeInfo } from '../../target.ts';
+import type { NodeInfo } from '../../target/node-info.ts';
 import type { Script } from '../script.ts';
 import type { SqlAccess, SqlClient, SqlLogin, SqlRows } from '../sql-access.ts';
 import { type BoundStatement, scriptError, type Statement, toQuery } from '../statement.ts';

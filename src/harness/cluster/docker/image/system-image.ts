@@ -7,13 +7,10 @@ import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
-import type { NeededProgram, Target } from '../../../target.ts';
-import {
-  type Build,
-  findProgram,
-  installCommand,
-  parseVersion,
-} from '../../../target/find-program.ts';
+import type { NeededProgram } from '../../../target/program.ts';
+import type { Target } from '../../../target.ts';
+import type { Build } from '../../../runtime.ts';
+import { findProgram, installCommand, parseVersion } from '../../../target/find-program.ts';
 import { logToStderr } from '../../create-runtime.ts';
 import type { DryRun } from '../../dry-run.ts';
 import { type Engine, getStderr } from '../engine.ts';

@@ -1,7 +1,8 @@
 /** The entry point that identifies the build of an external system on a host. It prints one JSON line. */
 import { UserError } from '../../../../base/user-error.ts';
 import type { Target } from '../../../target.ts';
-import { type Build, resolveBuild } from '../../../target/find-program.ts';
+import type { Build } from '../../../runtime.ts';
+import { resolveBuild } from '../../../target/find-program.ts';
 
 /** The result of locating a system's program. `problem` holds an error message and an optional hint. */
 export interface BuildResponse {
