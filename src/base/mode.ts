@@ -35,16 +35,6 @@ export interface Mode {
   readonly faultCaveats?: Readonly<Record<string, string>>;
 }
 
-/** Returns the mode's caveat for a shape of a fault, or else the one for its whole kind. */
-export function findFaultCaveat(
-  { faultCaveats }: Mode,
-  { kind, shape }: { readonly kind: string; readonly shape: string },
-): string | undefined {
-  // Replacing a pod causes the same failover as a kill.
-  const general = kind === 'delete' || kind === 'rollout' ? 'kill' : kind;
-  return faultCaveats?.[`${kind}:${shape}`] ?? faultCaveats?.[kind] ?? faultCaveats?.[general];
-}
-
 /** The mode of most systems, and the default for the built-in store. */
 export const LINEARIZABLE: Mode = {
   name: 'linearizable',

@@ -3,8 +3,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
 import { NO_CONTROLLERS } from '../nemesis/kinds/replace.ts';
 import { NO_UPGRADE } from '../nemesis/kinds/upgrade.ts';
-import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
-import type { FaultKind } from '../nemesis/fault.ts';
+import { FAULT_KINDS, KINDS, listLeaderShapes } from '../nemesis/kinds.ts';
 import type { Capabilities } from '../system.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import type { Target } from '../target.ts';
@@ -84,10 +83,7 @@ export function computeCapabilities(
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
     ...(target.leader === undefined &&
-      fromKeys(
-        ['partition:leader', 'kill:leader', 'delete:leader'],
-        () => `${name} has no leader`,
-      )),
+      fromKeys(listLeaderShapes(FAULT_KINDS), () => `${name} has no leader`)),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
       target.faults === undefined && {
@@ -109,9 +105,10 @@ export function withoutClosedDisks(
   disks: RuntimeOptions['disks'],
 ): Capabilities {
   const reason = 'it needs a cluster that hermes fuzz starts for this fault';
-  const closed: FaultKind[] = [];
-  if (disks !== 'mounted') closed.push('power', ...(faults === undefined ? ['disk' as const] : []));
-  if (disks === undefined) closed.push('corrupt');
+  const closed = FAULT_KINDS.filter((kind) => {
+    const needed = KINDS[kind].diskAccess?.(faults === undefined);
+    return needed !== undefined && needed !== disks && disks !== 'mounted';
+  });
   const supported = closed.filter((kind) => capabilities[kind] === true);
   return { ...capabilities, ...fromKeys(supported, () => reason) };
 }

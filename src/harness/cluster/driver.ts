@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
-import type { Counters } from '../nemesis/fault-site.ts';
+import type { Counters, Replacement } from '../nemesis/fault-site.ts';
 import type { Program } from '../target/program.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import type { SystemEvent } from '../system.ts';
@@ -52,7 +52,7 @@ export interface Driver {
    */
   setClocks?(node: NodeName, errors: ClockErrors): Promise<Counters>;
   /** Has the members' controllers replace them. Resolves with the affected ones once the first is shutting down. */
-  replace?(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Promise<readonly NodeName[]>;
+  replace?(nodes: readonly NodeName[], how: Replacement): Promise<readonly NodeName[]>;
   /** Resolves when a member runs again after `replace`. */
   awaitReplacement?(node: NodeName): Promise<void>;
   /** Throws a `UserError` unless the members that were ready before the test are ready again within this time. */

@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { aborted } from '../../base/aborted.ts';
 import type { SharedSystem } from '../cluster/open-cluster.ts';
 import { killsNodes } from '../nemesis/constraints.ts';
-import type { FaultKind } from '../nemesis/fault.ts';
+import { KINDS } from '../nemesis/kinds.ts';
 import { neededDisks } from '../plan/deployment.ts';
 import type { Plan } from '../plan/plan.ts';
 import { usedOperations } from '../plan/plan-workload.ts';
@@ -18,8 +18,6 @@ import { nodeLogs } from '../runner/run-logs.ts';
 import type { System } from '../system.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
 
-/** These faults excuse failures only in their own run, but their effects outlast it. */
-const LASTING_FAULTS: ReadonlySet<FaultKind> = new Set(['corrupt', 'disk', 'clock', 'member']);
 /** The age limit bounds the size of the logs, which every round searches for panics. */
 const MAX_AGE_MS = 600_000;
 const SETTLE_MS = 5000;
@@ -123,7 +121,7 @@ export class WarmCluster {
     this.#hadFault ||= faults.length > 0;
     this.#hadCaveat ||= faults.length > 0 && caveat !== undefined;
     const hasLastingEffect =
-      faults.some(({ kind, shape }) => LASTING_FAULTS.has(kind) && shape !== 'slow') ||
+      faults.some(({ kind, shape }) => KINDS[kind].outlastsRun?.(shape)) ||
       (survives?.data !== 'disk' && faults.some(killsNodes)) ||
       usesWholeStore(setup, plan);
     if (hasLastingEffect || this.#hadExit) return false;

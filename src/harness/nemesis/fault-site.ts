@@ -44,9 +44,12 @@ export interface FaultSite {
   readonly controllers?: Controllers | undefined;
 }
 
+/** Whether pods are deleted at once, or replaced as their workload's update strategy prescribes. */
+export type Replacement = 'delete' | 'rollout';
+
 export interface Controllers {
   /** Yields the nodes that will be replaced, once the first is shutting down. */
-  replace(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Work<readonly NodeName[]>;
+  replace(nodes: readonly NodeName[], how: Replacement): Work<readonly NodeName[]>;
   awaitReplacement(node: NodeName): Work<void>;
 }
 

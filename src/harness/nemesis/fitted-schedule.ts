@@ -59,26 +59,6 @@ const BUILT_IN: Intensity = {
   lengths: [0.4, 0.8, 1.1, 1.3],
 };
 
-/** Most published failures need a partition or a crash. TCP hides most packet faults from a system. */
-const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
-  partition: 10,
-  kill: 8,
-  pause: 4,
-  power: 4,
-  disk: 4,
-  messages: 3,
-  member: 5,
-  clock: 2,
-  corrupt: 2,
-  disconnect: 1,
-  loss: 1,
-  link: 1,
-  throttle: 1,
-  upgrade: 0,
-  delete: 6,
-  custom: 0,
-  rollout: 1,
-};
 /** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */
 const RECOVERY_WEIGHT = 4;
 
@@ -187,7 +167,7 @@ function drawLoss(
 
 /** From outside, a node's disk has one setting at a time, which overlapping faults would overwrite. */
 function shareState(...kinds: readonly FaultKind[]): boolean {
-  return kinds.every((kind) => kind === 'disk' || kind === 'power' || kind === 'corrupt');
+  return kinds.every((kind) => KINDS[kind].diskAccess !== undefined);
 }
 
 function drawSequence(
@@ -229,7 +209,7 @@ function drawSequence(
 }
 
 function drawShape(random: Random, choices: readonly FaultChoice[]): Shape {
-  const { kind, shapes } = pickWeighted(random, choices, (choice) => KIND_WEIGHTS[choice.kind]);
+  const { kind, shapes } = pickWeighted(random, choices, (choice) => KINDS[choice.kind].weight);
   const weigh = (shape: string): number =>
     getShapeSpec({ kind, shape })?.onlyByName ? RECOVERY_WEIGHT : 1;
   return { kind, shape: pickWeighted(random, shapes, weigh) };

@@ -1,4 +1,4 @@
-/** The definition of a kind of fault. */
+/** The definition of a kind of fault. It holds all that the schedules, the runner and the reports know about the kind. */
 import type { NodeName } from '../../base/operation.ts';
 import type { ProgramEffect } from './program-effects.ts';
 import type { Effect, PacketEffect } from './link-effects.ts';
@@ -38,6 +38,31 @@ export interface FaultKindSpec {
   readonly maxConcurrent?: number;
   /** If set, the affected nodes do not serve clients during the fault. */
   readonly silences?: true;
+  /**
+   * How the fault affects a leader, if a run with it is expected to test a failover. A `stall` leaves the leader running
+   * while its leases and timeouts expire, and a `crash` ends its process.
+   */
+  readonly leaderOutage?: 'stall' | 'crash';
+  /** Returns whether a shape still affects the cluster after it is healed, so that a later run must not reuse the cluster. */
+  readonly outlastsRun?: (shape: string) => boolean;
+  /** Returns the access to the nodes' data directories that the cluster must be started with, if any. */
+  readonly diskAccess?: (external: boolean) => DiskAccess | undefined;
+  /** If set, a user's nemesis must name one of `shapes`. Otherwise the shape is only a label for the nodes and links. */
+  readonly requiresShape?: true;
+  /** How often fitted schedules draw the kind, relative to the others. Most published failures need a partition or a crash. */
+  readonly weight: number;
+  /** Returns whether a shape loses all data that is not on disk. */
+  readonly needsDurability?: (shape: string, external: boolean) => boolean;
+  /** Returns the reason why fitted schedules use the kind on this system only if the user names it, if there is one. */
+  readonly explainExclusion?: (target: TargetTraits) => string | undefined;
+  /** Returns a limitation of the runs that inject the kind into this system, if there is one. */
+  readonly warning?: (target: TargetTraits) => string | undefined;
+  /** Another kind with the same consequences for the system, whose caveats in a mode also apply to this one. */
+  readonly sharesCaveatsWith?: string;
+  /** The word with which the label of a test suite's service excludes it from the kind. The default is `network`. */
+  readonly exclusionWord?: string;
+  /** The colour of the kind in charts. The default is grey. */
+  readonly colors?: readonly [light: string, dark: string];
 }
 
 export interface FaultShapeSpec {
@@ -58,7 +83,20 @@ export interface FaultShapeSpec {
   readonly silences?: true;
   /** If set, the shape affects one node at a time, each after the previous one has recovered. */
   readonly rolling?: true;
+  /** If set, fitted schedules neither draw the shape nor report it as skipped, unless `--nemesis` names it. */
+  readonly notFitted?: true;
 }
+
+/** The members of a `Target` that kinds consult. That type refers to the registry of kinds, so they cannot import it. */
+export interface TargetTraits {
+  readonly name: string;
+  readonly faults?: object;
+  readonly detectsCorruption?: boolean;
+  readonly monotonicJumps?: boolean;
+}
+
+/** With `mounted`, the data directories are on hermes's file system. With `plain`, their files are only damaged. */
+export type DiskAccess = 'mounted' | 'plain';
 
 /** A capability that a kind of fault requires of the cluster. */
 export type Requirement =

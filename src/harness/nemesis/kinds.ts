@@ -1,9 +1,10 @@
 /**
- * The registry of fault kinds. To add one, define it in a file under `kinds/` and add it to `FAULT_KINDS` and `KINDS`.
- * It then works on both simulated and real clusters.
+ * The registry of fault kinds. To add one, define it in a file under `kinds/` and append it to `DEFINITIONS`. It then
+ * works on every cluster, simulated or real, that has the capability it needs.
  */
+import type { Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { FaultKindSpec, LinkEffects, FaultShapeSpec } from './kind.ts';
+import type { FaultKindSpec, LinkEffects, FaultShapeSpec, Requirement } from './kind.ts';
 import { clock } from './kinds/clock.ts';
 import { corrupt } from './kinds/corrupt.ts';
 import { custom } from './kinds/custom.ts';
@@ -22,28 +23,8 @@ import { throttle } from './kinds/throttle.ts';
 import { upgrade } from './kinds/upgrade.ts';
 import type { FaultFields, Selector } from './selection.ts';
 
-export const FAULT_KINDS = [
-  'partition',
-  'pause',
-  'kill',
-  'disconnect',
-  'loss',
-  'link',
-  'messages',
-  'clock',
-  'disk',
-  'member',
-  'throttle',
-  'power',
-  'corrupt',
-  'upgrade',
-  'delete',
-  'rollout',
-  'custom',
-] as const;
-export type FaultKind = (typeof FAULT_KINDS)[number];
-
-export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
+/** Schedules draw the kinds in this order, so changing it would change the schedules of existing seeds. */
+const DEFINITIONS = {
   partition,
   pause,
   kill,
@@ -62,6 +43,28 @@ export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
   rollout,
   custom,
 };
+
+export const FAULT_KINDS = listKeys(DEFINITIONS);
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = DEFINITIONS;
+
+/** Inferring the names, unlike `keyof typeof`, keeps the definitions out of the public declarations. */
+function listKeys<K extends string>(record: Readonly<Record<K, unknown>>): readonly K[] {
+  return Object.keys(record) as K[];
+}
+
+/** Returns the kinds that need one of these capabilities. */
+export function listKindsNeeding(...requirements: readonly Requirement[]): FaultKind[] {
+  return FAULT_KINDS.filter((kind) => requirements.includes(KINDS[kind].needs));
+}
+
+/** Returns the shapes of these kinds that aim at the leader, in the form `kind:leader`. */
+export function listLeaderShapes(kinds: readonly FaultKind[]): `${FaultKind}:leader`[] {
+  return kinds
+    .filter((kind) => 'leader' in KINDS[kind].shapes)
+    .map((kind) => `${kind}:leader` as const);
+}
 
 /** Returns the names of a kind's shapes in a fixed order. */
 export function shapeNames(kind: FaultKind): readonly string[] {
@@ -88,4 +91,13 @@ export function onLink(
   to: NodeName,
 ): LinkEffects | undefined {
   return KINDS[fault.kind].onLink?.(fault, from, to);
+}
+
+/** Returns the mode's caveat for a shape of a fault, or else the one for its whole kind. */
+export function findFaultCaveat(
+  { faultCaveats = {} }: Mode,
+  { kind, shape }: KindAndShape,
+): string | undefined {
+  const { sharesCaveatsWith = kind } = KINDS[kind];
+  return faultCaveats[`${kind}:${shape}`] ?? faultCaveats[kind] ?? faultCaveats[sharesCaveatsWith];
 }

@@ -11,7 +11,6 @@ import {
 import type { Layout } from '../cluster/compose/layout.ts';
 import type { DryRun } from '../cluster/dry-run.ts';
 import type { Survey } from '../cluster/kubernetes/survey.ts';
-import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
 import { applyScope } from '../roles/scope.ts';
 import { withSupervisor } from '../cluster/supervisor/with-supervisor.ts';
@@ -22,6 +21,7 @@ import type { Runtime, RuntimeOptions } from '../runtime.ts';
 import type { Target } from '../target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
+import { KINDS } from '../nemesis/kinds.ts';
 import { observeGroups } from './observe-groups.ts';
 import type { Plan } from './plan.ts';
 import { isOnKubernetes, type PlanRequest } from './plan-request.ts';
@@ -198,9 +198,8 @@ async function deployOn(
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
 export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
-  const has = (kind: FaultKind): boolean => faults.some((fault) => fault.kind === kind);
-  if (has('power') || (has('disk') && target.faults === undefined)) return 'mounted';
-  return has('corrupt') ? 'plain' : undefined;
+  const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(target.faults === undefined));
+  return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
 }
 
 async function runningCluster(

@@ -1,11 +1,10 @@
 /** Selects the faults of `--nemesis fitted`: those that can be injected, and that the system promises to tolerate. */
-import { findFaultCaveat, type Mode } from '../../base/mode.ts';
+import { FAULT_KINDS, findFaultCaveat, getShapeSpec, KINDS, shapeNames } from '../nemesis/kinds.ts';
+import type { Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault, FaultKind, Schedule } from '../nemesis/fault.ts';
 import { partitionBySupport } from '../nemesis/fault-schedule.ts';
-import { FAULT_KINDS, KINDS, shapeNames } from '../nemesis/kinds.ts';
 import type { FaultChoice } from '../nemesis/nemesis.ts';
-import type { Target } from '../target.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -20,9 +19,6 @@ export interface FittedFaults {
   readonly usable: readonly FaultChoice[];
   readonly skipped: Schedule['skipped'];
 }
-
-/** The faults that lose data unless it is on disk, by kind or shape. */
-const NEEDS_DURABILITY: ReadonlySet<string> = new Set(['kill:all', 'partition:restart', 'power']);
 
 /**
  * Returns the faults to draw from. The kinds in `named` replace the default of all kinds, and a shape that the user
@@ -74,19 +70,8 @@ function isCandidate(
   { kind, shape }: Pick<Fault, 'kind' | 'shape'>,
   { services }: PlanContext,
 ): boolean {
-  // Few systems claim to survive the loss of directory entries, because common file systems keep them.
-  if (kind === 'power' && shape === 'entries') return false;
-  // Drawing this shape would change the schedules of existing seeds.
-  if (kind === 'kill' && shape === 'leader') return false;
+  if (getShapeSpec({ kind, shape })?.notFitted) return false;
   return services === undefined || !['leader', 'rolling', 'restart'].includes(shape);
-}
-
-/** A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes. */
-export function distortsWaits({
-  faults,
-  monotonicJumps,
-}: Pick<Target, 'faults' | 'monotonicJumps'>): boolean {
-  return faults === undefined && monotonicJumps !== true;
 }
 
 /** Returns the reason why a kind of fault restarts these pods only if the user names it, if there is one. */
@@ -109,16 +94,9 @@ function explainExclusion(
 ): string | undefined {
   const { kind, shape } = fault;
   const { target } = context.subject;
-  const risk = explainRestartRisk(kind, context);
+  const risk = explainRestartRisk(kind, context) ?? KINDS[kind].explainExclusion?.(target);
   if (risk !== undefined) return risk;
-  if (kind === 'corrupt' && target.detectsCorruption !== true)
-    return `${target.name} does not promise to detect damaged files`;
-  if (kind === 'clock' && distortsWaits(target))
-    return `moving its clock may distort the timed waits of ${target.name}; name the fault to inject it anyway`;
-  const needsDurability =
-    NEEDS_DURABILITY.has(kind) ||
-    NEEDS_DURABILITY.has(`${kind}:${shape}`) ||
-    (kind === 'disk' && target.faults === undefined && shape !== 'slow');
+  const needsDurability = KINDS[kind].needsDurability?.(shape, target.faults === undefined);
   if (needsDurability && target.survives?.data !== 'disk')
     return `${target.name} does not declare that its data survives on disk`;
   return mode && findFaultCaveat(mode, fault);

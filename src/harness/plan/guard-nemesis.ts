@@ -4,7 +4,7 @@ import { toUserError } from '../../base/modules/user-exception.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault, Nemesis } from '../nemesis/fault.ts';
-import { FAULT_KINDS, shapeNames } from '../nemesis/kinds.ts';
+import { FAULT_KINDS, KINDS, shapeNames } from '../nemesis/kinds.ts';
 import { requireName } from './module-members.ts';
 
 const FAULT_MEMBERS: Members = {
@@ -16,15 +16,6 @@ const FAULT_MEMBERS: Members = {
   links: 'list?',
   params: 'numbers?',
 };
-
-/** For other kinds, the shape is only a label, because the nodes and links say what happens. */
-const SHAPED_KINDS: ReadonlySet<string> = new Set([
-  'link',
-  'messages',
-  'disk',
-  'member',
-  'corrupt',
-]);
 
 export function guardNemesis(nemesis: Nemesis, path: string): Nemesis {
   const draw: Nemesis['schedule'] = (...args) => {
@@ -60,7 +51,7 @@ function completeFault(given: object, nodes: readonly NodeName[], source: string
     ...given,
   } as Partial<Fault> as Fault;
   requireName('kind', fault.kind, FAULT_KINDS, source);
-  if (SHAPED_KINDS.has(fault.kind))
+  if (KINDS[fault.kind].requiresShape)
     requireName('shape', fault.shape, shapeNames(fault.kind), source);
   if (fault.nodes !== 'leader' && !isNames(fault.nodes))
     throw new UserError(

@@ -1,6 +1,6 @@
 /** Plans what a run is checked for, and notes where that is more than the system promises. */
 import { given } from '../../base/given.ts';
-import { findFaultCaveat } from '../../base/mode.ts';
+import { findFaultCaveat } from '../nemesis/kinds.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';

@@ -1,4 +1,5 @@
 import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
+import { KINDS } from '../nemesis/kinds.ts';
 import type { Subject } from '../subject.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
 import type { Plan } from './plan.ts';
@@ -17,9 +18,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
         ]
       : []),
     ...(services === undefined || faults.length === 0 ? [] : warnOfRoles(plan.nemesis, services)),
-    ...(subject.target.faults === undefined && faults.some(({ kind }) => kind === 'clock')
-      ? ['clock faults distort timed waits, so a stall in this run says nothing about the system']
-      : []),
+    ...new Set(faults.flatMap(({ kind }) => KINDS[kind].warning?.(subject.target) ?? [])),
     ...(plan.upgrade !== undefined && plan.ops < UNLIMITED_OPS
       ? ['with --ops, the load may end before the upgrade does']
       : []),
@@ -41,7 +40,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
 
 function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string[] {
   const { existing, volatile = [], withoutVolume = [] } = services?.kubernetes ?? {};
-  const replaces = faults.some(({ kind }) => kind === 'delete' || kind === 'rollout');
+  const replaces = faults.some(({ kind }) => KINDS[kind].needs === 'controllers');
   const kills = faults.some(({ kind, shape }) => kind === 'kill' || shape === 'restart');
   return [
     ...(replaces && volatile.length > 0

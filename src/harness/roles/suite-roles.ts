@@ -1,23 +1,13 @@
 /** Decides which faults reach which services of a test suite. */
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault, FaultKind } from '../nemesis/fault.ts';
+import type { Fault } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
+import { KINDS } from '../nemesis/kinds.ts';
 import { nameStem } from './evidence.ts';
 
-/** Its value is a comma-separated list of the words in `EXCLUDING_WORDS`. */
+/** Its value is a comma-separated list of words, each the `exclusionWord` of some kinds of faults. */
 const EXCLUSION_LABEL = 'com.antithesis.exclude_from_faults';
 
-/** The word of the label that excludes each kind of fault. It is `network` for the kinds that are not listed. */
-const EXCLUDING_WORDS: Readonly<Partial<Record<FaultKind, string>>> = {
-  pause: 'pause',
-  kill: 'kill',
-  power: 'kill',
-  upgrade: 'stop',
-  throttle: 'throttle',
-  clock: 'clock',
-  disk: 'disk',
-  corrupt: 'disk',
-};
 /** A service whose label has all of these is spared altogether. */
 const BASIC_WORDS = ['network', 'pause', 'kill'];
 
@@ -61,7 +51,7 @@ export function applyExclusions(
   if (exclusions === undefined) return faults;
   return faults.flatMap((fault) => {
     if (fault.nodes === 'leader' || fault.kind === 'custom') return fault;
-    const word = EXCLUDING_WORDS[fault.kind] ?? 'network';
+    const word = KINDS[fault.kind].exclusionWord ?? 'network';
     const isAllowed = (node: NodeName): boolean => exclusions[node]?.includes(word) !== true;
     const nodes = fault.nodes.filter(isAllowed);
     const links = fault.links.filter((link) => link.every(isAllowed));

@@ -3,7 +3,7 @@
  * that counts such waits may then abort the server, which a real clock error would not cause.
  */
 import type { Verdict } from '../../checkers/verdict.ts';
-import { distortsWaits } from '../plan/fitted-faults.ts';
+import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import type { Target } from '../target.ts';
 import type { RunRecord } from './run-record.ts';
 

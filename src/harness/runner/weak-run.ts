@@ -2,7 +2,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import type { Valid, Verdict } from '../../checkers/verdict.ts';
 import { explainWeakness } from '../../checkers/weak.ts';
-import type { FaultKind } from '../nemesis/fault.ts';
+import { KINDS } from '../nemesis/kinds.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { RunRecord } from './run-record.ts';
@@ -21,10 +21,6 @@ export interface Requirements {
 const MIN_UPDATES = 20;
 const MIN_SHARE = 0.05;
 const MIN_CONTENDED = 5;
-
-/** The faults that make a leader unreachable, and those of them that let its timeouts and leases expire unnoticed. */
-const STALLS: ReadonlySet<FaultKind> = new Set(['partition', 'pause']);
-const OUTAGES: ReadonlySet<FaultKind> = new Set([...STALLS, 'kill', 'power', 'delete']);
 
 /** Returns the verdict as `unknown` if no violation was possible, and as weak if one was unlikely. */
 export function qualifyPass(verdict: Valid, run: Exercise, requirements: Requirements): Verdict {
@@ -71,7 +67,9 @@ function fewUpdates({ updates }: Exercise, { needsContention }: Requirements): s
 }
 
 function shortFaults({ faults }: Exercise, { outlastMs = 0 }: Requirements): string | undefined {
-  const stalls = faults.filter(({ fault, bitten }) => bitten && STALLS.has(fault.kind));
+  const stalls = faults.filter(
+    ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage === 'stall',
+  );
   const longestMs = Math.max(0, ...stalls.map(measureFaultMs));
   return stalls.length > 0 && longestMs < outlastMs
     ? `no pause or partition lasted longer than ${duration(longestMs)}, so no longer lease or timeout expired (set --failover to its length, and allow for it in --time-limit)`
@@ -82,7 +80,9 @@ function unchangedLeader(
   { faults, leaderChanges }: Exercise,
   { canFailOver }: Requirements,
 ): string | undefined {
-  const outages = faults.filter(({ fault, bitten }) => bitten && OUTAGES.has(fault.kind));
+  const outages = faults.filter(
+    ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage !== undefined,
+  );
   if (canFailOver !== true || leaderChanges !== 0 || outages.length === 0) return undefined;
   const remedy = outages.some(({ fault }) => fault.nodes === 'leader')
     ? 'a higher --failover makes the faults last longer'

@@ -17,6 +17,8 @@ import {
 } from '../../harness/nemesis/fault.ts';
 import { runWork } from '../../harness/nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
+import type { Requirement } from '../../harness/nemesis/kind.ts';
+import { KINDS, listLeaderShapes } from '../../harness/nemesis/kinds.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import type { Capabilities, Session, System, SystemEvent } from '../../harness/system.ts';
 import type { Peek } from '../../harness/target.ts';
@@ -86,17 +88,18 @@ const NO_FILES = 'simulated nodes have no files; use disk:lose-unsynced, or a re
 
 /** Returns the faults that a simulated cluster supports. */
 export function simCapabilities({ name, members, hasLeader }: Protocol): Capabilities {
+  const lacking: Partial<Record<Requirement, string>> = {
+    mountedDisks: NO_FILES,
+    dataFiles: NO_FILES,
+    upgrades: 'the simulator runs only one build',
+    controllers: 'the simulator has no pods',
+    ...(members === undefined && { members: `${name} does not support membership changes` }),
+  };
+  const kinds = fromKeys(FAULT_KINDS, (kind) => lacking[KINDS[kind].needs] ?? true);
+  const simulated = FAULT_KINDS.filter((kind) => kinds[kind] === true);
   return {
-    ...fromKeys(FAULT_KINDS, () => true as const),
-    power: NO_FILES,
-    corrupt: NO_FILES,
-    upgrade: 'the simulator runs only one build',
-    ...fromKeys(['delete', 'rollout'], () => 'the simulator has no pods'),
-    ...(members === undefined && { member: `${name} does not support membership changes` }),
-    ...(!hasLeader && {
-      'partition:leader': `${name} has no leader`,
-      'kill:leader': `${name} has no leader`,
-    }),
+    ...kinds,
+    ...(!hasLeader && fromKeys(listLeaderShapes(simulated), () => `${name} has no leader`)),
   };
 }
 

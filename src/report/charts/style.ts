@@ -1,25 +1,14 @@
 /** The colours and fonts of the charts, for light and dark themes. Faults are always labelled as well as coloured. */
+import { KINDS } from '../../harness/nemesis/kinds.ts';
 
-const KINDS: Readonly<Record<string, readonly [light: string, dark: string]>> = {
-  partition: ['#c92a4b', '#ff8fa3'],
-  pause: ['#b97a00', '#ffc857'],
-  kill: ['#1f2430', '#f1f3f5'],
-  disconnect: ['#7b4fa3', '#c8a2ec'],
-  loss: ['#b5500d', '#ffa566'],
-  link: ['#00707f', '#5fd0de'],
-  messages: ['#2b7a3a', '#7fd492'],
-  clock: ['#5548b0', '#aaa0ff'],
-  disk: ['#9c3f74', '#f29bc8'],
-  power: ['#5c3d00', '#e0c080'],
-  corrupt: ['#862e2e', '#e8a0a0'],
-  member: ['#2f57d6', '#90aaff'],
-  upgrade: ['#087f5b', '#63e6be'],
-  delete: ['#a61e4d', '#faa2c1'],
-  rollout: ['#1864ab', '#74c0fc'],
+const KIND_COLORS: Readonly<Record<string, readonly [light: string, dark: string]>> = {
+  ...Object.fromEntries(
+    Object.entries(KINDS).flatMap(([kind, { colors }]) => (colors ? [[kind, colors]] : [])),
+  ),
   other: ['#666666', '#bbbbbb'],
 };
 
-export const COLORED_KINDS: readonly string[] = Object.keys(KINDS);
+export const COLORED_KINDS: readonly string[] = Object.keys(KIND_COLORS);
 
 /** The colour of each type of edge, as the name of another colour in this file. */
 const EDGES: Readonly<Record<string, string>> = {
@@ -55,7 +44,7 @@ const DARK = {
 
 function variables(colors: Readonly<Record<string, string>>, dark: 0 | 1): string {
   const base = Object.entries(colors).map(([name, value]) => `--${name}:${value}`);
-  const kinds = Object.entries(KINDS).map(([kind, pair]) => `--${kind}:${pair[dark]}`);
+  const kinds = Object.entries(KIND_COLORS).map(([kind, pair]) => `--${kind}:${pair[dark]}`);
   return [...base, ...kinds].join(';');
 }
 
@@ -85,5 +74,5 @@ export const STYLE = [
   ),
   '.edge path{fill:none;stroke-width:1.7}.edge.process path,.edge.realtime path{stroke-dasharray:5 3}.edge:hover path{stroke-width:3}',
   '.kind{font-size:12px;font-weight:600}',
-  ...Object.keys(KINDS).map((kind) => `.${kind}{fill:var(--${kind})}`),
+  ...Object.keys(KIND_COLORS).map((kind) => `.${kind}{fill:var(--${kind})}`),
 ].join('\n');

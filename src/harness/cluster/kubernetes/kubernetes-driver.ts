@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { rememberSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
+import type { Replacement } from '../../nemesis/fault-site.ts';
 import { createGateway } from '../compose/gateway.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { Tunnel } from '../docker/tunnel.ts';
@@ -97,7 +98,7 @@ class KubernetesDriver implements Driver {
     else this.#tunnel?.forward(client, { host, port });
   }
 
-  async replace(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Promise<NodeName[]> {
+  async replace(nodes: readonly NodeName[], how: Replacement): Promise<NodeName[]> {
     const { namespace } = this.#context;
     const live = this.#members.filter(({ spec, pod }) => nodes.includes(spec.name) && isLive(pod));
     if (live.length === 0) return [];

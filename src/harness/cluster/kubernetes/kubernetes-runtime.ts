@@ -1,6 +1,7 @@
 /** The runtime of `--kubernetes` and `--selector`. */
 import { fromKeys } from '../../../base/from-keys.ts';
 import { listSecrets } from '../../../base/secrets.ts';
+import { listKindsNeeding } from '../../nemesis/kinds.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import type { Runtime } from '../../runtime.ts';
 import type { Layout } from '../compose/layout.ts';
@@ -18,7 +19,13 @@ export type KubernetesConfig = Survey & {
 
 /** The driver's own timeouts are shorter, and name the cause. */
 const TIMEOUTS_MS = { network: 1_200_000, start: 600_000, ready: 120_000 };
-const UNSUPPORTED = ['member', 'clock', 'disk', 'power', 'corrupt', 'messages'];
+const UNSUPPORTED = listKindsNeeding(
+  'members',
+  'faultPoints',
+  'mountedDisks',
+  'dataFiles',
+  'messages',
+);
 
 export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtime, Layout] {
   const { objects, members, packets, context } = survey;
@@ -58,9 +65,12 @@ function listLimits(survey: Survey, layout: Layout): Readonly<Record<string, str
     typeof reason === 'string' ? fromKeys(kinds, () => reason) : {};
   return {
     ...limit('it is not available on Kubernetes', ...UNSUPPORTED),
-    ...limit(packets, 'partition', 'link'),
-    ...limit(typeof packets === 'string' ? packets : packets.disconnect, 'disconnect'),
-    ...limit(signals, 'pause', 'kill', 'throttle', 'partition:restart'),
+    ...limit(packets, ...listKindsNeeding('cut', 'link')),
+    ...limit(
+      typeof packets === 'string' ? packets : packets.disconnect,
+      ...listKindsNeeding('reset'),
+    ),
+    ...limit(signals, ...listKindsNeeding('program'), 'partition:restart'),
     ...(unowned && { delete: `no controller would replace the pod ${unowned.name}` }),
     ...(!mayPatch && { rollout: 'your Role does not allow patching the workloads' }),
     ...(sibling && { rollout: `it would also replace ${sibling.name}, which faults must spare` }),

@@ -6,7 +6,7 @@
 import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import { onRandomNodes } from '../draw.ts';
-import type { FaultKindSpec } from '../kind.ts';
+import type { FaultKindSpec, TargetTraits } from '../kind.ts';
 
 /** The maximum clock drift under which leases are safe. */
 const MAX_DRIFT_PPM = 2000;
@@ -30,6 +30,18 @@ function externalOffsetMs(random: Random): number {
 
 export const clock: FaultKindSpec = {
   needs: 'faultPoints',
+  weight: 2,
+  outlastsRun: () => true,
+  explainExclusion: (target) =>
+    distortsWaits(target)
+      ? `moving its clock may distort the timed waits of ${target.name}; name the fault to inject it anyway`
+      : undefined,
+  warning: ({ faults }) =>
+    faults === undefined
+      ? 'clock faults distort timed waits, so a stall in this run says nothing about the system'
+      : undefined,
+  exclusionWord: 'clock',
+  colors: ['#5548b0', '#aaa0ff'],
   costs: () => 'nothing',
   proof: { clockMovedUs: MIN_MEASURABLE_US, wallMovedMs: 1 },
   violates: ({ shape, params: { offsetMs = 0, ratePpm = 0 } }) => {
@@ -75,3 +87,8 @@ export const clock: FaultKindSpec = {
     },
   },
 };
+
+/** A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes. */
+export function distortsWaits({ faults, monotonicJumps }: Omit<TargetTraits, 'name'>): boolean {
+  return faults === undefined && monotonicJumps !== true;
+}

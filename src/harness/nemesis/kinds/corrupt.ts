@@ -20,6 +20,14 @@ export const corrupt: FaultKindSpec = {
   exclusive: true,
   silences: true,
   usesRandomness: true,
+  weight: 2,
+  requiresShape: true,
+  outlastsRun: () => true,
+  diskAccess: () => 'plain',
+  explainExclusion: ({ name, detectsCorruption }) =>
+    detectsCorruption === true ? undefined : `${name} does not promise to detect damaged files`,
+  exclusionWord: 'disk',
+  colors: ['#862e2e', '#e8a0a0'],
   costs: () => 'memory',
   proof: { bytesDamaged: 1 },
   *begin(active, site, coordinator) {

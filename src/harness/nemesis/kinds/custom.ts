@@ -9,6 +9,7 @@ export const NO_CUSTOM_FAULTS = 'custom faults are defined in a test file, not b
 export const custom: FaultKindSpec = {
   needs: 'testFile',
   onlyByName: true,
+  weight: 0,
   costs: () => 'nothing',
   proof: {},
   begin() {

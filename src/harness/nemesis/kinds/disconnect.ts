@@ -4,6 +4,8 @@ import type { FaultKindSpec } from '../kind.ts';
 
 export const disconnect: FaultKindSpec = {
   needs: 'reset',
+  weight: 1,
+  colors: ['#7b4fa3', '#c8a2ec'],
   costs: () => 'nothing',
   proof: { connectionsReset: 1 },
   // There is nothing to heal, because the nodes reconnect on their own.

@@ -19,6 +19,13 @@ const POLL_INTERVAL_MS = 20;
 export const disk: FaultKindSpec = {
   needs: 'faultPoints',
   silences: true,
+  weight: 4,
+  requiresShape: true,
+  outlastsRun: (shape) => shape !== 'slow',
+  diskAccess: (external) => (external ? 'mounted' : undefined),
+  needsDurability: (shape, external) => external && shape !== 'slow',
+  exclusionWord: 'disk',
+  colors: ['#9c3f74', '#f29bc8'],
   costs: (shape) => (shape === 'slow' ? 'nothing' : 'memory'),
   proof: {
     writesFailed: 1,

@@ -21,6 +21,11 @@ export const kill: FaultKindSpec = {
   needs: 'program',
   exclusive: true,
   silences: true,
+  weight: 8,
+  leaderOutage: 'crash',
+  needsDurability: (shape) => shape === 'all',
+  exclusionWord: 'kill',
+  colors: ['#1f2430', '#f1f3f5'],
   costs: () => 'memory',
   proof: { killed: 1 },
   *begin(active, site, coordinator) {
@@ -52,6 +57,8 @@ export const kill: FaultKindSpec = {
       draw: (_, nodes) =>
         nodes.length < 2 ? undefined : nodeSelection('leader', { survivors: 1 }),
       onlyByName: true,
+      // Drawing this shape would change the schedules of existing seeds.
+      notFitted: true,
     },
   },
 };

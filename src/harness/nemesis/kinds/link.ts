@@ -54,6 +54,10 @@ const shapes: Readonly<Record<string, LinkShapeSpec>> = {
 export const link: FaultKindSpec = {
   needs: 'link',
   usesRandomness: true,
+  // TCP hides most packet faults from a system.
+  weight: 1,
+  requiresShape: true,
+  colors: ['#00707f', '#5fd0de'],
   costs: () => 'nothing',
   proof: {
     framesDelayed: 1,

@@ -6,6 +6,9 @@ import type { FaultKindSpec } from '../kind.ts';
 export const loss: FaultKindSpec = {
   needs: 'loss',
   usesRandomness: true,
+  // TCP hides most packet faults from a system.
+  weight: 1,
+  colors: ['#b5500d', '#ffa566'],
   costs: () => 'nothing',
   proof: { packets: 1 },
   ...throughLinks(({ params: { percent = 20, burst = 1 } }) => ({

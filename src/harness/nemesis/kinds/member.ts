@@ -31,6 +31,10 @@ const canLoseOne = (nodes: readonly NodeName[]): boolean => nodes.length >= 3;
 export const member: FaultKindSpec = {
   needs: 'members',
   silences: true,
+  weight: 5,
+  requiresShape: true,
+  outlastsRun: () => true,
+  colors: ['#2f57d6', '#90aaff'],
   costs: (shape) => (shape === 'replace' ? 'memory' : shape === 'leave' ? 'place' : 'nothing'),
   proof: { joined: 1, left: 1, replaced: 1 },
   *begin(active, site) {

@@ -57,6 +57,9 @@ export const messages: FaultKindSpec = {
   needs: 'messages',
   usesRandomness: true,
   maxConcurrent: 3,
+  weight: 3,
+  requiresShape: true,
+  colors: ['#2b7a3a', '#7fd492'],
   costs: () => 'nothing',
   proof: { messagesLost: 1, messagesRepeated: 1, messagesDelayed: 1, messagesReordered: 1 },
   ...throughLinks(({ shape, params }) => {

@@ -17,6 +17,10 @@ const cutLinks = throughLinks(({ links }, from, to) => ({
 export const partition: FaultKindSpec = {
   ...cutLinks,
   needs: 'cut',
+  weight: 10,
+  leaderOutage: 'stall',
+  needsDurability: (shape) => shape === 'restart',
+  colors: ['#c92a4b', '#ff8fa3'],
   costs: (shape) => (shape === 'restart' ? 'memory' : 'contact'),
   proof: { framesLost: 1, connectionsRefused: 1, bytesHeld: 1, packets: 1 },
   *begin(active, site, coordinator) {

@@ -10,6 +10,10 @@ export const pause: FaultKindSpec = {
   needs: 'program',
   exclusive: true,
   silences: true,
+  weight: 4,
+  leaderOutage: 'stall',
+  exclusionWord: 'pause',
+  colors: ['#b97a00', '#ffc857'],
   costs: () => 'contact',
   proof: { stopped: 1 },
   *begin(active, site) {

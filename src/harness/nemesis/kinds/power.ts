@@ -8,6 +8,12 @@ export const power: FaultKindSpec = {
   onlyByName: true,
   exclusive: true,
   silences: true,
+  weight: 4,
+  leaderOutage: 'crash',
+  diskAccess: () => 'mounted',
+  needsDurability: () => true,
+  exclusionWord: 'kill',
+  colors: ['#5c3d00', '#e0c080'],
   costs: () => 'memory',
   // A durable system may have nothing to lose, but then it must at least have written to the disk.
   proof: { bytesDropped: 1, entriesDropped: 1, bytesWritten: 1 },
@@ -18,7 +24,7 @@ export const power: FaultKindSpec = {
     minority: { draw: GROUPS.minority },
     majority: { draw: GROUPS.majority },
     all: { draw: GROUPS.all },
-    // POSIX allows the loss of unsynced directory entries, but ext4 usually keeps them.
-    entries: { draw: GROUPS.all, onlyByName: true },
+    // POSIX allows the loss of unsynced directory entries, but ext4 usually keeps them, so few systems claim to survive it.
+    entries: { draw: GROUPS.all, onlyByName: true, notFitted: true },
   },
 };

@@ -1,28 +1,42 @@
 /** The faults in which Kubernetes shuts pods down gracefully and replaces them. Healing waits for the new pods. */
 import { GROUPS, nodeSelection } from '../draw.ts';
+import type { Replacement } from '../fault-site.ts';
 import type { FaultKindSpec } from '../kind.ts';
 import { all } from '../work.ts';
 
 export const NO_CONTROLLERS = 'only Kubernetes replaces pods';
 
-export const deletion = replacePods('delete', {
-  one: { draw: GROUPS.one },
-  minority: { draw: GROUPS.minority },
-  leader: {
-    draw: (_, nodes) => (nodes.length < 2 ? undefined : nodeSelection('leader')),
-    onlyByName: true,
+export const deletion: FaultKindSpec = {
+  ...replacePods('delete'),
+  silences: true,
+  weight: 6,
+  leaderOutage: 'crash',
+  colors: ['#a61e4d', '#faa2c1'],
+  shapes: {
+    one: { draw: GROUPS.one },
+    minority: { draw: GROUPS.minority },
+    leader: {
+      draw: (_, nodes) => (nodes.length < 2 ? undefined : nodeSelection('leader')),
+      onlyByName: true,
+    },
   },
-});
+};
 
-export const rollout = replacePods('rollout', { all: { draw: GROUPS.all } });
+/** A rollout is meant to keep the system available, so it does not set `silences`, and an outage of its pods counts. */
+export const rollout: FaultKindSpec = {
+  ...replacePods('rollout'),
+  weight: 1,
+  colors: ['#1864ab', '#74c0fc'],
+  shapes: { all: { draw: GROUPS.all } },
+};
 
-function replacePods(how: 'delete' | 'rollout', shapes: FaultKindSpec['shapes']): FaultKindSpec {
+function replacePods(how: Replacement): Omit<FaultKindSpec, 'shapes' | 'weight'> {
   return {
     needs: 'controllers',
     onlyByName: true,
     exclusive: true,
-    // A rollout is meant to keep the system available, so an outage of its pods counts.
-    ...(how === 'delete' && { silences: true }),
+    // Replacing a pod causes the same failover as a kill.
+    sharesCaveatsWith: 'kill',
     costs: () => 'memory',
     proof: { deleted: 1 },
     *begin(active, { controllers }) {
@@ -39,6 +53,5 @@ function replacePods(how: 'delete' | 'rollout', shapes: FaultKindSpec['shapes'])
         }
       };
     },
-    shapes,
   };
 }

@@ -10,6 +10,8 @@ import { all, type Work } from '../work.ts';
 export const throttle: FaultKindSpec = {
   needs: 'program',
   onlyByName: true,
+  weight: 1,
+  exclusionWord: 'throttle',
   costs: () => 'contact',
   proof: { stops: 1 },
   *begin(active, site) {

@@ -12,6 +12,9 @@ export const upgrade: FaultKindSpec = {
   onlyByName: true,
   exclusive: true,
   silences: true,
+  weight: 0,
+  exclusionWord: 'stop',
+  colors: ['#087f5b', '#63e6be'],
   costs: () => 'memory',
   proof: { upgraded: 1 },
   *begin(active, site, coordinator) {
