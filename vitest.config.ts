@@ -41,7 +41,7 @@ const SLOW = [
   'src/cli/new-file.test.ts',
   'src/harness/cluster/proxy/streams.test.ts',
   'src/harness/nemesis/constraints.test.ts',
-  'src/history/columnar/operation-rows.test.ts',
+  'src/history/import/columnar/operation-rows.test.ts',
   'src/history/columnar/read-columnar.test.ts',
   'src/history/encodings.test.ts',
   'src/history/formats/write-history.test.ts',

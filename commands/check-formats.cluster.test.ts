@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { events, operations, rows } from '../src/checkers/analyze/external.case.ts';
 import { start } from '../src/cli/start.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import { operationFiles, put, range, writeReport } from '../src/history/tools/etcd.case.ts';
+import { operationFiles, put, range, writeReport } from '../src/history/import/tools/etcd.case.ts';
 
 const dir = testDirectory();
 

@@ -15,7 +15,7 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Value } from '../../src/base/operation.ts';
 import type { Verdict } from '../../src/checkers/verdict.ts';
-import { normalizeHistory } from '../../src/checkers/analyze/normalize-history.ts';
+import { normalizeHistory } from '../../src/checkers/analyze/import/normalize-history.ts';
 import type { History } from '../../src/history/event.ts';
 import { serializeHistory } from '../../src/history/formats/write-history.ts';
 import { readHistory } from '../../src/history/read.ts';

@@ -4,7 +4,7 @@
  * dequeue, and then completes the last of those drains again.
  */
 import type { HistoryEvent } from './event.ts';
-import { isEmptyDequeue, mayBeUnacknowledged } from './normalize/empty-dequeues.ts';
+import { isEmptyDequeue, mayBeUnacknowledged } from './conventions/empty-dequeues.ts';
 
 type Process = HistoryEvent['process'];
 

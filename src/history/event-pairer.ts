@@ -3,8 +3,8 @@ import type { Value } from '../base/operation.ts';
 import { Drains } from './drains.ts';
 import type { HistoryEvent } from './event.ts';
 import { describeValue } from './event-values.ts';
-import { canonicalName } from './formats/vocabulary.ts';
-import { matchInvocation } from './normalize/canonical-text.ts';
+import { canonicalName } from './conventions/vocabulary.ts';
+import { matchInvocation } from './conventions/canonical-text.ts';
 import { ProcessMap } from './process-map.ts';
 import { addsVersion, contradicts, itemsOf, outcomeIn, valueReturnedByCas } from './written.ts';
 

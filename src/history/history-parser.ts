@@ -7,8 +7,8 @@ import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
 import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
-import { EventNormalizer } from './normalize/event-normalizer.ts';
-import type { LocatedRecord } from './normalize/untimed.ts';
+import { EventNormalizer } from './import/normalize/event-normalizer.ts';
+import type { LocatedRecord } from './import/normalize/untimed.ts';
 import {
   type FinalSample,
   hasObserver,
@@ -22,15 +22,15 @@ import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
-import { jsonRecord, parseRecord } from './formats/json-events.ts';
+import { jsonRecord, parseRecord } from './import/readers/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
-import { isObject } from './formats/flatten.ts';
-import { isOperation } from './formats/vocabulary.ts';
-import { withDefaultChecker } from './normalize/default-checkers.ts';
-import type { Row } from './formats/order-by-time.ts';
-import type { ChooseTies } from './formats/tied-times.ts';
-import { parseTimestamp } from './formats/timestamps.ts';
-import { type Order, OutOfOrder, reorder } from './reorder.ts';
+import { isObject } from './import/readers/flatten.ts';
+import { isOperation } from './conventions/vocabulary.ts';
+import { withDefaultChecker } from './import/normalize/default-checkers.ts';
+import type { Row } from './import/rows/order-by-time.ts';
+import type { ChooseTies } from './import/rows/tied-times.ts';
+import { parseTimestamp } from './import/rows/timestamps.ts';
+import { type Order, OutOfOrder, reorder } from './import/normalize/reorder.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 

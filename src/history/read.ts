@@ -13,21 +13,21 @@ import { capitalize } from '../base/format.ts';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 import type { ReadProgress, BlockConsumer } from './block-feeder.ts';
-import type { ColumnMap } from './formats/fields.ts';
+import type { ColumnMap } from './import/rows/fields.ts';
 import {
   type FormatReader,
   SUPPORTED_FORMATS,
   createFormatReader,
-} from './formats/format-readers.ts';
-import { type Format, detectFileFormat } from './formats/sniff.ts';
-import type { ChooseTies } from './formats/tied-times.ts';
+} from './import/readers/format-readers.ts';
+import { type Format, detectFileFormat } from './import/readers/sniff.ts';
+import type { ChooseTies } from './import/rows/tied-times.ts';
 import { HistoryParser, type ParserOptions, type ReadHistory } from './history-parser.ts';
 import { limitingGaps } from './limits.ts';
-import { type Order, OutOfOrder } from './reorder.ts';
-import { etcdOperationFiles } from './tools/etcd-directory.ts';
-import { readEtcdReport } from './tools/etcd-report.ts';
-import { isEtcdOperations } from './tools/etcd-requests.ts';
-import { rejectContainer } from './unsupported-containers.ts';
+import { type Order, OutOfOrder } from './import/normalize/reorder.ts';
+import { etcdOperationFiles } from './etcd-directory.ts';
+import { readEtcdReport } from './import/tools/etcd-report.ts';
+import { isEtcdOperations } from './import/tools/etcd-requests.ts';
+import { rejectContainer } from './import/readers/unsupported-containers.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 import { LegacyEncodingError, eachText, decodingConsumer } from './text-blocks.ts';
 

@@ -12,7 +12,7 @@ import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
 import { makeDirectory } from './make-directory.ts';
 import { spool } from './spool.ts';
-import { findEtcdReport } from './tools/etcd-directory.ts';
+import { findEtcdReport } from './etcd-directory.ts';
 import {
   findDirectories,
   siblingHistory,

@@ -7,7 +7,7 @@ import { DEFAULT_CHECKERS, hasCustomChecks } from '../check-names.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readEvents, readColumnar } from '../../history/columnar/read-columnar.ts';
-import { converterFor } from '../../history/normalize/canonical-text.ts';
+import { converterFor } from '../../history/conventions/canonical-text.ts';
 import { parseAlternativeSyntax } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { type Txns, isTxnKind } from '../../history/columnar/txns.ts';
@@ -106,7 +106,7 @@ async function checkTransactions(
   if (
     !history.hasHeader &&
     verdict.valid === false &&
-    (await import('./plausible-checks.ts')).fitsLongFork(events, false)
+    (await import('./import/plausible-checks.ts')).fitsLongFork(events, false)
   )
     decline('the transactions may be a long-fork test');
   const modelName = model ?? history.header.model;

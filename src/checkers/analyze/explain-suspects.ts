@@ -6,12 +6,12 @@
 import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
-import { readsReturnLists, withKnownNames } from './known-names.ts';
+import { readsReturnLists, withKnownNames } from './import/known-names.ts';
 import { isVersioned, splitKeys } from '../../history/independent.ts';
-import { withoutNilPlaceholders } from '../../history/normalize/not-found.ts';
+import { withoutNilPlaceholders } from './import/not-found.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
-import { converterFor, hasOtherForm, unifyForms } from '../../history/normalize/canonical-text.ts';
+import { converterFor, hasOtherForm, unifyForms } from '../../history/conventions/canonical-text.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isRegisterOperation } from './as-registers.ts';
 import type { CheckJob } from './check-types.ts';

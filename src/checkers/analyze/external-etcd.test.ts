@@ -13,7 +13,7 @@ import {
   timedOut,
   txn,
   writeReport,
-} from '../../history/tools/etcd.case.ts';
+} from '../../history/import/tools/etcd.case.ts';
 import { checkJob } from './check-job.ts';
 import { checkText, dir } from './external.case.ts';
 

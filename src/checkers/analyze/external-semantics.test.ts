@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { normalizeHistory } from './normalize-history.ts';
+import { normalizeHistory } from './import/normalize-history.ts';
 import { serializeHistory } from '../../history/formats/write-history.ts';
 import { parseHistory } from '../../history/read.ts';
 import { dir, events, checkText, testFormats, operations, rows } from './external.case.ts';

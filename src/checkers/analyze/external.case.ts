@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { parseColumnMap } from '../../history/formats/fields.ts';
+import { parseColumnMap } from '../../history/import/rows/fields.ts';
 import type { CheckJob } from './check-types.ts';
 import { checkJob } from './check-job.ts';
 

@@ -6,7 +6,7 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { EdnMap, ednValue, parseFormAt } from '../../history/formats/edn.ts';
 import { type Initials, keysOf } from '../../history/initial-writes.ts';
-import { converterFor, containsText } from '../../history/normalize/canonical-text.ts';
+import { converterFor, containsText } from '../../history/conventions/canonical-text.ts';
 import { itemsOf } from '../../history/written.ts';
 import type { CheckJob } from './check-types.ts';
 

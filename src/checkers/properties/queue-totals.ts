@@ -4,7 +4,7 @@ import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
 import { growColumn } from '../../history/columnar/grow-column.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/normalize/empty-dequeues.ts';
+import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/conventions/empty-dequeues.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
 import { hasFinalReads } from './final-reads.ts';

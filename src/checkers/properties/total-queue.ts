@@ -14,7 +14,7 @@
 import type { Value } from '../../base/operation.ts';
 import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import { meansEmpty } from '../../history/normalize/empty-dequeues.ts';
+import { meansEmpty } from '../../history/conventions/empty-dequeues.ts';
 import { type Call, groupByKey, isOk, describeInvocation } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import { listUnreadable, unreadableWrite } from '../unreadable.ts';

@@ -3,8 +3,8 @@
  * sample says nothing about an annotation that has not varied yet, or about a kind of operation that has not occurred.
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { isAnnotation, isClockName, isEmpty, statesCondition } from '../formats/field-roles.ts';
-import { isRead } from '../formats/vocabulary.ts';
+import { isAnnotation, isClockName, isEmpty, statesCondition } from '../conventions/field-roles.ts';
+import { isRead } from '../conventions/vocabulary.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

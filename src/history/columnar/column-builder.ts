@@ -5,11 +5,11 @@
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
-import { isSuccessWord, isTransient } from '../formats/field-roles.ts';
-import { isOutcome } from '../formats/row-record.ts';
-import { canonicalName, normalizeOperationName } from '../formats/vocabulary.ts';
+import { isSuccessWord, isTransient } from '../conventions/field-roles.ts';
+import { isOutcome } from '../import/rows/row-record.ts';
+import { canonicalName, normalizeOperationName } from '../conventions/vocabulary.ts';
 import { type Independent, asKey } from '../independent.ts';
-import { hasMixedForms } from '../normalize/canonical-text.ts';
+import { hasMixedForms } from '../conventions/canonical-text.ts';
 import type { TimeoutPolicy } from '../timed-out.ts';
 import { contradicts, isWriting } from '../written.ts';
 import type { KeyGroups } from './key-groups.ts';

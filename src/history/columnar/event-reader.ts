@@ -7,7 +7,7 @@
 import type { FinalSample, HistoryHeader } from '../event.ts';
 import { clampedTimesNote } from '../event-clock.ts';
 import { isValue } from '../event-values.ts';
-import { significantFields } from '../formats/field-roles.ts';
+import { significantFields } from '../conventions/field-roles.ts';
 import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
 import { AnnotationSample } from './annotation-sample.ts';

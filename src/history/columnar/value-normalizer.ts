@@ -3,7 +3,7 @@
  * `normalize/canonical-text.ts`.
  */
 import { IntList } from '../../base/int-list.ts';
-import { canonicalForm } from '../normalize/canonical-text.ts';
+import { canonicalForm } from '../conventions/canonical-text.ts';
 import type { ScannedEvent } from './scanned.ts';
 import { NIL, NONE, type Values } from './values.ts';
 

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { testDirectory } from '../directory.case.ts';
 import { parseHistory, readHistory } from '../read.ts';
-import { parseColumnMap } from './fields.ts';
+import { parseColumnMap } from '../import/rows/fields.ts';
 import { EdnReader, ednValue } from './edn.ts';
 
 const value = (text: string) => {

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
-import { normalizeHistory } from '../../checkers/analyze/normalize-history.ts';
+import { normalizeHistory } from '../../checkers/analyze/import/normalize-history.ts';
 import { parseHistory } from '../read.ts';
-import { ednRecord } from './edn-events.ts';
+import { ednRecord } from '../import/readers/edn-events.ts';
 import { parseFormAt } from './edn.ts';
 import { PlainEdn } from './plain-edn.ts';
 

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
-import { parseRecord } from './json-events.ts';
-import { normalizeHistory } from '../../checkers/analyze/normalize-history.ts';
+import { parseRecord } from '../import/readers/json-events.ts';
+import { normalizeHistory } from '../../checkers/analyze/import/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { PlainJson } from './plain-json.ts';
 

@@ -1,4 +1,4 @@
-import type { ChooseTies } from './tied-times.ts';
+import type { ChooseTies } from '../import/rows/tied-times.ts';
 
 /** Receives the event records, notes and errors that the parser of a history format produces. */
 export interface RecordSink {

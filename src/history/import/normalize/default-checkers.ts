@@ -1,0 +1,130 @@
+/**
+ * Recognizes the Jepsen and Maelstrom workloads that have a dedicated checker by their characteristic operations:
+ * transfers, generated IDs, echoes, drained queues, Kafka's sends and polls, watches, increments that return a map,
+ * broadcasts, and final reads after the network has recovered. Maelstrom's sets and counters only have to converge, so
+ * they are not checked for linearizability.
+ */
+import { plural } from '../../../base/format.ts';
+import type { Value } from '../../../base/operation.ts';
+import type { History, HistoryEvent } from '../../event.ts';
+import { itemsOf } from '../../written.ts';
+import { firstUnacknowledged, isEmptyDequeue } from '../../conventions/empty-dequeues.ts';
+import { surveyEvents } from '../../survey.ts';
+
+/** The end of the note on the selected checker, which does not apply if the user overrides that choice. */
+export const DEFAULT_CHECKER_NOTE =
+  'as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)';
+
+/**
+ * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
+ * unchanged.
+ */
+export function withDefaultChecker(history: History): {
+  history: History;
+  notes: readonly string[];
+} {
+  const { events } = history;
+  const check = checkerFor(events);
+  if (check === undefined) return { history, notes: [] };
+  const note = `checked with ${check}, ${DEFAULT_CHECKER_NOTE}`;
+  const header = { ...history.header, checks: [check] };
+  if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
+  let duplicateReads = 0;
+  const plain = events.map((event): HistoryEvent => {
+    if (event.f === 'broadcast') return { ...event, f: 'add' };
+    if (event.f !== 'read' || event.type !== 'ok') return event;
+    // Some languages serialize an empty list as null.
+    const elements = event.value === null ? [] : event.value;
+    const value = Array.isArray(elements) ? deduplicate(elements as readonly Value[]) : elements;
+    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length)
+      duplicateReads++;
+    return { ...event, value };
+  });
+  const duplicateNote = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
+  return {
+    history: { ...history, header, events: plain },
+    notes: duplicateReads > 0 ? [note, duplicateNote] : [note],
+  };
+}
+
+function checkerFor(events: readonly HistoryEvent[]): string | undefined {
+  const { names: fs, microNames, hasRareField, hasOnlySuccesses } = surveyEvents(events);
+  if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
+  if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
+  if (['send', 'poll'].some((f) => fs.has(f) || microNames.has(f)) && events.some(isLogTransaction))
+    return 'kafka';
+  if (isOnly(fs, 'write', 'watch', 'final-watch') && events.some(hasWatchLog)) return 'watch-log';
+  if (fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)) return 'monotonic';
+  if (fs.has('transfer') && isOnly(fs, 'transfer', 'read', 'final-read')) return 'bank';
+  if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
+    return 'bank';
+  if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
+  if (isOnly(fs, 'enqueue', 'dequeue'))
+    return !hasOnlySuccesses && isBrokerQueue(events) ? 'total-queue' : undefined;
+  if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
+  if (!hasRareField || !isOnly(fs, 'add', 'read')) return undefined;
+  const final = events.find((event) => event.final === true && event.type === 'ok');
+  if (final === undefined) return undefined;
+  return typeof final.value === 'number' ? 'pn-counter' : 'set-full';
+}
+
+/** Returns whether the event has Kafka's micro-operations, `[send key message]` and `[poll]`. */
+function isLogTransaction({ f, value }: HistoryEvent): boolean {
+  if (f !== 'send' && f !== 'poll' && f !== 'txn') return false;
+  const [name] = itemsOf(itemsOf(value)[0]);
+  return name === 'send' || name === 'poll';
+}
+
+function hasWatchLog({ f, key, value }: HistoryEvent): boolean {
+  return (
+    f !== 'write' &&
+    key === undefined &&
+    itemsOf(value).some((field) => itemsOf(field)[0] === 'log')
+  );
+}
+
+/** Returns whether increments or reads return a map, unlike those of a counter, which return a number. */
+function isMonotonic(events: readonly HistoryEvent[]): boolean {
+  return events.some(
+    ({ type, value }) => type === 'ok' && Array.isArray(value) && value.every(Array.isArray),
+  );
+}
+
+/**
+ * Returns whether a queue must be checked as a message broker, in which an element may be delivered after a dequeue
+ * found none. That is so if its empty dequeues follow Jepsen's convention, or follow an unacknowledged delivery, or if
+ * a drain crashed.
+ */
+function isBrokerQueue(events: readonly HistoryEvent[]): boolean {
+  const unacknowledged = firstUnacknowledged(events);
+  return events.some((event) =>
+    isEmptyDequeue(event)
+      ? event.type === 'fail' || event.index > (unacknowledged.get(event.key) ?? Infinity)
+      : event.type === 'info' && event.final === true,
+  );
+}
+
+/** Returns whether the value is a list of accounts with their balances. */
+function isBalances(value: Value): boolean {
+  return (
+    Array.isArray(value) &&
+    value.length > 1 &&
+    (value as readonly Value[]).every(
+      (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[1] === 'number',
+    )
+  );
+}
+
+function isOnly(fs: ReadonlySet<string>, ...names: readonly string[]): boolean {
+  return [...fs].every((f) => names.includes(f));
+}
+
+function deduplicate(elements: readonly Value[]): readonly Value[] {
+  const seen = new Map(
+    elements.map((element) => [
+      typeof element === 'number' ? element : JSON.stringify(element),
+      element,
+    ]),
+  );
+  return seen.size === elements.length ? elements : [...seen.values()];
+}

@@ -1,0 +1,80 @@
+/** Restores the order of events whose lines disagree with their indices or times. */
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import { type Operation, type Row, orderByTime, pairByTime } from '../rows/order-by-time.ts';
+import type { RecordSink } from '../../formats/record-sink.ts';
+import { type ChooseTies, TieCounter } from '../rows/tied-times.ts';
+import { type Timestamp, compareTimestamps, elapsedBetween } from '../rows/timestamps.ts';
+
+/** Thrown at the first index or time that decreases, so that the file is read again and sorted. */
+export class OutOfOrder extends Error {}
+
+/** The order of events that have no usable indices: that of the lines or that of the times. */
+export type Order = 'lines' | 'time';
+
+/**
+ * Sorts events by index, or else by time. If the lines show overlapping operations, their order is plausible too, and
+ * `choose` decides.
+ */
+export function reorder(
+  rows: readonly Row[],
+  choose: () => Order,
+  chooseTies?: ChooseTies,
+): readonly Row[] {
+  const times = rows.flatMap(({ at }) => at ?? []);
+  const steps = times.slice(1).map((at, i) => compareTimestamps(times[i] as Timestamp, at));
+  if (steps.some((step) => step < 0) && !steps.some((step) => step > 0)) return rows;
+  const indexOf = ({ record }: Row): number => Number(record['index'] ?? Number.NaN);
+  const indices = new Set(rows.map(indexOf));
+  if (indices.size === rows.length && !indices.has(Number.NaN))
+    return rows.toSorted((a, b) => indexOf(a) - indexOf(b));
+  const isClient = ({ record }: Row): boolean => record['process'] !== 'nemesis';
+  const clientRows = rows.filter(isClient);
+  const operations = times.length === rows.length ? pairByTime(clientRows) : undefined;
+  if (operations?.[0] === undefined || !steps.some((step) => step > 0)) return rows;
+  if (showsConcurrency(clientRows) && choose() === 'lines') return rows;
+  return [...inTimeOrder(operations, { chooseTies }), ...rows.filter((row) => !isClient(row))].sort(
+    (a, b) => compareTimestamps(a.at as Timestamp, b.at as Timestamp),
+  );
+}
+
+/** Yields the events of the operations in time order. `sink` receives the notes about overlapping operations. */
+export function* inTimeOrder(
+  unsorted: readonly Operation[],
+  sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
+): Iterable<Row> {
+  const operations = unsorted.toSorted((a, b) => a.line - b.line);
+  const origin = (operations[0] as Operation).begins;
+  const processes = new Map<unknown, number>();
+  const times = {
+    begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),
+    ends: Float64Array.from(operations, ({ ends }) =>
+      ends ? elapsedBetween(origin, ends) : Number.NaN,
+    ),
+    process: Int32Array.from(operations, ({ invoke }) =>
+      getOrCreate(processes, invoke['process'], () => processes.size),
+    ),
+  };
+  const overlapping = orderByTime(times);
+  const ties = new TieCounter();
+  ties.add(times, overlapping.events);
+  const isSequential = sink.chooseTies?.(ties.plausible) === 'sequential';
+  const { events, lanes, notes } = isSequential
+    ? orderByTime({ ...times, isSequential })
+    : overlapping;
+  for (const event of events) {
+    const { begins, ends, invoke, end = {}, text, line, run } = operations[event >> 1] as Operation;
+    const [record, at] = (event & 1) === 0 ? [invoke, begins] : [end, ends];
+    const lane = lanes[event >> 1] as number;
+    if (lane > 0) record['process'] = `${String(record['process'])}/${lane + 1}`;
+    yield { record, at, text, line, run };
+  }
+  for (const note of notes) sink.note?.(note);
+}
+
+/** Returns whether another process has an event inside some operation, which lines grouped by client never show. */
+function showsConcurrency(rows: readonly Row[]): boolean {
+  return rows.some(
+    ({ record }, i) =>
+      record['type'] !== 'invoke' && record['process'] !== rows[i - 1]?.record['process'],
+  );
+}

@@ -1,0 +1,137 @@
+/** Selects the parser for each input format on the general path, which represents every event as an object. */
+import type { HistoryParser, ReadHistory } from '../../history-parser.ts';
+import { readDbcop } from '../tools/dbcop.ts';
+import { PlumeReader } from '../tools/plume.ts';
+import { CsvEvents } from './csv-events.ts';
+import { EdnEvents } from './edn-events.ts';
+import type { ColumnMap } from '../rows/fields.ts';
+import { readJsonLines } from '../../formats/json-lines.ts';
+import { JsonObjects } from './json-objects.ts';
+import { readLists } from './list-rows.ts';
+import { LogEvents } from './log-events.ts';
+import { NamedFields } from './named-fields.ts';
+import { PlainJson } from '../../formats/plain-json.ts';
+import type { Format } from './sniff.ts';
+import { readSnippets } from './snippet-events.ts';
+
+/** The list of supported history formats, for error messages. */
+export const SUPPORTED_FORMATS =
+  "the supported formats are JSON, Jepsen's EDN, history.txt and logs, tables with a header row, and the text format of Plume and PolySI, each optionally gzipped";
+
+/** The error message for input that contains no event. */
+const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
+
+export interface FormatReader {
+  /**
+   * How the reader takes its input. Chunks must end with a line break, except that a reader of `objects` also accepts a
+   * chunk that ends with a closing brace.
+   */
+  readonly reads: 'lines' | 'objects' | 'whole text';
+  push(chunk: string): void;
+  /** An optional alternative to `push` for a chunk of ASCII text, which saves decoding it. */
+  pushAscii?(chunk: Buffer): void;
+  /** Returns the number of events found so far, including those that have not been passed to the parser yet. */
+  countEvents(): number;
+  /** Consumes the text after the last chunk and returns the history. */
+  finish(last: string): ReadHistory;
+}
+
+/** Returns a reader that passes the events of a text in the given format to `parser`. */
+export function createFormatReader(
+  format: Format,
+  parser: HistoryParser,
+  map: ColumnMap | undefined,
+): FormatReader {
+  if (format === 'jsonl') {
+    const plain = new PlainJson();
+    return {
+      ...byLine(parser),
+      pushAscii: (chunk) => readJsonLines(chunk, plain, parser),
+      countEvents: () => parser.count,
+      finish: (last) => parser.finish(last),
+    };
+  }
+  const reader = createExternalReader(format, parser, map);
+  return {
+    ...reader,
+    finish(last) {
+      reader.push(last);
+      reader.finish();
+      return parser.finish('');
+    },
+  };
+}
+
+type ExternalReader = Omit<FormatReader, 'finish'> & { finish(): void };
+
+function createExternalReader(
+  format: Exclude<Format, 'jsonl'>,
+  parser: HistoryParser,
+  map: ColumnMap | undefined,
+): ExternalReader {
+  const fields = new NamedFields(parser, map);
+  switch (format) {
+    case 'edn':
+    case 'json': {
+      const objects = format === 'edn' ? new EdnEvents(fields) : new JsonObjects(fields);
+      return {
+        reads: 'objects',
+        push: (chunk) => objects.push(chunk),
+        ...(objects instanceof EdnEvents && { pushAscii: (chunk) => objects.pushAscii(chunk) }),
+        countEvents: () => fields.count,
+        finish: () => objects.finish(),
+      };
+    }
+    case 'snippet':
+      return asWholeText((text) => readSnippets(text, fields));
+    case 'lists':
+      return asWholeText((text) => readLists(text, parser, map));
+    case 'dbcop':
+      return asWholeText((text) => readDbcop(text, parser));
+    case 'csv': {
+      const table = new CsvEvents(parser, map);
+      return {
+        ...byLine(table),
+        countEvents: () => table.rows.count,
+        finish: () => table.finish(),
+      };
+    }
+    case 'plume': {
+      const plume = new PlumeReader(parser);
+      return { ...byLine(plume), countEvents: () => plume.count, finish: () => plume.finish() };
+    }
+    case 'log': {
+      const log = new LogEvents(fields);
+      return {
+        ...byLine(log),
+        countEvents: () => log.count,
+        finish: () => log.finish(NO_EVENTS_MESSAGE),
+      };
+    }
+  }
+}
+
+/** Returns a format reader that collects all input and passes it to `parse` at the end. */
+function asWholeText(parse: (text: string) => void): ExternalReader {
+  let text = '';
+  return {
+    reads: 'whole text',
+    push: (chunk) => void (text += chunk),
+    countEvents: () => 0,
+    finish: () => parse(text),
+  };
+}
+
+/**
+ * Returns the part of a format reader that splits chunks into lines and passes each to `parser` without its line break.
+ */
+function byLine(parser: { line(text: string): void }): Pick<FormatReader, 'reads' | 'push'> {
+  return {
+    reads: 'lines',
+    push(chunk) {
+      const lines = chunk.split('\n');
+      if (lines.at(-1) === '') lines.pop();
+      for (const line of lines) parser.line(line);
+    },
+  };
+}

@@ -1,0 +1,345 @@
+/**
+ * Converts table rows, or JSON objects with custom field names, to events. A row holds either one event or a whole
+ * operation.
+ */
+import { plural } from '../../../base/format.ts';
+import { CLIENT_FIELD_HINT } from '../normalize/untimed.ts';
+import {
+  type ColumnMap,
+  type FieldColumns,
+  type Field,
+  countSpareColumns,
+  isSuccessColumn,
+  mappedOperations,
+} from './fields.ts';
+import type { Operation, SourceLocation, Row } from './order-by-time.ts';
+import { type Timestamp, compareTimestamps } from './timestamps.ts';
+import { isClockName, sideOf } from '../../conventions/field-roles.ts';
+import type { RecordSink } from '../../formats/record-sink.ts';
+import {
+  type Cells,
+  ERROR,
+  NO_ERROR,
+  type ParsedRow,
+  setResult,
+  rowArgument,
+  baseEvent,
+  isAbsence,
+  isOutcome,
+  quoteCell,
+  outcomeInResult,
+  cellText,
+} from './row-record.ts';
+import { addRemainingFields } from './remaining-fields.ts';
+import { RowConventions } from './row-conventions.ts';
+import { RowOrder } from './row-order.ts';
+import { RowRuns } from './row-runs.ts';
+import { RowTimes, type LocatedRow } from './row-times.ts';
+import { parseCall, withCall } from '../readers/call-syntax.ts';
+import { isRead, normalizeOperationName, parseOutcome } from '../../conventions/vocabulary.ts';
+
+type Json = Record<string, unknown>;
+
+/**
+ * These patterns match placeholders for a missing end time: the largest 64-bit integer, and a zero time that precedes
+ * the start.
+ */
+const MAX_INT64_END = /^9223372036854775807$/;
+const ZERO_END = /^(?:0|-1|(?:0001|1970)-01-01[T ]00:00:00.*)$/;
+
+/**
+ * Matches a status that explicitly reports success. Other completion words, such as `done`, say only that the operation
+ * ended.
+ */
+const SUCCESS_STATUS = /^:?(?:ok|success|true|2\d\d$)/i;
+
+const TOTAL_LABEL = /^(?:(?:grand )?total|sum|average):?$/i;
+
+type SourceRow = LocatedRow & ParsedRow;
+
+/** Collects the rows of a table, and emits their events once all rows have been read and their order is known. */
+export class Rows {
+  readonly #sink: RecordSink;
+  /** The standard operation names, keyed by their names in the file. */
+  readonly aliases: ReadonlyMap<unknown, string>;
+  readonly #map: ColumnMap;
+  readonly #times: RowTimes;
+  readonly #order: RowOrder;
+  /** The name of each process's current operation, which is needed because a completion row may omit it. */
+  readonly #currentOperation = new Map<unknown, unknown>();
+  #hasJepsenNames = false;
+  /** Whether an invocation had no time, in which case a column such as `ts` may hold versions instead. */
+  #hasUntimedInvocation = false;
+  /** Whether some row has a cell that `--map` could assign to a missing field. */
+  #hasSpareColumn = false;
+  /** Whether transactions have no client but an unmapped cell, which matters for models with session order. */
+  #mayHaveClientColumn = false;
+  #lastColumns: FieldColumns | undefined;
+  /** Whether the table has a transaction ID column, so that its rows may be statements of transactions. */
+  #hasStatements = false;
+  /** Whether 1 and 0 in the outcome column mean success and failure. */
+  #hasSuccessColumn = false;
+  /** These counters track all rows read, the rows without a client, and the rows whose end time is a placeholder. */
+  count = 0;
+  #withoutClient = 0;
+  withoutEndTime = 0;
+  /** The note for the user that shows how the first operation in call syntax, such as `get(x)`, was parsed. */
+  #callNote: string | undefined;
+  readonly #conventions = new RowConventions();
+  readonly runs = new RowRuns();
+
+  constructor(sink: RecordSink, map: ColumnMap = {}) {
+    this.#sink = sink;
+    this.#times = new RowTimes(sink);
+    this.#order = new RowOrder(sink, this.#times);
+    this.aliases = mappedOperations(map);
+    this.#map = map;
+  }
+
+  /** Receives the column names of the table, which may reveal time units, a run column and how success is encoded. */
+  named(names: readonly string[], columns: FieldColumns): void {
+    const { type, outcome } = columns;
+    this.#hasSuccessColumn = isSuccessColumn(names[outcome ?? type ?? -1] ?? '');
+    this.runs.named(names, columns);
+    this.#times.named(names, columns);
+  }
+
+  /** Consumes one table row, in which empty cells are null. */
+  take(
+    columns: FieldColumns,
+    cells: readonly unknown[],
+    text: string,
+    line: number,
+    names: readonly string[] = [],
+  ): void {
+    // Without an operation column, a row is a write if it has an argument.
+    const isUnnamed =
+      columns.f === undefined && columns.start !== undefined && 'result' in this.#map;
+    const hasArgument = !/^(?:null|<nil>|-|)$/.test(cellText(cells[columns.value ?? -1] ?? null));
+    const name = isUnnamed ? (hasArgument ? 'write' : 'read') : cells[columns.f ?? -1];
+    const call = this.aliases.has(name) ? undefined : parseCall(name);
+    const valueCell = cells[columns.value ?? -1] ?? null;
+    // An operation name such as `write value` is not call syntax if the row's value column holds something else.
+    if (call !== undefined && (valueCell === null || valueCell === (call.value ?? valueCell))) {
+      this.#callNote ??= `operations are written as calls: ${quoteCell(name)} was parsed as ${Object.entries(
+        call,
+      )
+        .map(([field, reported]) => `${field}=${cellText(reported)}`)
+        .join(',')}; use --map read=NAME if it is an operation name`;
+      return this.take(...withCall(columns, cells, call), text, line, names);
+    }
+    const client = cells[columns.process ?? -1];
+    const cell: unknown =
+      name ?? (isEnd(columns, cells) ? this.#currentOperation.get(client) : null) ?? null;
+    const f =
+      this.aliases.get(String(cell)) ??
+      (typeof cell === 'string' ? normalizeOperationName(cell) : cell);
+    if (cell !== null) this.#currentOperation.set(client, cell);
+    const lacksProcess = columns.process === undefined && columns.start !== undefined;
+    const rowNumber = this.count++;
+    const cellOf: Cells = (field) => {
+      const at = columns[field];
+      if (field === 'f') return f;
+      if (field === 'process' && lacksProcess) return rowNumber;
+      const cell = at === undefined ? null : (cells[at] ?? null);
+      // Each client may number its own transactions, so a transaction's name includes the client.
+      if (field === 'txn' && cell !== null)
+        return { name: JSON.stringify([client, cell]), row: rowNumber };
+      return field === 'error' && NO_ERROR.test(cellText(cell)) ? null : cell;
+    };
+    const row = { cellOf, isAbsent: isAbsence(cellOf), cells, names, columns, text, line };
+    this.#hasJepsenNames ||= columns.hasJepsenNames === true;
+    if (columns !== this.#lastColumns) {
+      this.#hasSpareColumn ||= countSpareColumns(columns, cells.length) > 0;
+      if (columns.process === undefined && (f === 'txn' || columns.txn !== undefined))
+        this.#mayHaveClientColumn ||= cells.some((_, at) => !Object.values(columns).includes(at));
+    }
+    this.#lastColumns = columns;
+    if (lacksProcess) this.#withoutClient++;
+    this.#hasStatements ||= columns.txn !== undefined && f !== 'txn';
+    const hasOperationName = f !== null && typeof f !== 'number' && f !== 'true' && f !== 'false';
+    // Rows below a table that hold a total or a comment are skipped. They have no operation, and either no time or a
+    // label such as "Total".
+    if (
+      !hasOperationName &&
+      cellOf('type') === null &&
+      (cellOf('start') === null || TOTAL_LABEL.test(String(cells[0])))
+    )
+      return this.#sink.note(`line ${line} contains no operation and was skipped`);
+    if (!hasOperationName && f !== null)
+      this.#reject(
+        row,
+        `the operation is ${f}: specify what it means, as in --map read=0,write=1.`,
+      );
+    this.runs.observe(cellOf('run'));
+    if (columns.start === undefined) this.#event(row);
+    else this.#operation(row);
+  }
+
+  /**
+   * Removes and returns the most recently parsed row. The columnar reader uses this, because it orders the events
+   * itself.
+   */
+  popLast(): Row | Operation | undefined {
+    return this.#order.events.pop() ?? this.#order.operations.pop();
+  }
+
+  /** Whether the meaning of some rows can be decided only after the whole table has been read. */
+  get needsAllRows(): boolean {
+    const { runColumn } = this.runs;
+    return (
+      this.#hasStatements ||
+      this.#conventions.needsAllRows ||
+      this.#times.mayWrapAround ||
+      runColumn !== undefined
+    );
+  }
+
+  /** Returns the length of one time unit in nanoseconds, inferred from the first time. */
+  tick(first: Timestamp): number {
+    return this.#times.tick(first);
+  }
+
+  /** Whether any read so far had a result, so that a read without one means that the key was absent. */
+  get readsHaveResults(): boolean {
+    return this.#conventions.readsHaveResults && !this.#hasJepsenNames;
+  }
+
+  finish(): void {
+    for (const note of this.#conventions.resolve()) this.#sink.note(note);
+    if (this.readsHaveResults) this.#sink.markReadsHaveResults();
+    const { valuelessWrite } = this.#conventions;
+    if (valuelessWrite !== undefined)
+      this.#reject(
+        valuelessWrite,
+        `no write has a value${this.#hasSpareColumn ? ': specify the field with --map value=FIELD' : ''}.`,
+      );
+    if (this.#callNote !== undefined) this.#sink.note(this.#callNote);
+    if (this.#withoutClient > 0)
+      this.#sink.note('no client is specified, so each operation is assigned to its own client');
+    if (this.#mayHaveClientColumn) this.#sink.note(CLIENT_FIELD_HINT);
+    if (this.withoutEndTime > 0)
+      this.#sink.note(
+        `${plural(this.withoutEndTime, 'operation')} without an end time (marked by 0, −1, or the minimum or maximum time)`,
+      );
+    this.#order.finish(this.runs.runColumn, this.#hasSpareColumn);
+  }
+
+  #reject({ text, line }: SourceLocation, why: string): never {
+    return this.#sink.reject(why, text, line);
+  }
+
+  /**
+   * Returns the type of a row's event. For a completion, an outcome column such as `status` takes precedence over the
+   * type column.
+   */
+  #type(row: SourceRow): string | undefined {
+    if (row.isAbsent) return 'ok';
+    const type = this.#parseStatus(row, 'type');
+    return type === 'invoke' ? type : (this.#parseStatus(row, 'outcome') ?? type);
+  }
+
+  #observe(record: Json, row: SourceRow): void {
+    const { cellOf, isAbsent, columns } = row;
+    if (columns.uncertain?.has('key') === true) this.#conventions.observeKey(record);
+    const hasResult = columns.result !== undefined && !isOutcome(cellOf('result'), cellOf('value'));
+    this.#conventions.observe(record, row, hasResult || isAbsent);
+  }
+
+  #observeResult(end: Json, { cellOf, columns, names }: SourceRow): void {
+    // A field of the request never holds what a read returned.
+    if (sideOf(names[columns.value ?? -1] ?? '') === 'input') return;
+    const valueCell = cellOf('value');
+    if (valueCell !== null && valueCell !== '' && !('result' in this.#map))
+      this.#conventions.observeResult(end, cellOf('result'), valueCell);
+  }
+
+  #parseStatus(row: SourceRow, field: Field): string | undefined {
+    const cell = row.cellOf(field);
+    if (cell === null) return undefined;
+    return (
+      parseOutcome(cell, this.#hasSuccessColumn) ??
+      // The check interprets other outcomes, but an event's type must be known.
+      (row.columns.uncertain?.has(field) === true ||
+      field === 'outcome' ||
+      row.columns.start !== undefined
+        ? undefined
+        : this.#reject(
+            row,
+            `the type is ${quoteCell(cell)}; expected invoke, ok, fail or info, or a synonym.`,
+          ))
+    );
+  }
+
+  #event(row: SourceRow): void {
+    const { cellOf, text, line } = row;
+    const hasTypeColumn = row.columns.type !== undefined;
+    const reportedType = hasTypeColumn ? this.#type(row) : 'ok';
+    const isExplicitOutcome =
+      reportedType !== 'ok' || SUCCESS_STATUS.test(cellText(cellOf('outcome') ?? cellOf('type')));
+    const type = isExplicitOutcome || row.isAbsent || !hasError(row) ? reportedType : 'info';
+    const index = cellOf('index');
+    const at = this.#times.of(row, 'time');
+    const record = baseEvent(cellOf, type);
+    setResult(record, row, type !== 'invoke');
+    this.#observeResult(record, row);
+    this.#observe(record, row);
+    if (index !== null) record['index'] = index;
+    this.#hasUntimedInvocation ||= type === 'invoke' && at === undefined;
+    const timeName = row.names[row.columns.time ?? -1] ?? '';
+    if (this.#hasUntimedInvocation && timeName !== 'time' && isClockName(timeName))
+      record[timeName] = cellOf('time');
+    addRemainingFields(row, this.#map, record, record);
+    this.#order.events.push({ record, at, run: cellOf('run'), text, line });
+  }
+
+  /**
+   * Converts a row that holds a whole operation to an invocation and a completion. An operation without an end time is
+   * indeterminate.
+   */
+  #operation(row: SourceRow): void {
+    const { cellOf, columns, text, line } = row;
+    const begins =
+      this.#times.of(row, 'start') ?? this.#reject(row, 'the operation has no start time.');
+    let ends = this.#times.of(row, 'end') ?? this.#times.endOf(begins, row);
+    const endText = cellText(cellOf('end'));
+    if (ends && (compareTimestamps(ends, begins) < 0 ? ZERO_END : MAX_INT64_END).test(endText)) {
+      ends = undefined;
+      this.withoutEndTime++;
+    }
+    const f = String(cellOf('f')).trim().toLowerCase();
+    const reportedType = this.#type(row) ?? outcomeInResult(cellOf('result'), f);
+    const type = reportedType ?? (hasError(row) ? 'info' : 'ok');
+    const invoke = baseEvent(cellOf, 'invoke');
+    invoke['value'] = isRead(f) ? null : rowArgument(row);
+    if (columns.process === undefined) invoke['unknownClient'] = true;
+    this.#observe(invoke, row);
+    const end = baseEvent(cellOf, type);
+    setResult(end, row, true);
+    this.#observeResult(end, row);
+    this.#observe(end, row);
+    addRemainingFields(row, this.#map, invoke, end);
+    if (reportedType === undefined && type === 'ok') this.#conventions.observeMessage(end);
+    const statusCodeField = (['type', 'outcome'] as const).find((field) =>
+      columns.uncertain?.has(field),
+    );
+    if (statusCodeField !== undefined) this.#conventions.observeCode(end, cellOf(statusCodeField));
+    this.#order.operations.push({ begins, ends, run: cellOf('run'), invoke, end, text, line });
+  }
+}
+
+/**
+ * Returns whether the row reports an error. A message in a column with an ambiguous name counts only if it contains a
+ * word such as "fail" or "timeout".
+ */
+function hasError({ cellOf, columns }: SourceRow): boolean {
+  const error = cellOf('error');
+  const isComment = columns.uncertain?.has('error') === true && !ERROR.test(cellText(error));
+  return error !== null && !isComment;
+}
+
+/** Returns whether a row is a completion event rather than an invocation or a whole operation. */
+function isEnd({ start, type = -1 }: FieldColumns, cells: readonly unknown[]): boolean {
+  const reported = cells[type] ?? null;
+  return start === undefined && reported !== null && parseOutcome(reported) !== 'invoke';
+}
