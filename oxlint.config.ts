@@ -39,7 +39,14 @@ const IMPURE_GLOBALS =
     ' ',
   );
 
-/** Each override replaces the whole rule, so the one for pure files repeats the order's patterns. */
+/** The stages of the importer. Other code calls only their entry points, so it is plain where a file's meaning is inferred. */
+const IMPORTER = ['src/history/import/**', 'src/checkers/analyze/import/**'];
+const IMPORTER_INTERNALS = {
+  group: ['**/import/**', '!**/import/importer.ts'],
+  message: 'Use the importer through its entry point, import/importer.ts; see src/README.md.',
+};
+
+/** Each override replaces the whole rule, so the later ones repeat the order's patterns. */
 function restrictPart(part: string): OxlintOverride[] {
   const rank = ORDER.findIndex((parts) => parts.includes(part));
   const others = ORDER.slice(rank)
@@ -73,12 +80,17 @@ function restrictPart(part: string): OxlintOverride[] {
     {
       files: [`${part}/**`],
       excludeFiles: TESTS,
+      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, IMPORTER_INTERNALS] }] },
+    },
+    {
+      files: IMPORTER.filter((glob) => glob.startsWith(`${part}/`)),
+      excludeFiles: TESTS,
       rules: { 'no-restricted-imports': ['error', { patterns }] },
     },
     {
       files: pure,
       excludeFiles: [...IMPURE, ...TESTS],
-      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, noPackages] }] },
+      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, IMPORTER_INTERNALS, noPackages] }] },
     },
   ];
 }
@@ -130,7 +142,7 @@ export default defineConfig({
     },
     // Type-only import cycles are allowed in these files, because a protocol and its models refer to each other's types.
     {
-      files: ['src/kv/protocols/**', 'src/history/columnar/**', ...TESTS],
+      files: ['src/kv/protocols/**', 'src/history/{columnar,import/columnar}/**', ...TESTS],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     ...PARTS.flatMap(restrictPart),

@@ -1,4 +1,4 @@
-import type { ColumnMap } from '../src/history/import/rows/fields.ts';
+import type { ColumnMap } from '../src/history/import/importer.ts';
 import type { FileReport } from '../src/checkers/analyze/check-argument.ts';
 import { EXIT, toExitStatus, formatExitStatus } from '../src/cli/exit-status.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
@@ -261,7 +261,7 @@ async function findReport(argument: string | undefined, store: string): Promise<
 /** Parses `--map`. The parser is loaded on demand, because few checks need it. */
 async function parseColumnMap(text: string | undefined): Promise<ColumnMap | undefined> {
   if (text === undefined) return undefined;
-  const { parseColumnMap: columnMap } = await import('../src/history/import/rows/fields.ts');
+  const { parseColumnMap: columnMap } = await import('../src/history/import/importer.ts');
   return columnMap(text);
 }
 

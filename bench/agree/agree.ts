@@ -90,7 +90,8 @@ const scratch = mkdtempSync(join(tmpdir(), 'hermes-agree-'));
 
 /** Converts the history to the input format of the other checkers. */
 async function buildRequest(path: string, initial: Value): Promise<PeerRequest | undefined> {
-  const { history, nilRead } = normalizeHistory(await readHistory(path));
+  const read = await readHistory(path);
+  const { history, nilRead } = read.hasHeader ? read : normalizeHistory(read);
   const object = inferDataType(history);
   if (object === undefined) return undefined;
   const file = join(scratch, 'history.edn');

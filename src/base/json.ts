@@ -52,3 +52,8 @@ function mayDescend(value: object, ancestors: readonly object[]): boolean {
 function describeType(value: object): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
+
+/** Returns whether the value is a JSON object, as opposed to an array, null or a scalar. */
+export function isObject(x: unknown): x is Record<string, unknown> {
+  return typeof x === 'object' && x !== null && !Array.isArray(x);
+}

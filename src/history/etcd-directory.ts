@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { fileError } from '../base/file-error.ts';
-import { isEtcdOperations } from './import/tools/etcd-requests.ts';
+import { isEtcdOperations } from './formats/etcd-operations.ts';
 
 const CLIENT_DIRECTORY = /^client-\d+$/;
 /** etcd saves each report in the directory of its test, and names it after the time in nanoseconds. */

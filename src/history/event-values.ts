@@ -1,7 +1,6 @@
 /** Defines which values the fields of an event may have. */
-import { VALUE_DEPTH_MAX } from '../base/json.ts';
+import { isObject, VALUE_DEPTH_MAX } from '../base/json.ts';
 import type { Value } from '../base/operation.ts';
-import { isObject } from './import/readers/flatten.ts';
 
 /** The values that `isValue` accepts, for error messages. */
 export const VALUE_TYPES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';

@@ -7,8 +7,7 @@ import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
 import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
-import { EventNormalizer } from './import/normalize/event-normalizer.ts';
-import type { LocatedRecord } from './import/normalize/untimed.ts';
+import type { LocatedRecord, RecordImporter } from './record-importer.ts';
 import {
   type FinalSample,
   hasObserver,
@@ -22,17 +21,11 @@ import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
-import { jsonRecord, parseRecord } from './import/readers/json-events.ts';
+import { parseRecord } from './formats/json-record.ts';
 import type { RecordSink } from './formats/record-sink.ts';
-import { isObject } from './import/readers/flatten.ts';
 import { isOperation } from './conventions/vocabulary.ts';
-import { withDefaultChecker } from './import/normalize/default-checkers.ts';
-import type { Row } from './import/rows/order-by-time.ts';
 import type { ChooseTies } from './import/rows/tied-times.ts';
-import { parseTimestamp } from './import/rows/timestamps.ts';
-import { type Order, OutOfOrder, reorder } from './import/normalize/reorder.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
-import type { TimeoutPolicy } from './timed-out.ts';
 
 export interface ReadHistory {
   readonly history: History;
@@ -49,7 +42,7 @@ export interface ReadHistory {
    */
   readonly hasHeader: boolean;
   /** The names of the events' properties that satisfy `isAnnotation`. */
-  readonly annotations?: ReadonlySet<string>;
+  readonly annotations?: ReadonlySet<string> | undefined;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
@@ -64,13 +57,8 @@ export interface ParserOptions {
    * raised to the previous time with a note, and no header is expected.
    */
   readonly external?: boolean;
-  /** How to interpret a failure caused by a timeout in a history without a header. Defaults to `failed`. */
-  readonly timedOut?: TimeoutPolicy | undefined;
-  /**
-   * Applies to histories without a header. With `detect`, the parser throws `OutOfOrder` if the lines are not in order.
-   * With a function, it sorts the events (`reorder`). By default, the lines define the order.
-   */
-  readonly order?: 'detect' | (() => Order);
+  /** Converts the records unless the history has a header. Without an importer, they are always taken literally. */
+  readonly importer?: RecordImporter;
   readonly chooseTies?: ChooseTies | undefined;
 }
 
@@ -87,12 +75,9 @@ export class HistoryParser implements RecordSink {
   readonly #notes: string[] = [];
   readonly #external: boolean;
   #readsHaveResults: boolean;
-  readonly #normalizer: EventNormalizer;
+  #importer: RecordImporter | undefined;
   /** For each name, the first `info` event that belongs to no operation and may therefore be only a log message. */
   readonly #logMessages = new Map<string, LocatedRecord>();
-  readonly #order: ParserOptions['order'];
-  /** The events that are held back until they can be sorted. */
-  readonly #unsorted: Row[] = [];
   #header: HistoryHeader | undefined;
   /** The text and number of the line being parsed, for error messages. */
   #text = '';
@@ -101,10 +86,9 @@ export class HistoryParser implements RecordSink {
   count = 0;
   readonly chooseTies: ChooseTies | undefined;
 
-  constructor({ name, external = false, timedOut = 'failed', order, chooseTies }: ParserOptions) {
+  constructor({ name, external = false, importer, chooseTies }: ParserOptions) {
     this.chooseTies = chooseTies;
-    this.#order = order;
-    this.#normalizer = new EventNormalizer(timedOut);
+    this.#importer = importer;
     this.#clock = new EventClock(external, (why) => this.#reject(why));
     this.#pairer = new EventPairer(external, (why) => this.#reject(why));
     this.#name = name;
@@ -133,9 +117,7 @@ export class HistoryParser implements RecordSink {
     const event = record as unknown as HistoryEvent;
     const { f, key, value } = event;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key)) return false;
-    const isNormal = this.hasHeader
-      ? typeof f === 'string' && f !== ''
-      : this.#normalizer.isNormal(record);
+    const isNormal = this.#importer?.isNormal(record) ?? (typeof f === 'string' && f !== '');
     if (value === undefined || !isNormal) return false;
     if (!this.#pairer.isRegular(event) || !this.#clock.assignIfRegular(record)) return false;
     this.#pairer.acceptRegular(event, line);
@@ -191,28 +173,11 @@ export class HistoryParser implements RecordSink {
       if (parseRecord(last) === undefined && !isTooDeep(last)) this.truncated(this.#lineNumber);
       else this.#object(this.#json());
     }
-    if (typeof this.#order === 'function')
-      for (const { record, text, line } of reorder(
-        this.#unsorted,
-        () => (this.#external ? (this.#order as () => Order)() : 'time'),
-        this.chooseTies,
-      )) {
-        this.#setLocation(text, line);
-        if (this.#normalizer.normalize(record, text, line)) this.#event(record);
-      }
-    const { firstUnpaired } = this.#normalizer;
-    if (firstUnpaired !== undefined)
-      this.reject(
-        noOpenOperationMessage(firstUnpaired.record),
-        firstUnpaired.text,
-        firstUnpaired.line,
-      );
-    for (const { record, text, line } of this.#normalizer.deferredEvents()) {
+    for (const { record, text, line } of this.#importer?.release(this) ?? []) {
       this.#setLocation(text, line);
       this.#event(record);
     }
     this.#events.length = this.#survey.length;
-    for (const note of this.#normalizer.notes()) this.note(note);
     const { clampedTimes } = this.#clock;
     if (clampedTimes > 0) this.note(clampedTimesNote(clampedTimes));
     this.#validateLogMessages();
@@ -226,12 +191,10 @@ export class HistoryParser implements RecordSink {
       ...(this.#observer.length > 0 && { observer: this.#observer }),
       ...(this.#final.length > 0 && { final: this.#final }),
     };
-    const { history, notes } = hasHeader
-      ? { history: recorded, notes: [] }
-      : withDefaultChecker(recorded);
-    for (const note of notes) this.note(note);
+    const history = this.#importer?.inferHeader(recorded, this) ?? recorded;
     const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
-    const [external, { annotations }] = [this.#external, this.#normalizer];
+    const external = this.#external;
+    const annotations = this.#importer?.annotations;
     return { history, external, nilRead, hasHeader, annotations, notes: this.#notes };
   }
 
@@ -241,36 +204,18 @@ export class HistoryParser implements RecordSink {
   }
 
   #json(): Json {
-    const parsed = parseRecord(this.#text);
-    // Histories from other programs may have booleans and objects as values, which must be converted to hermes's value
-    // types.
-    const isFromOtherProgram = !this.hasHeader && parsed !== undefined && !('hermes' in parsed);
-    const json =
-      isFromOtherProgram && Object.values(parsed).some(needsNormalizing)
-        ? jsonRecord(parsed)
-        : parsed;
-    if (json !== undefined) return json;
+    const json = parseRecord(this.#text);
+    if (json !== undefined)
+      return 'hermes' in json ? json : (this.#importer?.convertValues(json) ?? json);
     if (isTooDeep(this.#text)) this.#reject(`${TOO_DEEP}.`);
     return this.#reject('expected a JSON object; each line must contain one event.');
   }
 
   #object(json: Json): void {
-    const [text, line] = [this.#text, this.#lineNumber];
     this.count++;
     if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
-    else if (this.hasHeader) this.#event(json);
-    else if (typeof this.#order === 'function')
-      this.#unsorted.push({
-        record: json,
-        at: parseTimestamp(json['time']),
-        run: null,
-        text,
-        line,
-      });
-    else if (this.#normalizer.normalize(json, text, line)) {
-      if (this.#order === 'detect' && this.#clock.goesBack(json)) throw new OutOfOrder();
+    else if (this.#importer?.accept(json, this.#text, this.#lineNumber, this.#clock) !== false)
       this.#event(json);
-    }
   }
 
   #event(json: Json): void {
@@ -298,6 +243,7 @@ export class HistoryParser implements RecordSink {
         `unsupported format version ${describeValue(json['hermes'])}; expected version 1.`,
       );
     this.#header = json as unknown as HistoryHeader;
+    this.#importer = undefined;
     this.#value(json, 'initial');
     this.#pairer.hasHeader = true;
   }
@@ -403,9 +349,3 @@ export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | und
 const RESERVE_AFTER_FRACTION = 1 / 16;
 
 const STANDARD_FIELDS = new Set(['process', 'type', 'f', 'key', 'value', 'error', 'index', 'time']);
-
-function needsNormalizing(x: unknown): boolean {
-  const hasObject = (item: unknown): boolean =>
-    isObject(item) || (Array.isArray(item) && item.some(isObject));
-  return typeof x === 'boolean' || isObject(x) || (Array.isArray(x) && x.some(hasObject));
-}

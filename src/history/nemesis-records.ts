@@ -1,6 +1,6 @@
 /** Interprets the records of the nemesis and of the observer, which are not clients. */
 import type { NemesisEvent, ObserverEvent } from './event.ts';
-import { isObject } from './import/readers/flatten.ts';
+import { isObject } from '../base/json.ts';
 import { externalNemesisValue } from './jepsen-faults.ts';
 
 type Json = Record<string, unknown>;

@@ -7,7 +7,14 @@ import { textToColumns } from './columnar/columnar-text.case.ts';
 import { testDirectory } from './directory.case.ts';
 import { normalizeHistory } from '../checkers/analyze/import/normalize-history.ts';
 import { parseHistory, readHistory } from './read.ts';
-import { operationFiles, put, range, remove, revoke, writeReport } from './import/tools/etcd.case.ts';
+import {
+  operationFiles,
+  put,
+  range,
+  remove,
+  revoke,
+  writeReport,
+} from './import/tools/etcd.case.ts';
 
 const SAMPLES: Readonly<Record<string, string>> = {
   'JSON Lines': `{"hermes":1,"model":"register","initial":0}

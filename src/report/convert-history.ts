@@ -4,20 +4,14 @@ import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { type NormalizedHistory, normalizeHistory } from '../checkers/analyze/import/normalize-history.ts';
-import type { History, HistoryEvent } from '../history/event.ts';
-import { parseColumnMap } from '../history/import/rows/fields.ts';
+import { type Conversion, importForConversion } from '../checkers/analyze/import/importer.ts';
+import { parseColumnMap } from '../history/import/importer.ts';
 import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
-import { orderChoices, normalizeOperations } from '../checkers/analyze/check-events.ts';
-import type { CheckJob } from '../checkers/analyze/check-types.ts';
-import { withConditions, withOutcomes } from '../checkers/analyze/import/interpret-operations.ts';
-import { chooseCheck, forModel } from '../checkers/analyze/import/plausible-checks.ts';
-import { Reading } from '../checkers/analyze/reading.ts';
-import { given } from '../base/given.ts';
-import type { ReadHistory } from '../history/history-parser.ts';
+import { orderChoices, Reading } from '../checkers/analyze/reading.ts';
+import { isNilRead } from '../history/conventions/value-forms.ts';
 import { parseAssumptions } from './check-flags.ts';
 
 export interface ConversionResult {
@@ -62,17 +56,10 @@ export async function convertHistory(
   const reading = new Reading(assumptions);
   const input = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
   const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
-  const normalized = isLiteral ? undefined : interpret(input, job, reading);
-  let converted = normalized === undefined ? input.history : toNativeForm(normalized);
-  const mayChoose =
-    !isLiteral && (converted.header.model ?? requestedCheckers(converted.header)) === undefined;
-  const { model } = mayChoose ? chooseCheck(converted, reading, undefined, false) : {};
-  // A header would rule out the other plausible models, so it is omitted unless the user has chosen one.
-  const isOpen = model !== undefined && reading.choices.delete('model');
-  if (model !== undefined && !isOpen)
-    converted = { ...forModel(converted, model), header: { ...converted.header, model } };
+  const conversion: Conversion = isLiteral ? input : importForConversion(input, job, reading);
+  const converted = conversion.history;
   const lines = serializeHistory(converted, format);
-  if (isOpen && format === 'jsonl') lines[Symbol.iterator]().next();
+  if (conversion.omitsHeader && format === 'jsonl') lines[Symbol.iterator]().next();
   await writeAtomically(out, lines);
   const notes = [
     ...input.notes,
@@ -80,39 +67,9 @@ export async function convertHistory(
       ({ id, answer, answers }) =>
         `assumed ${id}=${answer}; use --assume to choose among ${answers.join(', ')}`,
     ),
-    ...(format === 'jsonl' ? [] : noteLostSettings(out, converted, normalized ?? input)),
+    ...(format === 'jsonl' ? [] : noteLostSettings(out, conversion)),
   ];
   return { file: located.history, out, format, events: converted.events.length, notes };
-}
-
-/** Interprets the operations as a check would. Throws a `UserError` if the output would lose the meaning of a field. */
-function interpret(input: ReadHistory, job: CheckJob, reading: Reading): NormalizedHistory {
-  const normalized = normalizeHistory({
-    ...input,
-    history: withOutcomes(input.history, job, reading, false),
-  });
-  const { history, models } = withConditions(normalized.history, job, reading, input.annotations);
-  const [gap] = reading.gaps;
-  if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
-  const model = models && reading.choose({ id: 'model', answers: models });
-  return {
-    ...normalized,
-    history: { ...history, header: { ...history.header, ...given({ model }) } },
-  };
-}
-
-/**
- * Converts an external history to the hermes format, which uses the models' operation names, and numbers rather than
- * numeric strings.
- */
-function toNativeForm({ history: original, nilRead }: NormalizedHistory): History {
-  const { history } = normalizeOperations(original);
-  const ignoresNilReads = nilRead === 'any' && history.events.some(isNilRead);
-  return ignoresNilReads ? { ...history, header: { ...history.header, nilRead } } : history;
-}
-
-function isNilRead({ f, type, value }: HistoryEvent): boolean {
-  return f === 'read' && type === 'ok' && value === null;
 }
 
 /** Whether both paths refer to the same file, following links. */
@@ -129,8 +86,7 @@ function isSameFile(one: string, other: string): boolean {
  */
 function noteLostSettings(
   out: string,
-  { header, events }: History,
-  { nilRead }: Pick<NormalizedHistory, 'nilRead'>,
+  { history: { header, events }, nilRead }: Conversion,
 ): string[] {
   const { initial = null, consistencyModels } = header;
   const checks = requestedCheckers(header);

@@ -3,7 +3,7 @@ import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import type { ScheduleStep } from '../harness/sql/run-schedule.ts';
-import { isObject } from '../history/import/readers/flatten.ts';
+import { isObject } from '../base/json.ts';
 import { aligned, COLUMNS } from './text.ts';
 
 type Guard<T> = (x: unknown) => x is T;

@@ -3,8 +3,7 @@
  * objects.
  */
 import { REGISTER_OPERATIONS } from '../split-columns.ts';
-import { namesNote } from './import/known-names.ts';
-import { canonicalName } from '../../history/conventions/vocabulary.ts';
+import { canonicalName, namesNote } from '../../history/conventions/vocabulary.ts';
 import { RESULT, STRIDE, VALUE } from '../../history/columnar/operations.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { NIL } from '../../history/columnar/values.ts';

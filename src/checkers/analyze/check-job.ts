@@ -106,7 +106,7 @@ async function checkTransactions(
   if (
     !history.hasHeader &&
     verdict.valid === false &&
-    (await import('./import/plausible-checks.ts')).fitsLongFork(events, false)
+    (await import('./import/importer.ts')).fitsLongFork(events, false)
   )
     decline('the transactions may be a long-fork test');
   const modelName = model ?? history.header.model;

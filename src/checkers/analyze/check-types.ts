@@ -2,7 +2,7 @@
 import type { CheckRequest } from '../check.ts';
 import type { Verdict } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
-import type { ColumnMap } from '../../history/import/rows/fields.ts';
+import type { ColumnMap } from '../../history/import/importer.ts';
 import type { Independent } from '../../history/independent.ts';
 import type { Initials } from '../../history/initial-writes.ts';
 import type { TimeoutPolicy } from '../../history/timed-out.ts';

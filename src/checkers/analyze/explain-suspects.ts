@@ -6,18 +6,17 @@
 import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
-import { readsReturnLists, withKnownNames } from './import/known-names.ts';
+import { readsReturnLists } from '../../history/conventions/value-forms.ts';
 import { isVersioned, splitKeys } from '../../history/independent.ts';
-import { withoutNilPlaceholders } from './import/not-found.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
-import { converterFor, hasOtherForm, unifyForms } from '../../history/conventions/canonical-text.ts';
+import { converterFor, hasOtherForm } from '../../history/conventions/canonical-text.ts';
 import { evidenceOf } from './verdict-document.ts';
-import { isRegisterOperation } from './as-registers.ts';
 import type { CheckJob } from './check-types.ts';
 import { selectExplainable } from './explainable.ts';
 import { addPossibleStates } from './possible-states.ts';
 import { decline } from '../decline.ts';
+import { hasNilPlaceholders, importRegisters } from './import/importer.ts';
 
 /**
  * Returns the verdict with explanations for the anomalies that the second check reproduces, and the events to display.
@@ -38,7 +37,7 @@ export async function explainSuspects(
   });
   const rereadHistory = { header, events, nemesis };
   const keyedHistory = splitKeys(rereadHistory, columnar.split ? 'yes' : 'no').history;
-  const history = hasHeader ? keyedHistory : normalizeLikeColumnar(keyedHistory, request);
+  const history = hasHeader ? keyedHistory : importRegisters(keyedHistory, request);
   const { initial } = request;
   const checkRequest =
     hasHeader || initial === undefined
@@ -64,15 +63,6 @@ export async function explainSuspects(
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
   if (shown.events.some(({ value }) => hasOtherForm(value)))
     decline('a string may also occur in another Unicode normalization form');
-  if (!hasHeader && withoutNilPlaceholders(history) !== undefined)
-    decline('a placeholder string may stand for nil');
+  if (!hasHeader && hasNilPlaceholders(history)) decline('a placeholder string may stand for nil');
   return { verdict: { ...verdict, anomalies }, shown };
-}
-
-/** Normalizes the values and operation names of external events in the same way as the columnar reader. */
-function normalizeLikeColumnar(source: History, { model }: CheckRequest): History {
-  const { history } = unifyForms(source, false);
-  return model === 'append-kv'
-    ? history
-    : (withKnownNames(history, isRegisterOperation)?.history ?? history);
 }

@@ -4,6 +4,7 @@
  */
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import type { ReadOptions } from '../../history/read.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Assumptions, CheckResult } from './check-types.ts';
 
@@ -152,5 +153,19 @@ function asAmbiguous(result: CheckResult, why: string): CheckResult {
     ...result,
     verdict: { checker, operations, keys, checkMs, valid: 'unknown', reason: 'ambiguous', why },
     shown: { ...result.shown, events: [] },
+  };
+}
+
+/** Returns the options with which the reader leaves the order of events to a reading. */
+export function orderChoices(reading: Reading): Pick<ReadOptions, 'chooseOrder' | 'chooseTies'> {
+  return {
+    chooseOrder: () => reading.choose({ id: 'order', answers: ['lines', 'time'] }),
+    chooseTies: (answers) =>
+      reading.choose({
+        id: 'ties',
+        answers,
+        allowed: ['overlap', 'sequential'],
+        stricter: ['sequential'],
+      }),
   };
 }

@@ -187,3 +187,6 @@ function observes(call: Call): boolean {
   const blind = invoke.f !== 'cas' && (invoke.f === 'delete' || isWriting(invoke.f));
   return isDefinite(call) && (!blind || end?.type === 'fail' || end?.result !== undefined);
 }
+
+/** The operations that some model supports. */
+export const KNOWN_OPERATIONS: ReadonlySet<string> = new Set(Object.values(OPERATIONS).flat());

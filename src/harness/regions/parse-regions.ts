@@ -6,7 +6,7 @@ import { didYouMean } from '../../base/nearest.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import { printable } from '../../base/printable.ts';
 import { UserError } from '../../base/user-error.ts';
-import { SEPARATORS, SPACE_SEPARATORS, splitRow } from '../../history/import/readers/csv-events.ts';
+import { SEPARATORS, SPACE_SEPARATORS, splitRow } from '../../history/formats/csv.ts';
 import { LocalizedNumbers } from '../../history/formats/localized-numbers.ts';
 import type { Regions } from './regions.ts';
 

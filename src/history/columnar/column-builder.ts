@@ -5,8 +5,7 @@
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
-import { isSuccessWord, isTransient } from '../conventions/field-roles.ts';
-import { isOutcome } from '../import/rows/row-record.ts';
+import { isOutcome, isSuccessWord, isTransient } from '../conventions/field-roles.ts';
 import { canonicalName, normalizeOperationName } from '../conventions/vocabulary.ts';
 import { type Independent, asKey } from '../independent.ts';
 import { hasMixedForms } from '../conventions/canonical-text.ts';

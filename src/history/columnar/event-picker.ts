@@ -1,12 +1,12 @@
 /** Retrieves selected events, such as the evidence for an anomaly, as objects in a second pass over a history file. */
-import { HistoryParser } from '../history-parser.ts';
+import type { HistoryParser } from '../history-parser.ts';
 import type { HistoryEvent } from '../event.ts';
 import { OpenOperations } from './open-operations.ts';
 import { INVOKE, type ScannedEvent } from './scanned.ts';
 
 export class EventPicker {
   readonly #wanted: ReadonlySet<number>;
-  readonly #parser: HistoryParser;
+  readonly #records: { record: Record<string, unknown>; line: number }[] = [];
   readonly #open = new OpenOperations();
   /**
    * These counters track how many selected invocations have not been seen yet, and how many selected operations have
@@ -15,14 +15,10 @@ export class EventPicker {
   #unseenInvocations: number;
   #missingCompletions: number;
 
-  /**
-   * Creates a picker for the invocations whose event indices are in `wanted`, and for their completions. `name` is the
-   * file name for error messages.
-   */
-  constructor(wanted: ReadonlySet<number>, name: string) {
+  /** Creates a picker for the invocations whose event indices are in `wanted`, and for their completions. */
+  constructor(wanted: ReadonlySet<number>) {
     this.#wanted = wanted;
     this.#unseenInvocations = this.#missingCompletions = wanted.size;
-    this.#parser = new HistoryParser({ name, external: true });
   }
 
   /** Whether the picker has seen all selected invocations. */
@@ -53,10 +49,11 @@ export class EventPicker {
   }
 
   take(record: Record<string, unknown>, event: number, time: number, line: number): void {
-    this.#parser.record({ ...record, index: event, time }, '', line);
+    this.#records.push({ record: { ...record, index: event, time }, line });
   }
 
-  events(): readonly HistoryEvent[] {
-    return this.#parser.finish('').history.events;
+  events(parser: HistoryParser): readonly HistoryEvent[] {
+    for (const { record, line } of this.#records) parser.record(record, '', line);
+    return parser.finish('').history.events;
   }
 }

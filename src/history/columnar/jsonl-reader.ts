@@ -1,6 +1,6 @@
 /** The columnar reader for JSON Lines. */
 import { isTooDeep } from '../bracket-scanner.ts';
-import { parseRecord } from '../import/readers/json-events.ts';
+import { parseRecord } from '../formats/json-record.ts';
 import { LineReader } from './line-reader.ts';
 
 export class JsonlReader extends LineReader {

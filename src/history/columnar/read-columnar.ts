@@ -8,25 +8,25 @@ import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../event.ts';
 import type { BlockConsumer } from '../block-feeder.ts';
-import { CsvEvents } from '../import/readers/csv-events.ts';
-import type { ColumnMap } from '../import/rows/fields.ts';
-import { detectFileFormat, isNativeJson } from '../import/readers/sniff.ts';
 import type { Independent } from '../independent.ts';
 import { limitingGaps } from '../limits.ts';
 import { hasMixedForms } from '../conventions/canonical-text.ts';
+import { HistoryParser } from '../history-parser.ts';
+import {
+  type ColumnMap,
+  createColumnarImport,
+  createImportParser,
+  OutOfOrderRow,
+} from '../import/importer.ts';
+import { isRecording } from '../recording.ts';
 import { eachText } from '../text-blocks.ts';
 import type { TimeoutPolicy } from '../timed-out.ts';
 import { EventPicker } from './event-picker.ts';
 import type { EventReader } from './event-reader.ts';
-import { FormReader } from '../import/columnar/form-reader.ts';
-import { JsonRowReader } from '../import/columnar/json-row-reader.ts';
 import { JsonlReader } from './jsonl-reader.ts';
 import { KeyGroups } from './key-groups.ts';
-import { LogReader } from '../import/columnar/log-reader.ts';
 import type { ColumnarHistory } from './columnar-history.ts';
-import { OutOfOrderRow } from '../import/columnar/operation-rows.ts';
 import { ColumnBuilder } from './column-builder.ts';
-import { TableReader } from '../import/columnar/table-reader.ts';
 import { TxnBuilder } from './txn-builder.ts';
 import { NIL, READ, type TxnKind, type Txns, UNKNOWN, isTxnKind } from './txns.ts';
 
@@ -83,7 +83,6 @@ const PARTS_PER_CAPACITY = 8;
 const KEY_WEIGHT = 24;
 /** Once operations are being spilled to disk, those in memory use at most this fraction of the capacity. */
 const RETAINED_FRACTION = 1 / 32;
-const DEFAULT_BUFFERED_ROWS = 1_000_000;
 
 /** The number of bytes inspected to detect the format and the transaction kind. */
 const SNIFF_BYTES = 1 << 16;
@@ -137,16 +136,24 @@ export async function readEvents(
   events: ReadonlySet<number>,
   options: Pick<ColumnarOptions, 'map' | 'rows' | 'timedOut'> = {},
 ): Promise<readonly HistoryEvent[]> {
-  const picker = new EventPicker(events, basename(path));
-  const { take } = new ColumnarRead(options, { path, picker });
+  const picker = new EventPicker(events);
+  const read = new ColumnarRead(options, { path, picker });
   const reachedEnd = await eachText(path, (bytes, last) =>
-    picker.done ? -1 : take(bytes, last),
+    picker.done ? -1 : read.take(bytes, last),
   ).catch((error: unknown) => {
     if (error instanceof OutOfOrderRow) return false;
     throw error;
   });
   if (!(reachedEnd || picker.done) || !picker.complete) throw fileChangedError(path);
-  return picker.events();
+  const name = basename(path);
+  return picker.events(read.isRecording ? createExcerptParser(name) : createImportParser(name));
+}
+
+/** Returns a parser that takes events literally, but accepts the gaps that the other operations leave in the indices. */
+function createExcerptParser(name: string): HistoryParser {
+  const parser = new HistoryParser({ name, external: true });
+  parser.record({ hermes: 1 }, '', 1);
+  return parser;
 }
 
 /** Returns the error for a file that changed between two reads. */
@@ -169,8 +176,6 @@ function inferTxnKind(prefix: string, model: string | undefined): TxnKind | unde
 
 const MIXED_TYPES_REASON = 'the values may mix numbers and numeric strings';
 
-const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader, log: LogReader } as const;
-
 interface ReadTarget {
   /** The path of the file, whose extension may identify the format. */
   readonly path?: string;
@@ -189,6 +194,8 @@ export class ColumnarRead {
    * memory.
    */
   groups: KeyGroups | undefined;
+  /** Whether the file is read without the importer. This is known after the first block. */
+  isRecording = false;
   /** The number of open operations that stayed in memory when operations were last spilled to disk. */
   #open = 0;
   #declined = false;
@@ -266,37 +273,15 @@ export class ColumnarRead {
 
   #createReader(first: Buffer): EventReader | undefined {
     const prefix = first.toString('latin1', 0, SNIFF_BYTES);
-    const {
-      model,
-      independent,
-      map,
-      timedOut,
-      rows: capacity = DEFAULT_BUFFERED_ROWS,
-    } = this.#options;
+    const { model, independent, map, timedOut } = this.#options;
     const { path = '', picker } = this.#target;
-    const format = detectFileFormat(path, prefix.slice(0, 4096), map);
     const kind = picker === undefined ? inferTxnKind(prefix, model) : undefined;
-    const external = format !== 'jsonl';
-    const builder = new ColumnBuilder({ external, independent, timedOut });
-    const hasCustomFieldNames = format === 'json' && (map !== undefined || !isNativeJson(prefix));
-    // Transactions in tables are rare, so they are left to the general reader.
-    if (format === 'csv' || hasCustomFieldNames) {
-      if (kind !== undefined) return undefined;
-      if (hasCustomFieldNames) return new JsonRowReader(builder, picker, { map, capacity });
-      return new TableReader(builder, picker, {
-        table: (sink) => new CsvEvents(sink, map),
-        capacity,
-      });
-    }
-    if (!(format in READERS) || map !== undefined) return undefined;
-    const Reader = READERS[format as keyof typeof READERS];
     const columns = kind && new TxnBuilder(kind);
-    return new Reader({
-      notation: format.startsWith('json') ? 'json' : 'edn',
-      builder,
-      columns,
-      picker,
-    });
+    this.isRecording = map === undefined && isRecording(path, first);
+    if (!this.isRecording)
+      return createColumnarImport(path, prefix, { ...this.#options, columns, picker });
+    const builder = new ColumnBuilder({ external: false, independent, timedOut });
+    return new JsonlReader({ notation: 'json', builder, columns, picker });
   }
 }
 

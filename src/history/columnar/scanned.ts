@@ -1,6 +1,6 @@
 /** Defines the numeric form of one event, which the columnar readers of all formats produce. */
 import type { Value } from '../../base/operation.ts';
-import { isMicros, withCasPair } from '../import/normalize/event-normalizer.ts';
+import { isMicros, withCasPair } from '../conventions/value-forms.ts';
 import { isValue } from '../event-values.ts';
 import { isTimeoutError } from '../timed-out.ts';
 import type { LongTimes } from './long-times.ts';

@@ -163,3 +163,14 @@ export function isTransient(error: string): boolean {
     /time.?d?.?out|deadline|unavail|unreach|conn|\bEOF\b|broken pipe|leader|quorum|network|cancel|closed|lookup|dial|host|overload|busy|locked|maybe|wrong.?group|^5\d\d$/i;
   return pattern.test(error) || parseEventType(error) !== undefined;
 }
+
+const STATUS_WORD = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|timeout)$/i;
+
+/**
+ * Returns whether a read's result cell is a status such as `ok` rather than the value that was read. A boolean counts
+ * as a status only if the row also has a value.
+ */
+export function isOutcome(result: unknown, value: unknown): boolean {
+  const word = typeof result === 'string' ? result : JSON.stringify(result);
+  return STATUS_WORD.test(word) || ((value ?? '') !== '' && /^(?:true|false)$/.test(word));
+}

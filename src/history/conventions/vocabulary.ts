@@ -104,3 +104,11 @@ const readNames = new Map<unknown, boolean>();
 export function isRead(f: unknown): boolean {
   return getOrCreate(readNames, f, () => READ_OPERATIONS.has(canonicalName(String(f))));
 }
+
+/** Returns a note that lists the renamed operations. */
+export function namesNote(names: readonly string[]): string {
+  const renamings = names
+    .filter((f) => canonicalName(f) !== f)
+    .map((f) => `${f} as ${canonicalName(f)}`);
+  return `operations: ${renamings.toSorted().join(', ')} (inferred from their names)`;
+}

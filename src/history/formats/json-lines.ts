@@ -1,11 +1,23 @@
 /** Reads JSON Lines from ASCII bytes, and decodes only the lines that need more than the shortcut of `plain-json.ts`. */
 import type { HistoryParser } from '../history-parser.ts';
-import type { PlainJson } from './plain-json.ts';
+import { byLine, type FormatReader } from './format-reader.ts';
+import { PlainJson } from './plain-json.ts';
 
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
+export function createJsonLinesReader(parser: HistoryParser): FormatReader {
+  const plain = new PlainJson();
+  return {
+    ...byLine(parser),
+    pushAscii: (chunk) => readJsonLines(chunk, plain, parser),
+    countEvents: () => parser.count,
+    reserve: (fraction) => parser.reserve(fraction),
+    finish: (last) => parser.finish(last),
+  };
+}
+
 /** Passes a chunk of whole lines to the parser. */
-export function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
+function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
   plain.load(chunk);
   for (let at = 0, end; at < chunk.length; at = end + 1) {
     const line = parser.lineNumber + 1;

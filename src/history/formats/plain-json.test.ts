@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
-import { parseRecord } from '../import/readers/json-events.ts';
+import { parseRecord } from './json-record.ts';
 import { normalizeHistory } from '../../checkers/analyze/import/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { PlainJson } from './plain-json.ts';
@@ -109,7 +109,7 @@ test.each([
     const outcome = (text: string): unknown => {
       try {
         const read = parseHistory(text);
-        return [read, normalizeHistory(read)];
+        return [read, read.hasHeader ? read : normalizeHistory(read)];
       } catch (error) {
         return (error as Error).message;
       }

@@ -2,7 +2,7 @@
  * Chooses the history that a check's report shows: all of it, or for a large one only the operations cited by the
  * verdict.
  */
-import { prepareHistory } from '../../checkers/analyze/check-events.ts';
+import { prepareHistory } from '../../checkers/analyze/prepare-history.ts';
 import { Reading } from '../../checkers/analyze/reading.ts';
 import type { FileReport } from '../../checkers/analyze/check-argument.ts';
 import type { ReportInput } from './report-input.ts';

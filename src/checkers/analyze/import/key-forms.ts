@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { casPair } from '../../../history/import/normalize/event-normalizer.ts';
+import { casPair } from '../../../history/conventions/value-forms.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import { asPair, everyInvocation } from '../../../history/independent.ts';
 import { canonicalName } from '../../../history/conventions/vocabulary.ts';

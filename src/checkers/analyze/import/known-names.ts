@@ -2,12 +2,14 @@
 import type { Value } from '../../../base/operation.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import { RESULT_NAMES } from '../../../history/import/rows/fields.ts';
-import { isOutcome } from '../../../history/import/rows/row-record.ts';
+import { isOutcome } from '../../../history/conventions/field-roles.ts';
+import { readResults, readsReturnLists } from '../../../history/conventions/value-forms.ts';
 import {
-  INCREMENTS,
   bareName,
   canonicalName,
+  INCREMENTS,
   isOperation,
+  namesNote,
   parseEventType,
 } from '../../../history/conventions/vocabulary.ts';
 import { isValue } from '../../../history/event-values.ts';
@@ -18,14 +20,6 @@ const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);
 
 /** Matches the counter operations, such as `getAndAdd`, that return the value from before the increment. */
 export const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
-
-/** Returns a note that lists the renamed operations. */
-export function namesNote(names: readonly string[]): string {
-  const renamings = names
-    .filter((f) => canonicalName(f) !== f)
-    .map((f) => `${f} as ${canonicalName(f)}`);
-  return `operations: ${renamings.toSorted().join(', ')} (inferred from their names)`;
-}
 
 /**
  * Renames the operations to their canonical names and returns a note about it. Returns `undefined` if a name is
@@ -159,20 +153,4 @@ export function withAdditions(
   const note =
     'operations: write as add (reads return all written values; override with --model register)';
   return { history: { ...history, events }, note };
-}
-
-/** Returns whether all writes have scalar values and all reads return lists. */
-export function readsReturnLists(events: readonly HistoryEvent[]): boolean {
-  const matchesPattern = ({ f, type, value }: HistoryEvent): boolean =>
-    f === 'read'
-      ? type !== 'ok' || value === null || Array.isArray(value)
-      : f === 'write' && !Array.isArray(value);
-  return events.every(matchesPattern) && readResults(events).length > 0;
-}
-
-/** Returns the non-nil results of the successful reads. */
-function readResults(events: readonly HistoryEvent[]): Value[] {
-  return events
-    .filter(({ f, type, value }) => f === 'read' && type === 'ok' && value !== null)
-    .map(({ value }) => value);
 }

@@ -1,38 +1,22 @@
-/** Normalizes the keys and values of a parsed history to the form in which it is checked and converted. */
+/** Normalizes the keys and values of a history from another tool to the form in which it is checked and converted. */
 import type { History } from '../../../history/event.ts';
 import type { ReadHistory } from '../../../history/history-parser.ts';
-import { type Independent, everyInvocation, splitKeys } from '../../../history/independent.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
 import { isTxnKind } from '../../../history/columnar/txns.ts';
 import { unifyForms } from '../../../history/conventions/canonical-text.ts';
-import {
-  withMapsAsTransactions,
-  withMicroNames,
-  withoutOuterKeys,
-} from './txn-forms.ts';
+import { withMapsAsTransactions, withMicroNames, withoutOuterKeys } from './txn-forms.ts';
 import { withStatementsJoined } from './txn-statements.ts';
 import { rejectUntimedRegisters } from '../../../history/conventions/untimed-order.ts';
+import { type KeyOptions, separateKeys } from '../interpretation.ts';
 
-interface NormalizeOptions {
-  /**
-   * Whether values are `[key value]` tuples. Defaults to `no` if the history has a hermes header, and to `auto`
-   * otherwise.
-   */
-  readonly independent?: Independent | undefined;
+interface NormalizeOptions extends KeyOptions {
   /** The model that the user specified. */
   readonly model?: string | undefined;
   /** The value of `--init`, which is either one initial value for all keys or a value per key. */
   readonly initial?: unknown;
-  /**
-   * Whether the user supplied a custom model or a custom checker. Custom code receives the values unchanged, and a
-   * custom model also decides for itself which field holds a result.
-   */
-  readonly custom?: 'model' | 'checker' | undefined;
-  /** Decides whether pairs that may be `[key value]` are. By default, they are single values. */
-  readonly choosePairs?: () => Independent;
 }
 
 export interface NormalizedHistory {
@@ -58,7 +42,6 @@ export function normalizeHistory(
   read: ReadHistory,
   { independent, model, initial, custom, choosePairs }: NormalizeOptions = {},
 ): NormalizedHistory {
-  const { hasHeader } = read;
   const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
   const notes: string[] = [];
   let { history, nilRead } = read;
@@ -66,31 +49,25 @@ export function normalizeHistory(
     history = changed?.history ?? history;
     if (changed?.note !== undefined) notes.push(changed.note);
   };
-  const mayReinterpret = !hasHeader && custom === undefined;
+  const mayReinterpret = custom === undefined;
   if (mayReinterpret) applyStep(withShortNames(history));
-  const resultStep = !hasHeader && custom !== 'model' ? withReadResults(history) : undefined;
+  const resultStep = custom !== 'model' ? withReadResults(history) : undefined;
   applyStep(resultStep);
   if (mayReinterpret && independent !== 'no') applyStep(withKeyPairs(history));
   const mayBeTxns =
     mayReinterpret && (model === undefined || model === 'multi-register' || isTxnKind(model));
-  if (!hasHeader) applyStep(withStatementsJoined(history, mayBeTxns));
+  applyStep(withStatementsJoined(history, mayBeTxns));
   if (mayBeTxns) applyStep(withMapsAsTransactions(history) ?? withMicroNames(history));
   const outerKeyStep =
     mayBeTxns && independent !== 'no'
       ? withoutOuterKeys(history, model === 'multi-register')
       : undefined;
   applyStep(outerKeyStep);
-  // For a custom model, `--independent yes` also applies to keys that are already in a field of their own.
-  const hasKeys =
-    custom === 'model' &&
-    independent === 'yes' &&
-    everyInvocation(history.events, ({ key }) => key !== undefined);
-  const detected = splitKeys(
-    history,
-    outerKeyStep || hasKeys ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')),
-  );
-  const splitResult =
-    detected.isAmbiguous === true ? splitKeys(history, choosePairs?.() ?? 'no') : detected;
+  const split = separateKeys(history, {
+    independent: outerKeyStep ? 'no' : (independent ?? 'auto'),
+    custom,
+    choosePairs,
+  });
   if (mayReinterpret) rejectMapsOfSets(history);
   if (custom !== 'checker') rejectUntimedRegisters(history, model);
   const placeholderStep = mayReinterpret
@@ -101,11 +78,11 @@ export function normalizeHistory(
   // Only the steps that take values from other fields can introduce a string that the reader has not examined.
   const canonical =
     mayBeAmbiguous || hasRareField || resultStep !== undefined
-      ? unifyForms(history, hasHeader)
+      ? unifyForms(history, false)
       : { history, notes: [] };
   return {
     history: canonical.history,
-    split: splitResult.split,
+    split,
     nilRead,
     notes: [...notes, ...canonical.notes],
   };

@@ -4,7 +4,8 @@
  */
 import { ednRecord, isTruncatedTail } from '../readers/edn-events.ts';
 import { isIncomplete, parseFormAt } from '../../formats/edn.ts';
-import { jsonRecord, parseRecord } from '../readers/json-events.ts';
+import { jsonRecord } from '../readers/json-events.ts';
+import { parseRecord } from '../../formats/json-record.ts';
 import { hasStandardNames } from '../readers/named-fields.ts';
 import { CLOSE_MAP, NEWLINE, OPEN_MAP, SEMICOLON, valueEnd } from '../../columnar/characters.ts';
 import { EventReader } from '../../columnar/event-reader.ts';

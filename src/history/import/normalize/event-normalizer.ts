@@ -9,12 +9,9 @@ import { isAnnotation, significantFields, splitVersion } from '../../conventions
 import { normalizeOperationName, parseEventType } from '../../conventions/vocabulary.ts';
 import { NameSet } from '../../name-set.ts';
 import { numberIn } from '../../conventions/canonical-text.ts';
-import {
-  CLIENT_FIELD_HINT,
-  type LocatedRecord,
-  asConcurrentEvents,
-  knownOrderNote,
-} from './untimed.ts';
+import { isMicros, MICRO_OPERATION_NAMES, withCasPair } from '../../conventions/value-forms.ts';
+import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from './untimed.ts';
+import type { LocatedRecord } from '../../record-importer.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../../timed-out.ts';
 import { contradicts } from '../../written.ts';
 
@@ -190,16 +187,6 @@ function matches(invoked: Json | undefined, completion: Json): boolean {
   );
 }
 
-/** Returns whether the value is a list of micro-operations: `[["append", key, element], ["r", key, null], …]`. */
-export function isMicros(value: unknown): value is readonly (readonly Value[])[] {
-  return Array.isArray(value) && value.length > 0 && value.every(isMicro);
-}
-
-function isMicro(micro: unknown): boolean {
-  if (!Array.isArray(micro) || micro.length < 2) return false;
-  return typeof micro[0] === 'string' && MICRO_OPERATION_NAMES.has(micro[0]);
-}
-
 /** Returns whether the value may be a list of micro-operations with unrecognized names. */
 function isTriples(value: unknown): boolean {
   return Array.isArray(value) && value.every((micro) => Array.isArray(micro) && micro.length === 3);
@@ -219,55 +206,10 @@ function parseNumericFields(json: Json): void {
 
 /** The operation names that are replaced with `txn` if the event's value is a list of micro-operations. */
 const GENERIC_NAMES = new Set<unknown>([undefined, null, 'read', 'write']);
-/** Maps the names that other tools use to the names of micro-operations. */
-const MICRO_OPERATION_NAMES: ReadonlyMap<unknown, string> = new Map(
-  Object.entries({ r: 'r', w: 'w', append: 'append', read: 'r', write: 'w' }),
-);
 
 /** Returns a transaction's micro-operations with the results of its reads replaced by nil, as in an invocation. */
 function withoutResults(value: unknown): Value {
   return (value as readonly (readonly Value[])[]).map((micro) =>
     micro[0] === 'r' ? [micro[0], micro[1] ?? null, null] : micro,
   );
-}
-
-const EXPECTED_VALUE_FIELD = /^(?:from|old|expect|expected|compare|previous|current)$/;
-const NEW_VALUE_FIELD = /^(?:to|new|update|updated|desired|value|replacement)$/;
-
-/**
- * Converts the named values of a compare-and-set, as in `{"from":1,"to":2}` or `{:old 1 :new 2}`, to a pair. Other
- * events are returned unchanged.
- */
-export function withCasPair(event: Record<string, unknown>): Record<string, unknown> {
-  const { f, value } = event;
-  if (typeof value !== 'object' || value === null || !mayBeCas(f)) return event;
-  const [key, inner] = Array.isArray(value) && value.length === 2 ? (value as unknown[]) : [];
-  const [pairWithoutKey, pairAfterKey] = [casPair(value), casPair(inner)];
-  const pair = pairWithoutKey ?? (pairAfterKey && [key, pairAfterKey]);
-  return pair === undefined ? event : { ...event, value: pair };
-}
-
-const LOWER_CASE = 0x20;
-const LETTER_C = 0x63;
-
-function mayBeCas(f: unknown): boolean {
-  // Testing the first letter avoids the regular expression for most events.
-  return (
-    typeof f === 'string' &&
-    (f.charCodeAt(0) | LOWER_CASE) === LETTER_C &&
-    /^(?:cas|compare)/i.test(f)
-  );
-}
-
-/**
- * Returns the expected and the new value of a cas from a map with two named fields, or `undefined` for any other value.
- * A map that was parsed from EDN is a list of pairs.
- */
-export function casPair(x: unknown): readonly [unknown, unknown] | undefined {
-  if (typeof x !== 'object' || x === null) return undefined;
-  const entries = (Array.isArray(x) ? x : Object.entries(x)) as [unknown, unknown][];
-  const findEntry = (names: RegExp): [unknown, unknown] | undefined =>
-    entries.find((entry) => Array.isArray(entry) && names.test(String(entry[0])));
-  const [before, after] = [findEntry(EXPECTED_VALUE_FIELD), findEntry(NEW_VALUE_FIELD)];
-  return entries.length === 2 && before && after ? [before[1], after[1]] : undefined;
 }

@@ -4,14 +4,9 @@
  * each operation gets its own process, and `untimedClient` preserves the order of each client's operations.
  */
 import { given } from '../../../base/given.ts';
-import type { SourceLocation } from '../rows/order-by-time.ts';
+import type { LocatedRecord } from '../../record-importer.ts';
 
 type Json = Record<string, unknown>;
-
-/** An event record with its location in the input. */
-export interface LocatedRecord extends SourceLocation {
-  readonly record: Json;
-}
 
 /**
  * Yields an invocation for every completion, followed by all completions. The completions of each client must be in

@@ -19,13 +19,8 @@ import { parsePrinted } from './printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { isOperation, parseOutcome, parseEventType } from '../../conventions/vocabulary.ts';
+import { SEPARATORS, SPACE_SEPARATORS, splitRow } from '../../formats/csv.ts';
 
-export const SEPARATORS = ['\t', ';', ',', '|'];
-/**
- * The separators of tables whose columns are aligned with spaces. A single space is accepted only if every word in the
- * header is a known field name, or if there is no header and `--map` numbers the columns.
- */
-export const SPACE_SEPARATORS = ['  ', ' '];
 /** The maximum number of rows that may precede the header. */
 const MAX_PREAMBLE_ROWS = 20;
 /** Matches a comment in a table without a header. */
@@ -340,29 +335,4 @@ function looksLikeTime(cell: string): boolean {
     /^[-+]?\d[\d\s.,'’]*(?:e[-+]?\d+)?$/i.test(toHalfWidth(cell)) ||
     parseTimestamp(cell) !== undefined
   );
-}
-
-/** Splits a row into cells, or returns undefined if it ends inside quotes. */
-export function splitRow(row: string, separator: string): string[] | undefined {
-  if (SPACE_SEPARATORS.includes(separator))
-    return row.trim().split(separator === ' ' ? /\s+/ : /\s{2,}/);
-  if (!row.includes('"')) return row.split(separator);
-  const cells: string[] = [];
-  // Text is appended in runs from the offset `from`, because appending each character takes 32 bytes of memory.
-  let [cell, from] = ['', 0];
-  let quoted = false;
-  for (let i = 0; i < row.length; i++) {
-    const c = row[i] as string;
-    if (c !== '"' && (quoted || c !== separator)) continue;
-    cell += row.slice(from, i);
-    from = i + 1;
-    if (c !== '"') {
-      cells.push(cell);
-      cell = '';
-    } else if (quoted && row[i + 1] === '"') from = ++i;
-    else if (quoted || cell.trim() === '') quoted = !quoted;
-    else from = i;
-  }
-  cells.push(cell + row.slice(from));
-  return quoted ? undefined : cells;
 }

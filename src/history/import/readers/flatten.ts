@@ -2,16 +2,13 @@
  * Flattens nested JSON fields, such as requests, responses, client objects and two-part timestamps, into separate
  * fields.
  */
+import { isObject } from '../../../base/json.ts';
 import { exactNumber } from '../../exact-numbers.ts';
 import { roleOf } from '../../conventions/field-roles.ts';
 import { countKnownFields } from '../rows/fields.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;
-
-export function isObject(x: unknown): x is Json {
-  return typeof x === 'object' && x !== null && !Array.isArray(x);
-}
 
 /**
  * Matches the name of a nested request object, whose fields are flattened so that `"input":{"op":"write"}` becomes

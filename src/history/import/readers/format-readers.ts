@@ -1,16 +1,16 @@
 /** Selects the parser for each input format on the general path, which represents every event as an object. */
-import type { HistoryParser, ReadHistory } from '../../history-parser.ts';
+import { byLine, type FormatReader } from '../../formats/format-reader.ts';
+import type { HistoryParser } from '../../history-parser.ts';
 import { readDbcop } from '../tools/dbcop.ts';
 import { PlumeReader } from '../tools/plume.ts';
 import { CsvEvents } from './csv-events.ts';
 import { EdnEvents } from './edn-events.ts';
 import type { ColumnMap } from '../rows/fields.ts';
-import { readJsonLines } from '../../formats/json-lines.ts';
+import { createJsonLinesReader } from '../../formats/json-lines.ts';
 import { JsonObjects } from './json-objects.ts';
 import { readLists } from './list-rows.ts';
 import { LogEvents } from './log-events.ts';
 import { NamedFields } from './named-fields.ts';
-import { PlainJson } from '../../formats/plain-json.ts';
 import type { Format } from './sniff.ts';
 import { readSnippets } from './snippet-events.ts';
 
@@ -21,39 +21,17 @@ export const SUPPORTED_FORMATS =
 /** The error message for input that contains no event. */
 const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
 
-export interface FormatReader {
-  /**
-   * How the reader takes its input. Chunks must end with a line break, except that a reader of `objects` also accepts a
-   * chunk that ends with a closing brace.
-   */
-  readonly reads: 'lines' | 'objects' | 'whole text';
-  push(chunk: string): void;
-  /** An optional alternative to `push` for a chunk of ASCII text, which saves decoding it. */
-  pushAscii?(chunk: Buffer): void;
-  /** Returns the number of events found so far, including those that have not been passed to the parser yet. */
-  countEvents(): number;
-  /** Consumes the text after the last chunk and returns the history. */
-  finish(last: string): ReadHistory;
-}
-
 /** Returns a reader that passes the events of a text in the given format to `parser`. */
 export function createFormatReader(
   format: Format,
   parser: HistoryParser,
   map: ColumnMap | undefined,
 ): FormatReader {
-  if (format === 'jsonl') {
-    const plain = new PlainJson();
-    return {
-      ...byLine(parser),
-      pushAscii: (chunk) => readJsonLines(chunk, plain, parser),
-      countEvents: () => parser.count,
-      finish: (last) => parser.finish(last),
-    };
-  }
+  if (format === 'jsonl') return createJsonLinesReader(parser);
   const reader = createExternalReader(format, parser, map);
   return {
     ...reader,
+    reserve: (fraction) => parser.reserve(fraction),
     finish(last) {
       reader.push(last);
       reader.finish();
@@ -62,7 +40,7 @@ export function createFormatReader(
   };
 }
 
-type ExternalReader = Omit<FormatReader, 'finish'> & { finish(): void };
+type ExternalReader = Omit<FormatReader, 'finish' | 'reserve'> & { finish(): void };
 
 function createExternalReader(
   format: Exclude<Format, 'jsonl'>,
@@ -119,19 +97,5 @@ function asWholeText(parse: (text: string) => void): ExternalReader {
     push: (chunk) => void (text += chunk),
     countEvents: () => 0,
     finish: () => parse(text),
-  };
-}
-
-/**
- * Returns the part of a format reader that splits chunks into lines and passes each to `parser` without its line break.
- */
-function byLine(parser: { line(text: string): void }): Pick<FormatReader, 'reads' | 'push'> {
-  return {
-    reads: 'lines',
-    push(chunk) {
-      const lines = chunk.split('\n');
-      if (lines.at(-1) === '') lines.pop();
-      for (const line of lines) parser.line(line);
-    },
   };
 }

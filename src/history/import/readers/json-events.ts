@@ -3,9 +3,9 @@
  * converted from.
  */
 import { isValue } from '../../event-values.ts';
-import { parseJson } from '../../exact-numbers.ts';
 import { sortPairs } from '../../formats/edn.ts';
-import { isObject, flattenEvent, unwrapTyped } from './flatten.ts';
+import { isObject } from '../../../base/json.ts';
+import { flattenEvent, unwrapTyped } from './flatten.ts';
 
 type Json = Record<string, unknown>;
 
@@ -48,14 +48,4 @@ function normalizeJson(raw: unknown, inside = false): unknown {
     ([k, v]) => [normalizeJson(k), normalizeJson(v, true)] as const,
   );
   return inside ? sortPairs(pairs) : Object.fromEntries(pairs);
-}
-
-/** Parses one JSON object, or returns undefined if the text is not one. */
-export function parseRecord(text: string): Json | undefined {
-  try {
-    const json = parseJson(text);
-    return isObject(json) ? json : undefined;
-  } catch {
-    return undefined;
-  }
 }

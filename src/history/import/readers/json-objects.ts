@@ -4,7 +4,7 @@
  */
 import { plural } from '../../../base/format.ts';
 import { parseJson } from '../../exact-numbers.ts';
-import { isMicros } from '../normalize/event-normalizer.ts';
+import { isMicros } from '../../conventions/value-forms.ts';
 import { countKnownFields } from '../rows/fields.ts';
 import { unwrapEvents, holdsEvents, lacksClient } from './json-wrappers.ts';
 import { jsonRecord } from './json-events.ts';

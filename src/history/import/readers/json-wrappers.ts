@@ -4,7 +4,8 @@
  */
 import { parseJson } from '../../exact-numbers.ts';
 import { countKnownFields } from '../rows/fields.ts';
-import { LABELS, isObject } from './flatten.ts';
+import { LABELS } from './flatten.ts';
+import { isObject } from '../../../base/json.ts';
 import { isOperation } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;

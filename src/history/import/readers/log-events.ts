@@ -3,8 +3,7 @@
  * :invoke :read nil`), and `history.txt`, which has no prefix. It also supports JSON after a date, quote marker or
  * container name, and pairs such as `client=3 op=read value=5`.
  */
-import type { Edn } from '../../formats/edn.ts';
-import { EdnError, EdnReader, ednValue } from '../../formats/edn.ts';
+import { type Edn, EdnError, EdnReader, ednValue } from '../../formats/edn.ts';
 import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';

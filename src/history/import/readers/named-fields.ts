@@ -2,7 +2,7 @@
  * Maps event objects from other programs, such as `{"client":0,"op":"write",…}`, to standard fields using `--map` or
  * else their names. Events that already use Jepsen's names pass through unchanged.
  */
-import { isMicros } from '../normalize/event-normalizer.ts';
+import { isMicros } from '../../conventions/value-forms.ts';
 import {
   type ColumnMap,
   type FieldColumns,

@@ -1,5 +1,5 @@
 /** Converts the cells of one row to an event, with its argument, result and outcome. */
-import { FAILURE } from '../../conventions/field-roles.ts';
+import { FAILURE, isOutcome } from '../../conventions/field-roles.ts';
 import type { FieldColumns, Field } from './fields.ts';
 import { isRead, parseEventType } from '../../conventions/vocabulary.ts';
 
@@ -128,17 +128,6 @@ export function setResult(record: Json, row: ParsedRow, isCompletion: boolean): 
         : argument;
   if (result !== null && !resultIsReadValue && !(reads && isResultUncertain))
     record['result'] = result;
-}
-
-const STATUS_WORD = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|timeout)$/i;
-
-/**
- * Returns whether a read's result cell is a status such as `ok` rather than the value that was read. A boolean counts
- * as a status only if the row also has a value.
- */
-export function isOutcome(result: unknown, value: unknown): boolean {
-  const word = cellText(result);
-  return STATUS_WORD.test(word) || ((value ?? '') !== '' && /^(?:true|false)$/.test(word));
 }
 
 /** Returns a string cell unchanged, and any other cell as JSON. */

@@ -14,7 +14,7 @@ import {
 } from './fields.ts';
 import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
-import { isClockName, sideOf } from '../../conventions/field-roles.ts';
+import { isClockName, isOutcome, sideOf } from '../../conventions/field-roles.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import {
   type Cells,
@@ -25,7 +25,6 @@ import {
   rowArgument,
   baseEvent,
   isAbsence,
-  isOutcome,
   quoteCell,
   outcomeInResult,
   cellText,

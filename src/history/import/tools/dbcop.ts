@@ -3,7 +3,7 @@
  * alone or in the `data` field of an object with the parameters of the run.
  */
 import { parseJson } from '../../exact-numbers.ts';
-import { isObject } from '../readers/flatten.ts';
+import { isObject } from '../../../base/json.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { type Access, type SessionTxn, recordSessions } from './sessions.ts';
 

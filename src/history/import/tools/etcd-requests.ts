@@ -2,7 +2,7 @@
  * Parses the requests that etcd's robustness tests record. Each record is a Porcupine operation whose input and output
  * are the types `EtcdRequest` and `MaybeEtcdResponse` of etcd's package `tests/robustness/model`.
  */
-import { isObject } from '../readers/flatten.ts';
+import { isObject } from '../../../base/json.ts';
 
 type Json = Record<string, unknown>;
 
@@ -193,12 +193,4 @@ function asInteger(x: unknown, name: string): number {
 
 function rejectField(name: string, expected: string): never {
   throw new UnsupportedRequest(`expected ${name} to be ${expected}`);
-}
-
-/** Returns whether a file that starts with this text holds the operations of one client of an etcd robustness test. */
-export function isEtcdOperations(prefix: string): boolean {
-  // The fields may have been sorted, and those that are null omitted.
-  const isRequest =
-    /"LeaseGrant"\s*:|"(?:Range|Txn)"\s*:\s*\{\s*"(?:Start|End|Conditions|OperationsOn)/;
-  return /^\s*\{[^{}]*"Input"\s*:\s*\{/.test(prefix) && isRequest.test(prefix);
 }

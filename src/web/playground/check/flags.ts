@@ -1,7 +1,7 @@
 /** Parses the `hermes check` flags typed into the page's text field. */
 import { didYouMean } from '../../../base/nearest.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { parseColumnMap } from '../../../history/import/rows/fields.ts';
+import { parseColumnMap } from '../../../history/import/importer.ts';
 import { type CheckFlags, toCheckJob } from '../../../report/check-flags.ts';
 import type { CheckJob } from '../../../checkers/analyze/check-types.ts';
 

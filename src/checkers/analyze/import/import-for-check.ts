@@ -1,0 +1,115 @@
+/** Interprets a history from another tool in one reading, and chooses what it is checked for. */
+import type { History, HistoryEvent } from '../../../history/event.ts';
+import type { ReadHistory } from '../../../history/history-parser.ts';
+import { DEFAULT_CHECKER_NOTE } from '../../../history/import/normalize/default-checkers.ts';
+import { surveyEvents } from '../../../history/survey.ts';
+import { requestedCheckers } from '../../check-names.ts';
+import type { CheckJob } from '../check-types.ts';
+import { mayStartAtZero } from '../initial-values.ts';
+import {
+  applyInitialValues,
+  chooseNilRead,
+  getKeyOptions,
+  type Interpretation,
+  isRaw,
+  withCausalModel,
+} from '../interpretation.ts';
+import type { Reading } from '../reading.ts';
+import { withConditions, withOutcomes } from './interpret-operations.ts';
+import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
+import { normalizeOperations } from './normalize-operations.ts';
+import { chooseCheck, chooseZero, forModel } from './plausible-checks.ts';
+
+interface Operations extends NormalizedHistory, Pick<Interpretation, 'initial' | 'initials'> {
+  /** The plausible models, if the operations carry versions. */
+  readonly models: readonly string[] | undefined;
+  /** Whether the checkers or the user's code receive the operations without further interpretation. */
+  readonly isLiteral: boolean;
+}
+
+export function importForCheck(read: ReadHistory, job: CheckJob, reading: Reading): Interpretation {
+  const operations = interpretOperations(read, job, reading);
+  const { initial, initials, split, isLiteral } = operations;
+  const { names } = surveyEvents(operations.history.events);
+  const { model, request } = selectCheck(operations, job, reading);
+  let history = forModel(operations.history, model);
+  const nilRead = request.nilRead ?? chooseNilRead(history, operations.nilRead, reading);
+  if (nilRead === 'any' && names.has('add')) history = withoutNilReads(history);
+  const mayBeZero =
+    !isLiteral && initials === undefined && mayStartAtZero(read, { initial }) && !names.has('add');
+  const start = mayBeZero ? chooseZero(history, reading) : { history, initial };
+  const isOverridden = job.model !== undefined || job.request.checkers !== undefined;
+  const notes = [
+    ...read.notes.filter((note) => !isOverridden || !note.endsWith(DEFAULT_CHECKER_NOTE)),
+    ...operations.notes,
+  ];
+  return {
+    history: start.history,
+    initial: start.initial,
+    initials,
+    model,
+    request,
+    nilRead,
+    split,
+    notes,
+  };
+}
+
+function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading): Operations {
+  const { model } = job;
+  const options = {
+    ...getKeyOptions(job, reading),
+    model,
+    initial: job.initials ?? job.request.initial,
+  };
+  const keepsValues = isRaw(job, read.history);
+  const isCustom = options.custom !== undefined;
+  const normalized = keepsValues
+    ? { history: read.history, split: false, nilRead: read.nilRead, notes: [] }
+    : normalizeHistory(
+        { ...read, history: withOutcomes(read.history, job, reading, isCustom) },
+        options,
+      );
+  const isLiteral = keepsValues || isCustom;
+  const { history, models } = isLiteral
+    ? { history: normalized.history, models: undefined }
+    : withConditions(normalized.history, job, reading, read.annotations);
+  const initialized = applyInitialValues(job, history, false);
+  // The `--model` flag overrides the checkers that the operations imply.
+  const selected: History =
+    model === undefined ? initialized.history : { ...initialized.history, header: { hermes: 1 } };
+  const renaming =
+    keepsValues || options.custom === 'model'
+      ? { history: selected, notes: [] }
+      : normalizeOperations(selected, model);
+  const notes = [...normalized.notes, ...initialized.notes, ...renaming.notes];
+  return { ...normalized, ...initialized, history: renaming.history, notes, models, isLiteral };
+}
+
+/** Lets the reading choose the model or the checker, unless the flags or the operations determine it. */
+function selectCheck(
+  { history, models, isLiteral }: Operations,
+  job: CheckJob,
+  reading: Reading,
+): Pick<Interpretation, 'model' | 'request'> {
+  const request = withCausalModel(job.request, history);
+  const isOpen =
+    !isLiteral &&
+    job.model === undefined &&
+    request.consistencyModels === undefined &&
+    requestedCheckers(history.header) === undefined &&
+    (request.checkers === undefined || request.checkers.includes('linearizable'));
+  if (!isOpen) return { model: job.model, request };
+  const { model, checkers } = chooseCheck(history, reading, models, request.checkers === undefined);
+  return { model, request: checkers === undefined ? request : { ...request, checkers } };
+}
+
+/** Marks the reads of nil as failed, for the property checkers, which would take them for empty results. */
+function withoutNilReads(history: History): History {
+  const events = history.events.map((event): HistoryEvent =>
+    event.type === 'ok' && event.f === 'read' && event.value === null
+      ? { ...event, type: 'fail' }
+      : event,
+  );
+  return { ...history, events };
+}

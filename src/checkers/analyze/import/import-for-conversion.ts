@@ -1,0 +1,61 @@
+/** Interprets a history from another tool as a check would, so that `hermes convert` can write it in any format. */
+import { given } from '../../../base/given.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { isNilRead } from '../../../history/conventions/value-forms.ts';
+import type { History } from '../../../history/event.ts';
+import type { ReadHistory } from '../../../history/history-parser.ts';
+import { requestedCheckers } from '../../check-names.ts';
+import type { CheckJob } from '../check-types.ts';
+import type { Reading } from '../reading.ts';
+import { withConditions, withOutcomes } from './interpret-operations.ts';
+import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
+import { normalizeOperations } from './normalize-operations.ts';
+import { chooseCheck, forModel } from './plausible-checks.ts';
+
+export interface Conversion extends Pick<NormalizedHistory, 'history' | 'nilRead'> {
+  /** Set if several models are plausible and the user has chosen none. A header would rule out all but one. */
+  readonly omitsHeader?: true;
+}
+
+export function importForConversion(
+  input: ReadHistory,
+  job: CheckJob,
+  reading: Reading,
+): Conversion {
+  const normalized = interpret(input, job, reading);
+  const { nilRead } = normalized;
+  const history = toNativeForm(normalized);
+  const { header } = history;
+  if (header.model !== undefined || requestedCheckers(header) !== undefined)
+    return { history, nilRead };
+  const { model } = chooseCheck(history, reading, undefined, false);
+  if (model === undefined) return { history, nilRead };
+  if (reading.choices.delete('model')) return { history, nilRead, omitsHeader: true };
+  return { history: { ...forModel(history, model), header: { ...header, model } }, nilRead };
+}
+
+/** Throws a `UserError` if the output would lose the meaning of a field. */
+function interpret(input: ReadHistory, job: CheckJob, reading: Reading): NormalizedHistory {
+  const normalized = normalizeHistory({
+    ...input,
+    history: withOutcomes(input.history, job, reading, false),
+  });
+  const { history, models } = withConditions(normalized.history, job, reading, input.annotations);
+  const [gap] = reading.gaps;
+  if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
+  const model = models && reading.choose({ id: 'model', answers: models });
+  return {
+    ...normalized,
+    history: { ...history, header: { ...history.header, ...given({ model }) } },
+  };
+}
+
+/**
+ * Converts an external history to the hermes format, which uses the models' operation names, and numbers rather than
+ * numeric strings.
+ */
+function toNativeForm({ history: original, nilRead }: NormalizedHistory): History {
+  const { history } = normalizeOperations(original);
+  const ignoresNilReads = nilRead === 'any' && history.events.some(isNilRead);
+  return ignoresNilReads ? { ...history, header: { ...history.header, nilRead } } : history;
+}

@@ -1,0 +1,95 @@
+/**
+ * The entry point of the importer, which reads the files of other tools and infers their format and their fields. No
+ * code outside `import/` may call any other module in it. A history that hermes has recorded (`recording.ts`) does not
+ * come here. `checkers/analyze/import/` then interprets the operations.
+ */
+import { basename } from 'node:path';
+import { capitalize } from '../../base/format.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { FormatReader } from '../formats/format-reader.ts';
+import { isEtcdOperations } from '../formats/etcd-operations.ts';
+import { HistoryParser, type ReadHistory } from '../history-parser.ts';
+import type { TimeoutPolicy } from '../timed-out.ts';
+import { EventImporter, type Ordering } from './normalize/event-importer.ts';
+import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.ts';
+import { detectFileFormat, type Format } from './readers/sniff.ts';
+import { rejectContainer } from './readers/unsupported-containers.ts';
+import type { ColumnMap } from './rows/fields.ts';
+import type { ChooseTies } from './rows/tied-times.ts';
+import { readEtcdReport } from './tools/etcd-report.ts';
+
+export { createColumnarImport } from './columnar/columnar-import.ts';
+export { OutOfOrderRow } from './columnar/operation-rows.ts';
+export { type Order, OutOfOrder } from './normalize/reorder.ts';
+export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
+export type { ChooseTies, Ordering };
+
+export interface ImportOptions {
+  /** Maps fields to the columns of a table. By default, the mapping is inferred from the first row. */
+  readonly map?: ColumnMap | undefined;
+  /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
+  readonly timedOut?: TimeoutPolicy | undefined;
+  /** Called if events are sorted by time. By default, an operation overlaps those that end when it starts. */
+  readonly chooseTies?: ChooseTies;
+}
+
+/** The number of bytes used to detect the format. */
+const SNIFF_BYTES = 4096;
+
+/** Returns the reader for a file that starts with this block. Throws a `UserError` if its format cannot be read. */
+export function createImportReader(
+  path: string,
+  firstBlock: Buffer,
+  { map, timedOut, chooseTies }: ImportOptions,
+  order: Ordering,
+): FormatReader {
+  const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
+  const external = format !== 'jsonl';
+  // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
+  const ordering: Ordering = typeof order === 'function' && !external ? () => 'time' : order;
+  const importer = new EventImporter(timedOut, ordering);
+  const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
+  return createFormatReader(format, parser, map);
+}
+
+/** Returns a parser for records that a columnar reader has already extracted and ordered. */
+export function createImportParser(name: string): HistoryParser {
+  return new HistoryParser({ name, external: true, importer: new EventImporter() });
+}
+
+/** Reads the report of an etcd robustness test from the `operations.json` files of its clients. */
+export function importEtcdReport(
+  path: string,
+  files: readonly string[],
+  { map }: ImportOptions,
+): Promise<ReadHistory> {
+  rejectColumnMap(basename(path), map);
+  return readEtcdReport(path, files);
+}
+
+/** Returns the format of a file that starts with `prefix`. Throws a `UserError` if that format cannot be read. */
+function detectFormat(prefix: string, path: string, map: ColumnMap | undefined): Format {
+  const name = basename(path);
+  rejectContainer(prefix, path);
+  if (prefix.includes('\0'))
+    throw new UserError(
+      `${path} is a binary file, not a history.`,
+      `${capitalize(SUPPORTED_FORMATS)}.`,
+    );
+  if (isEtcdOperations(prefix))
+    throw new UserError(
+      `${name} holds the operations of only one client of an etcd robustness test.`,
+      'Specify the report directory, which contains client-N/operations.json for every client.',
+    );
+  const format = detectFileFormat(path, prefix, map);
+  if (format === 'dbcop' || format === 'plume') rejectColumnMap(name, map);
+  return format;
+}
+
+function rejectColumnMap(name: string, map: ColumnMap | undefined): void {
+  if (map !== undefined)
+    throw new UserError(
+      `--map does not apply to ${name}, whose format has fixed fields.`,
+      'Omit the flag.',
+    );
+}

@@ -1,0 +1,79 @@
+/** Converts the records of a history without a header to events, and sorts them if the lines are out of order. */
+import { isObject } from '../../../base/json.ts';
+import type { History } from '../../event.ts';
+import type { EventClock } from '../../event-clock.ts';
+import { noOpenOperationMessage } from '../../event-pairer.ts';
+import type { RecordSink } from '../../formats/record-sink.ts';
+import type { LocatedRecord, RecordImporter } from '../../record-importer.ts';
+import type { TimeoutPolicy } from '../../timed-out.ts';
+import { jsonRecord } from '../readers/json-events.ts';
+import type { Row } from '../rows/order-by-time.ts';
+import { parseTimestamp } from '../rows/timestamps.ts';
+import { withDefaultChecker } from './default-checkers.ts';
+import { EventNormalizer } from './event-normalizer.ts';
+import { type Order, OutOfOrder, reorder } from './reorder.ts';
+
+type Json = Record<string, unknown>;
+
+/**
+ * With `detect`, the importer throws `OutOfOrder` if the lines are not in order. With a function, it sorts the events
+ * (`reorder`). Without either, the lines define the order.
+ */
+export type Ordering = 'detect' | (() => Order) | undefined;
+
+export class EventImporter implements RecordImporter {
+  readonly #normalizer: EventNormalizer;
+  readonly #order: Ordering;
+  /** The records that are held back until they can be sorted. */
+  readonly #unsorted: Row[] = [];
+
+  constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering) {
+    this.#normalizer = new EventNormalizer(timedOut);
+    this.#order = order;
+  }
+
+  get annotations(): ReadonlySet<string> {
+    return this.#normalizer.annotations;
+  }
+
+  convertValues(parsed: Json): Json {
+    return Object.values(parsed).some(needsNormalizing) ? jsonRecord(parsed) : parsed;
+  }
+
+  isNormal(record: Json): boolean {
+    return this.#normalizer.isNormal(record);
+  }
+
+  accept(record: Json, text: string, line: number, clock: EventClock): boolean {
+    if (typeof this.#order === 'function') {
+      this.#unsorted.push({ record, at: parseTimestamp(record['time']), run: null, text, line });
+      return false;
+    }
+    if (!this.#normalizer.normalize(record, text, line)) return false;
+    if (this.#order === 'detect' && clock.goesBack(record)) throw new OutOfOrder();
+    return true;
+  }
+
+  *release(sink: RecordSink): Iterable<LocatedRecord> {
+    if (typeof this.#order === 'function')
+      for (const row of reorder(this.#unsorted, this.#order, sink.chooseTies))
+        if (this.#normalizer.normalize(row.record, row.text, row.line)) yield row;
+    const unpaired = this.#normalizer.firstUnpaired;
+    if (unpaired !== undefined)
+      sink.reject(noOpenOperationMessage(unpaired.record), unpaired.text, unpaired.line);
+    yield* this.#normalizer.deferredEvents();
+    for (const note of this.#normalizer.notes()) sink.note(note);
+  }
+
+  inferHeader(recorded: History, sink: RecordSink): History {
+    const { history, notes } = withDefaultChecker(recorded);
+    for (const note of notes) sink.note(note);
+    return history;
+  }
+}
+
+function needsNormalizing(x: unknown): boolean {
+  const hasObject = (item: unknown): boolean =>
+    isObject(item) || (Array.isArray(item) && item.some(isObject));
+  return typeof x === 'boolean' || isObject(x) || (Array.isArray(x) && x.some(hasObject));
+}
