@@ -80,7 +80,9 @@ function restrictPart(part: string): OxlintOverride[] {
     {
       files: [`${part}/**`],
       excludeFiles: TESTS,
-      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, IMPORTER_INTERNALS] }] },
+      rules: {
+        'no-restricted-imports': ['error', { patterns: [...patterns, IMPORTER_INTERNALS] }],
+      },
     },
     {
       files: IMPORTER.filter((glob) => glob.startsWith(`${part}/`)),
@@ -90,7 +92,12 @@ function restrictPart(part: string): OxlintOverride[] {
     {
       files: pure,
       excludeFiles: [...IMPURE, ...TESTS],
-      rules: { 'no-restricted-imports': ['error', { patterns: [...patterns, IMPORTER_INTERNALS, noPackages] }] },
+      rules: {
+        'no-restricted-imports': [
+          'error',
+          { patterns: [...patterns, IMPORTER_INTERNALS, noPackages] },
+        ],
+      },
     },
   ];
 }

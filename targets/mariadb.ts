@@ -72,7 +72,7 @@ function mariadb(mode: string): Target {
     ports: [],
     failoverMs: 2_000, // There is no failover: the server is restarted.
     survives: { data: 'disk' },
-    // The size of the binary log has no effect in the modes without one.
+    // Only the `binlog` mode enables the binary log, so `binlogRotation` has no effect in the others.
     knobs: () => ({ ...INNODB_KNOBS, binlogRotation: [{ args: ['--max-binlog-size=16K'] }] }),
     program: (node) => mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {}),
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),

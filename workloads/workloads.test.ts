@@ -90,13 +90,13 @@ test.each([true, false])(
   'append: gives elements a fixed width on the replicas (short: %s)',
   (short) => {
     const { elementBytes = 0, numbered } = append;
-    const wire = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
+    const encoding = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
     for (const op of generateOps(append as Workload, append.mix, short)) {
-      const command = toCommand(op, wire);
+      const command = toCommand(op, encoding);
       if (command.f !== 'append') continue;
       expect(command.value).toHaveLength(elementBytes);
       const list = Buffer.concat([command.value, command.value]);
-      expect(decodeValue(list, wire)).toEqual([op.value, op.value]);
+      expect(decodeValue(list, encoding)).toEqual([op.value, op.value]);
     }
   },
 );

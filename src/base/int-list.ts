@@ -1,41 +1,41 @@
 /** A growable array of 32-bit integers. */
 export class IntList {
-  a: Int32Array;
-  n = 0;
+  items: Int32Array;
+  length = 0;
 
   constructor(capacity = 16) {
-    this.a = new Int32Array(capacity);
+    this.items = new Int32Array(capacity);
   }
 
   /** Appends a number and returns its index. */
   push(x: number): number {
-    if (this.n === this.a.length) this.#widen(this.n + 1);
-    this.a[this.n] = x;
-    return this.n++;
+    if (this.length === this.items.length) this.#widen(this.length + 1);
+    this.items[this.length] = x;
+    return this.length++;
   }
 
   /** Appends `by` zeros and returns the index of the first. */
   grow(by: number): number {
-    const index = this.n;
-    this.n += by;
-    if (this.n > this.a.length) this.#widen(this.n);
+    const index = this.length;
+    this.length += by;
+    if (this.length > this.items.length) this.#widen(this.length);
     return index;
   }
 
   /** Ensures capacity for `n` numbers in total. */
   reserve(n: number): void {
-    if (n > this.a.length) this.#widen(n);
+    if (n > this.items.length) this.#widen(n);
   }
 
   /** Returns a view of the contents, which is valid until the next push. */
   view(): Int32Array {
-    return this.a.subarray(0, this.n);
+    return this.items.subarray(0, this.length);
   }
 
   #widen(minCapacity: number): void {
-    const wider = new Int32Array(Math.max(2 * this.a.length + 16, minCapacity));
-    wider.set(this.a);
-    this.a = wider;
+    const wider = new Int32Array(Math.max(2 * this.items.length + 16, minCapacity));
+    wider.set(this.items);
+    this.items = wider;
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Delta debugging (Zeller and Hildebrandt's ddmin, without complements), which finds the items that can be removed from
+ * Delta debugging (Zeller and Hildebrandt's ddmin, testing only complements), which finds the items that can be removed from
  * a failing list while it still fails. This generator only chooses what to try next, and the caller decides where and
  * how often to run each candidate.
  */

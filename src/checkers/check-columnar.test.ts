@@ -29,14 +29,14 @@ function generateText(seed: string, initial: unknown, family = registerFamily(0)
 }
 
 function plain(columns: Columns): unknown {
-  const { n, f, a, b, call, ret, values } = columns;
+  const { n, f, operand, newValue, call, ret, values } = columns;
   const named = (ids: Int32Array, is: (i: number) => boolean): unknown[] =>
     Array.from(ids, (id, i) => (is(i) ? values[id] : 0));
   return {
     n,
     f: [...f],
-    a: named(a, () => true),
-    b: named(b, (i) => f[i] === 2),
+    a: named(operand, () => true),
+    b: named(newValue, (i) => f[i] === 2),
     call: [...call],
     ret: [...ret],
   };

@@ -107,12 +107,12 @@ function replicasAgree({ final }: ColumnarHistory): boolean {
  * Returns whether any completed operation observed a value, without which no violation is possible. A lone replacement
  * of the initial value is left to the general checker.
  */
-function hasObservation({ n, f, a, ret }: Columns): boolean {
+function hasObservation({ n, f, operand, ret }: Columns): boolean {
   let [done, first] = [0, false];
   for (let i = 0; i < n; i++) {
     if (ret[i] === NEVER) continue;
     done++;
-    if (f[i] === CAS && a[i] === 0) first = true;
+    if (f[i] === CAS && operand[i] === 0) first = true;
     else if (f[i] !== WRITE) return true;
     if (first && done > 1) return true;
   }
@@ -120,10 +120,10 @@ function hasObservation({ n, f, a, ret }: Columns): boolean {
 }
 
 /** Returns whether a cas replaced the initial value. */
-function replacesInitial({ columns: { f, a, ret, row }, nameOf }: ColumnarKey): boolean {
+function replacesInitial({ columns: { f, operand, ret, row }, nameOf }: ColumnarKey): boolean {
   return f.some(
     (each, i) =>
-      each === CAS && a[i] === 0 && ret[i] !== NEVER && nameOf(row[i] as number) === 'cas',
+      each === CAS && operand[i] === 0 && ret[i] !== NEVER && nameOf(row[i] as number) === 'cas',
   );
 }
 
@@ -285,7 +285,8 @@ export class ColumnarCheck {
     const failedWrites =
       (whole || conflict.kind === 'phantom') && failed.length <= EXPLAIN_MAX ? failed : [];
     const i = columns.row.indexOf(row);
-    const value = columns.values[(columns.f[i] === CAS ? columns.b : columns.a)[i] as number];
+    const value =
+      columns.values[(columns.f[i] === CAS ? columns.newValue : columns.operand)[i] as number];
     const status = columns.ret[i] === NEVER ? 'indeterminate' : 'completed';
     return {
       type: 'nonlinearizable',

@@ -6,11 +6,11 @@ import { parseEvents } from './history.case.ts';
 /** Formats the columns of one key as strings. */
 function formatColumns(text: string, initial: number | null = null): string[] | string {
   const columns = registerColumns(callsByKey(parseEvents(text))[0]?.calls ?? [], initial);
-  if (isInapplicable(columns)) return columns.unfit;
+  if (isInapplicable(columns)) return columns.unsupported;
   const value = (id: number | undefined) => JSON.stringify(columns.values[id as number]);
   return Array.from({ length: columns.n }, (_, i) => {
     const lost = columns.ret[i] === 0x7fff_ffff ? '?' : '';
-    const [a, b] = [value(columns.a[i]), value(columns.b[i])];
+    const [a, b] = [value(columns.operand[i]), value(columns.newValue[i])];
     switch (columns.f[i]) {
       case READ:
         return `read ${a}${lost}`;
@@ -72,5 +72,5 @@ test('assigns equal values the same ID, and the initial value ID 0', () => {
     '0 invoke write [1,{"b64":"/w=="}]\n0 ok write\n0 invoke read\n0 ok read [1,{"b64":"/w=="}]';
   const columns = registerColumns(callsByKey(parseEvents(text))[0]?.calls ?? [], 7);
   expect(columns).toMatchObject({ values: [7, [1, { b64: '/w==' }]] });
-  expect(!isInapplicable(columns) && [...columns.a]).toEqual([1, 1]);
+  expect(!isInapplicable(columns) && [...columns.operand]).toEqual([1, 1]);
 });

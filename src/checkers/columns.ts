@@ -15,18 +15,18 @@ export const READ = 0;
 export const WRITE = 1;
 export const CAS = 2;
 /** A failed cas, which proves that the register held a different value. */
-export const NOT = 3;
+export const FAILED_CAS = 3;
 
 /** The immutable columns of one key. Value ID 0 is the initial value. */
 export interface Columns {
   /** The number of operations. */
   readonly n: number;
-  /** The kind of each operation: READ, WRITE, CAS or NOT. */
+  /** The kind of each operation: READ, WRITE, CAS or FAILED_CAS. */
   readonly f: Uint8Array;
-  /** The value of a READ, WRITE or NOT, or the old value of a CAS. */
-  readonly a: Int32Array;
+  /** The value of a READ, WRITE or FAILED_CAS, or the old value of a CAS. */
+  readonly operand: Int32Array;
   /** The new value of a CAS. */
-  readonly b: Int32Array;
+  readonly newValue: Int32Array;
   readonly call: Int32Array;
   readonly ret: Int32Array;
   /** The index of each operation among the key's calls. */
@@ -37,14 +37,14 @@ export interface Columns {
 }
 
 /** The columns that have one entry per operation. */
-export type PerOperation = Pick<Columns, 'f' | 'a' | 'b' | 'call' | 'ret' | 'row'>;
+export type PerOperation = Pick<Columns, 'f' | 'operand' | 'newValue' | 'call' | 'ret' | 'row'>;
 
 /** Allocates empty columns for `n` operations. */
 export function allocateColumns(n: number): PerOperation {
   return {
     f: new Uint8Array(n),
-    a: new Int32Array(n),
-    b: new Int32Array(n),
+    operand: new Int32Array(n),
+    newValue: new Int32Array(n),
     call: new Int32Array(n),
     ret: new Int32Array(n),
     row: new Int32Array(n),
@@ -53,14 +53,14 @@ export function allocateColumns(n: number): PerOperation {
 
 /** Returns a view of a range of the columns. */
 export function sliceColumns(
-  { f, a, b, call, ret, row }: PerOperation,
+  { f, operand, newValue, call, ret, row }: PerOperation,
   from: number,
   to: number,
 ): PerOperation {
   return {
     f: f.subarray(from, to),
-    a: a.subarray(from, to),
-    b: b.subarray(from, to),
+    operand: operand.subarray(from, to),
+    newValue: newValue.subarray(from, to),
     call: call.subarray(from, to),
     ret: ret.subarray(from, to),
     row: row.subarray(from, to),
@@ -78,24 +78,24 @@ export function prefixColumns(columns: Columns, n: number): Columns {
     (i) => (ret[i] as number) < end || f[i] === WRITE || f[i] === CAS,
   );
   const of = (column: Int32Array): Int32Array => rows.map((i) => column[i] as number);
-  const [a, b] = [of(columns.a), of(columns.b)];
+  const [operand, newValue] = [of(columns.operand), of(columns.newValue)];
   return withColumns(columns, {
     n: rows.length,
     f: Uint8Array.from(rows, (i) => f[i] as number),
-    a,
-    b,
+    operand,
+    newValue,
     call: of(columns.call),
     ret: of(ret).map((r) => (r < end ? r : NEVER)),
     row: of(columns.row),
-    size: 1 + Math.max(a.reduce(larger, 0), b.reduce(larger, 0)),
+    size: 1 + Math.max(operand.reduce(larger, 0), newValue.reduce(larger, 0)),
   });
 }
 
 /** Returns a copy with some columns replaced. `values` is computed lazily. */
 export function withColumns(columns: Columns, changes: Partial<Omit<Columns, 'values'>>): Columns {
-  const { n, f, a, b, call, ret, row, size } = columns;
+  const { n, f, operand, newValue, call, ret, row, size } = columns;
   return {
-    ...{ n, f, a, b, call, ret, row, size },
+    ...{ n, f, operand, newValue, call, ret, row, size },
     ...changes,
     get values() {
       return columns.values;
@@ -109,11 +109,11 @@ function larger(x: number, y: number): number {
 
 /** The reason why an algorithm does not apply. */
 export interface Inapplicable {
-  readonly unfit: string;
+  readonly unsupported: string;
 }
 
 export function isInapplicable(x: object): x is Inapplicable {
-  return 'unfit' in x;
+  return 'unsupported' in x;
 }
 
 /** Returns whether the key has an `add`, in which case an absent value is equivalent to 0. */
@@ -133,7 +133,7 @@ export function registerColumns(
   translate: (call: Call, row: number) => ReturnType<typeof registerOp> = registerOp,
 ): Columns | Inapplicable {
   const columns = allocateColumns(calls.length);
-  const { f, a, b, call: called, ret, row: rows } = columns;
+  const { f, operand, newValue, call: called, ret, row: rows } = columns;
   const ids = new ValueIndex(calls.length);
   const idOf = (value: Value): number => ids.add(value === null && nullIsZero ? 0 : value);
   idOf(initial);
@@ -146,13 +146,13 @@ export function registerColumns(
     if (op === undefined) continue;
     if (isInapplicable(op)) return op;
     f[n] = op.f;
-    a[n] = idOf(op.a);
-    b[n] = op.f === CAS ? idOf(op.b) : 0;
+    operand[n] = idOf(op.operand);
+    newValue[n] = op.f === CAS ? idOf(op.newValue) : 0;
     // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
-    if (op.f === CAS && a[n] === b[n]) {
+    if (op.f === CAS && operand[n] === newValue[n]) {
       if (call.ret === NEVER) continue;
       f[n] = READ;
-      b[n] = 0;
+      newValue[n] = 0;
     }
     called[n] = call.call;
     ret[n] = call.ret;
@@ -171,11 +171,11 @@ export function registerColumns(
   };
 }
 
-/** A call expressed as a register operation. See `Columns` for `f`, `a` and `b`. */
+/** A call expressed as a register operation. See `Columns` for `f`, `operand` and `newValue`. */
 export interface RegisterOp {
   readonly f: number;
-  readonly a: Value;
-  readonly b: Value;
+  readonly operand: Value;
+  readonly newValue: Value;
 }
 
 /**
@@ -192,32 +192,35 @@ export function registerOp(call: Call): RegisterOp | Inapplicable | undefined {
     case 'read':
       return ok && unaryOp(READ, ok.value);
     case 'not':
-      return ok && unaryOp(NOT, value);
+      return ok && unaryOp(FAILED_CAS, value);
     case 'write':
       return unaryOp(WRITE, value);
     case 'cas':
-      if (!Array.isArray(value) || value.length !== 2) return { unfit: 'a cas without [old, new]' };
-      return { f: CAS, a: value[0] as Value, b: value[1] as Value };
+      if (!Array.isArray(value) || value.length !== 2)
+        return { unsupported: 'a cas without [old, new]' };
+      return { f: CAS, operand: value[0] as Value, newValue: value[1] as Value };
     case 'getset':
-      return ok?.result === undefined ? unaryOp(WRITE, value) : { f: CAS, a: ok.result, b: value };
+      return ok?.result === undefined
+        ? unaryOp(WRITE, value)
+        : { f: CAS, operand: ok.result, newValue: value };
     case 'add':
       return addition(value, ok);
     case 'delete':
       if (ok === undefined || ok.result === undefined) return unaryOp(WRITE, null);
-      if (ok.result === 1) return { unfit: 'a delete that removed an unknown value' };
+      if (ok.result === 1) return { unsupported: 'a delete that removed an unknown value' };
       return unaryOp(READ, null);
     default:
-      return { unfit: `an operation "${f}"` };
+      return { unsupported: `an operation "${f}"` };
   }
 }
 
-function unaryOp(f: number, a: Value): RegisterOp {
-  return { f, a, b: null };
+function unaryOp(f: number, operand: Value): RegisterOp {
+  return { f, operand, newValue: null };
 }
 
 function addition(value: Value, ok: Call['end']): RegisterOp | Inapplicable {
-  if (typeof value !== 'number') return { unfit: 'an add with a non-numeric argument' };
-  if (ok === undefined) return { unfit: 'an indeterminate add mixed with other writes' };
-  if (typeof ok.result !== 'number') return { unfit: 'an add with a non-numeric result' };
-  return { f: CAS, a: ok.result - value, b: ok.result };
+  if (typeof value !== 'number') return { unsupported: 'an add with a non-numeric argument' };
+  if (ok === undefined) return { unsupported: 'an indeterminate add mixed with other writes' };
+  if (typeof ok.result !== 'number') return { unsupported: 'an add with a non-numeric result' };
+  return { f: CAS, operand: ok.result - value, newValue: ok.result };
 }

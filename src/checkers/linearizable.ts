@@ -208,9 +208,9 @@ class LinearizabilityCheck {
   #findUnreadable(calls: readonly Call[], names?: ReadonlySet<string>): Unreadable[] {
     const model = this.#model;
     if (typeof model === 'object' || (model !== undefined && !isModelName(model))) return [];
-    return findUnsupported(calls, model, names).map(({ call, unfit }) => ({
+    return findUnsupported(calls, model, names).map(({ call, unsupported }) => ({
       call,
-      why: `${capitalize(unfit)}.`,
+      why: `${capitalize(unsupported)}.`,
       written: possiblyWritten(call),
     }));
   }
@@ -344,7 +344,7 @@ class LinearizabilityCheck {
       requestedModel === undefined
         ? objectKind(calls, undefined)
         : { kind: kindOfModel(requestedModel) };
-    if ('unfit' in found) return `${capitalize(found.unfit)}.`;
+    if ('unsupported' in found) return `${capitalize(found.unsupported)}.`;
     const { kind } = found;
     const model =
       kind === 'register'

@@ -87,7 +87,7 @@ class Pairing {
       total += key.size;
     }
     const grouped = new Int32Array(total);
-    const { a: rows } = this.rows;
+    const { items: rows } = this.rows;
     for (let row = 0; row < FIELDS * total; row += FIELDS)
       grouped[(next[rows[row + KEY] as number] as number)++] = row;
     this.grouped = grouped;
@@ -99,7 +99,7 @@ class Pairing {
     const key = this.#findKey(this.#partitionOf(event));
     this.names.add(event.f);
     const row = this.rows.grow(FIELDS);
-    const { a: rows } = this.rows;
+    const { items: rows } = this.rows;
     rows[row + INVOKE] = position;
     rows[row + END] = NONE;
     rows[row + CALL] = key.ranks++;
@@ -117,7 +117,7 @@ class Pairing {
     if (client === undefined || client.row === NONE)
       throw malformed(event, 'has no open operation');
     const { key, row } = client;
-    const { a: rows } = this.rows;
+    const { items: rows } = this.rows;
     client.row = NONE;
     const { f, value } = this.events[rows[row + INVOKE] as number] as HistoryEvent;
     if (event.type === 'ok' && contradicts(f, value, event.value))
@@ -160,7 +160,7 @@ class PairedKey implements KeyCalls {
 
   get calls(): readonly Call[] {
     const { events, grouped } = this.#pairing;
-    const rows = this.#pairing.rows.a;
+    const rows = this.#pairing.rows.items;
     // Growing a long list would allocate three times its final size.
     const calls: Call[] = [];
     calls.length = this.size;

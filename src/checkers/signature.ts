@@ -25,7 +25,7 @@ export function selectBySignature(
 }
 
 /** Turns a log line or an error message into a form, by replacing every word that contains a digit with `N`. */
-export function toForm(text: string): string {
+export function maskNumbers(text: string): string {
   const words = text.replaceAll(/[\w.:+-]+/g, (word) => (/\d/.test(word) ? 'N' : word));
   return truncate(words.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_FORM_LENGTH);
 }

@@ -107,7 +107,7 @@ class Splitter {
     const before = values.id(initial);
     const ids = new DenseIds(
       this.#history,
-      Math.max(before, greatest(this.#all.a), greatest(this.#all.b)),
+      Math.max(before, greatest(this.#all.operand), greatest(this.#all.newValue)),
     );
     const found: ColumnarKey[] = [];
     for (const [k, operations] of perKey.entries()) {
@@ -127,7 +127,7 @@ class Splitter {
    */
   #distribute(ops: Int32Array, first: number, ends: Int32Array, backs: Int32Array): boolean {
     const [code, event, word] = [this.#code, this.#event, this.#word];
-    const { f, a, b, call, ret, row } = this.#all;
+    const { f, operand, newValue, call, ret, row } = this.#all;
     const any = this.#reading.nilRead === 'any';
     for (let i = first, at = 0; at < ops.length; i++, at += STRIDE) {
       event[i] = ops[at + EVENT] as number;
@@ -140,14 +140,14 @@ class Splitter {
       if (name === F_READ && end === OK) {
         const result = ops[at + RESULT] as number;
         if (any && result === NIL) continue;
-        a[slot] = result;
+        operand[slot] = result;
       } else if (name === F_WRITE && end !== FAIL && second === NONE) {
         f[slot] = WRITE;
-        a[slot] = ops[at + VALUE] as number;
+        operand[slot] = ops[at + VALUE] as number;
       } else if (name === F_CAS && end !== FAIL && second !== NONE && second !== ops[at + VALUE]) {
         f[slot] = CAS;
-        a[slot] = ops[at + VALUE] as number;
-        b[slot] = second;
+        operand[slot] = ops[at + VALUE] as number;
+        newValue[slot] = second;
       } else {
         const fits = this.#distributeOther(ops, at, slot);
         if (fits === undefined) return false;
@@ -174,23 +174,23 @@ class Splitter {
     if (op === undefined) return false;
     if (isInapplicable(op)) return undefined;
     const { values } = this.#history;
-    const a = values.id(op.a);
-    const b = values.id(op.b);
+    const operand = values.id(op.operand);
+    const newValue = values.id(op.newValue);
     // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
-    if (op.f === CAS && a === b && ops[at + RET] === NEVER_RETURNED) return false;
-    this.#all.f[slot] = op.f === CAS && a === b ? READ : op.f;
-    this.#all.a[slot] = a;
-    if (op.f === CAS) this.#all.b[slot] = b;
+    if (op.f === CAS && operand === newValue && ops[at + RET] === NEVER_RETURNED) return false;
+    this.#all.f[slot] = op.f === CAS && operand === newValue ? READ : op.f;
+    this.#all.operand[slot] = operand;
+    if (op.f === CAS) this.#all.newValue[slot] = newValue;
     return true;
   }
 
   #columns(from: number, end: number, ids: DenseIds, initial: number): Columns {
     ids.begin(initial);
     const part = sliceColumns(this.#all, from, end);
-    const { f, a, b } = part;
+    const { f, operand, newValue } = part;
     for (let i = 0; i < f.length; i++) {
-      a[i] = ids.of(a[i] as number);
-      if (f[i] === CAS) b[i] = ids.of(b[i] as number);
+      operand[i] = ids.of(operand[i] as number);
+      if (f[i] === CAS) newValue[i] = ids.of(newValue[i] as number);
     }
     const { size, values } = ids.end();
     let all: readonly Value[] | undefined;

@@ -6,7 +6,7 @@
  * value that it replaces, so that value is added to the set. A failed cas, which only reveals which value was not
  * present, is omitted. The subset is not guaranteed to be invalid, so the caller must recheck it.
  */
-import { CAS, type Columns, NOT } from './columns.ts';
+import { CAS, type Columns, FAILED_CAS } from './columns.ts';
 
 /**
  * The maximum number of rounds for following replaced values. Beyond that, the chain is assumed to span the whole
@@ -23,32 +23,34 @@ export function suspectRows(
   rows: readonly number[],
   limit: number,
 ): readonly number[] | undefined {
-  const { n, f, a, b, row } = columns;
+  const { n, f, operand, newValue, row } = columns;
   const values = new Uint8Array(columns.size);
   const seedRows = new Set(rows);
   for (let i = 0; i < n; i++) {
     if (!seedRows.has(row[i] as number)) continue;
-    values[a[i] as number] = 1;
-    if (f[i] === CAS) values[b[i] as number] = 1;
+    values[operand[i] as number] = 1;
+    if (f[i] === CAS) values[newValue[i] as number] = 1;
   }
   if (!addReplacedValues(columns, values)) return undefined;
   const found: number[] = [];
   for (let i = 0; i < n; i++) {
-    const touches = values[a[i] as number] === 1 || (f[i] === CAS && values[b[i] as number] === 1);
-    if (!touches || f[i] === NOT) continue;
+    const touches =
+      values[operand[i] as number] === 1 || (f[i] === CAS && values[newValue[i] as number] === 1);
+    if (!touches || f[i] === FAILED_CAS) continue;
     if (found.push(row[i] as number) > limit) return undefined;
   }
   return found;
 }
 
 /** Extends the set with the values that its members replaced, transitively. */
-function addReplacedValues({ n, f, a, b }: Columns, values: Uint8Array): boolean {
+function addReplacedValues({ n, f, operand, newValue }: Columns, values: Uint8Array): boolean {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let more = false;
     // Scan backward, because a value is usually written before it is replaced, so one round follows many replacements.
     for (let i = n - 1; i >= 0; i--) {
-      if (f[i] !== CAS || values[b[i] as number] === 0 || values[a[i] as number] === 1) continue;
-      values[a[i] as number] = 1;
+      if (f[i] !== CAS || values[newValue[i] as number] === 0 || values[operand[i] as number] === 1)
+        continue;
+      values[operand[i] as number] = 1;
       more = true;
     }
     if (!more) return true;

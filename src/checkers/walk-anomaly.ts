@@ -73,7 +73,7 @@ function walkBuiltIn(
 ): AnomalyWalk | undefined {
   const name = typeof model === 'string' && isModelName(model) ? model : undefined;
   const object = objectKind(calls, name);
-  if ('unfit' in object) return undefined;
+  if ('unsupported' in object) return undefined;
   // Only the register model receives the operations. Other models would use them to look ahead, and would reject steps
   // that only later results rule out.
   const lookahead = object.kind === 'register' ? calls : [];

@@ -22,9 +22,8 @@ import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { parseRecord } from './formats/json-record.ts';
-import type { RecordSink } from './formats/record-sink.ts';
+import type { ChooseTies, RecordSink } from './formats/record-sink.ts';
 import { isOperation } from './conventions/vocabulary.ts';
-import type { ChooseTies } from './import/rows/tied-times.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 
 export interface ReadHistory {

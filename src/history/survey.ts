@@ -49,8 +49,9 @@ export class Survey {
     if (typeof value === 'string') this.hasStringValue = true;
     else if (value !== null) this.hasOtherValue = true;
     this.mayBeAmbiguous ||= mayBeAmbiguous;
-    this.hasDetails ||= (event.result ?? event.fields) !== undefined;
-    this.hasRareField ||= (event.final ?? event.txn ?? event.untimedClient) !== undefined;
+    this.hasDetails ||= isPresent(event.result) || event.fields !== undefined;
+    this.hasRareField ||=
+      isPresent(event.final) || isPresent(event.txn) || event.untimedClient !== undefined;
   }
 
   /** Whether every operation has completed successfully. */
@@ -102,3 +103,8 @@ export function isAmbiguousText(text: string): boolean {
 
 /** Up to this many characters, a loop is faster than a regular expression. */
 const SHORT_TEXT_MAX = 16;
+
+/** Other tools write null for a field that does not apply to an event. */
+function isPresent(field: unknown): boolean {
+  return field !== undefined && field !== null;
+}

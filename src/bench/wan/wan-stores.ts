@@ -74,7 +74,7 @@ export async function openStore(
     seed: 1,
     conditions: CONDITIONS,
     bugs: [],
-    wire: { elementBytes: 0, valueBytes: 0 },
+    encoding: { elementBytes: 0, valueBytes: 0 },
     invariants: 0,
     record: false,
     yieldToEventLoop: () => new Promise((resolve) => setImmediate(resolve)),

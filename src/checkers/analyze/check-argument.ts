@@ -1,7 +1,7 @@
 /** Implements `hermes check`: locates the given histories and checks each one in a worker thread. */
 import { availableParallelism } from 'node:os';
 import { basename, relative } from 'node:path';
-import { mapConcurrently } from '../../base/in-order.ts';
+import { mapConcurrently } from '../../base/map-concurrently.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Unknown } from '../verdict.ts';

@@ -61,8 +61,8 @@ export function shareKeys(
     new Int32Array(new SharedArrayBuffer(4 * length));
   const queue = {
     f: new Uint8Array(new SharedArrayBuffer(n)),
-    a: sharedInts(n),
-    b: sharedInts(n),
+    operand: sharedInts(n),
+    newValue: sharedInts(n),
     call: sharedInts(n),
     ret: sharedInts(n),
     row: sharedInts(n),
@@ -78,7 +78,7 @@ export function shareKeys(
   };
   let from = 0;
   for (const [task, { columns, selfCheck }] of keys.entries()) {
-    for (const name of ['f', 'a', 'b', 'call', 'ret', 'row'] as const)
+    for (const name of ['f', 'operand', 'newValue', 'call', 'ret', 'row'] as const)
       queue[name].set(columns[name].subarray(0, columns.n), from);
     for (const row of columns.row) queue.event[from++] = event[row] as number;
     queue.ends[task] = from;

@@ -39,7 +39,11 @@ export function causalWrites(
 
   const traverse = (from: number, firstMember: number): void => {
     const horizon = margin >= n ? n : (horizons[from] as number) + margin;
-    for (let i = reachedTxns.n, x = from; i <= reachedTxns.n; x = reachedTxns.a[i++] as number)
+    for (
+      let i = reachedTxns.length, x = from;
+      i <= reachedTxns.length;
+      x = reachedTxns.items[i++] as number
+    )
       for (let e = graph.firstOut(x); e >= 0; e = graph.nextOut(e), graph.steps++) {
         const y = graph.targetOf(e);
         if (
@@ -82,10 +86,10 @@ export function causalWrites(
       for (let m = first[t] as number; m < (end[t] as number); m++)
         if (f[m] === WRITE) latestWrite[key[m] as number] = m;
       while (
-        reachedTxns.n > 0 &&
-        reachedBy[reachedTxns.a[reachedTxns.n - 1] as number] === memberOf[t]
+        reachedTxns.length > 0 &&
+        reachedBy[reachedTxns.items[reachedTxns.length - 1] as number] === memberOf[t]
       )
-        report(reachedTxns.a[--reachedTxns.n] as number, firstMember);
+        report(reachedTxns.items[--reachedTxns.length] as number, firstMember);
     }
   }
 }
@@ -125,7 +129,7 @@ function findHorizons(
 }
 
 function isCausal({ kinds }: Precedence, edge: number): boolean {
-  return ((kinds.a[edge] as number) & (WR | PROCESS)) !== 0;
+  return ((kinds.items[edge] as number) & (WR | PROCESS)) !== 0;
 }
 
 /** Greedily covers the transactions that have causal successors with paths, preferring process edges. */
@@ -135,7 +139,7 @@ function* partitionIntoChains(graph: Precedence, n: number): Generator<readonly 
   for (const kind of [PROCESS, WR])
     for (let e = 0; e < graph.edges; e++) {
       const [x, y] = [graph.sourceOf(e), graph.targetOf(e)];
-      if (graph.kinds.a[e] !== kind || next[x] !== -1 || hasPredecessor[y] === 1) continue;
+      if (graph.kinds.items[e] !== kind || next[x] !== -1 || hasPredecessor[y] === 1) continue;
       next[x] = y;
       hasPredecessor[y] = 1;
     }

@@ -41,18 +41,18 @@ export class Choices {
 
   literalFor([earlier, later]: WriteOrder): number {
     let literal = this.#firstLiteral[earlier] as number;
-    for (; literal >= 0; literal = this.#nextLiteral.a[literal] as number, this.steps++)
+    for (; literal >= 0; literal = this.#nextLiteral.items[literal] as number, this.steps++)
       if (this.laterOf(literal) === later) return literal;
     for (const write of [earlier, later]) {
       this.#nextLiteral.push(this.#firstLiteral[write] as number);
       this.#firstLiteral[write] = this.#earlier.push(write);
       this.#depth.push(-1);
     }
-    return this.#earlier.n - 2;
+    return this.#earlier.length - 2;
   }
 
   earlierOf(literal: number): number {
-    return this.#earlier.a[literal] as number;
+    return this.#earlier.items[literal] as number;
   }
 
   laterOf(literal: number): number {
@@ -60,7 +60,7 @@ export class Choices {
   }
 
   decide(literal: number): void {
-    this.decisions.push(this.trail.n);
+    this.decisions.push(this.trail.length);
     this.#assign(literal);
   }
 
@@ -97,11 +97,13 @@ export class Choices {
     const { literals, antecedents } = this.#resolve(conflict);
     literals.sort((a, b) => this.#depthOf(b) - this.#depthOf(a));
     const [forced, second] = literals as [number, number?];
-    const keptLength = this.decisions.a[second === undefined ? 0 : this.#depthOf(second)] as number;
-    this.decisions.n = second === undefined ? 0 : this.#depthOf(second);
-    while (this.trail.n > keptLength) {
-      const literal = this.trail.a[--this.trail.n] as number;
-      this.#depth.a[literal] = -1;
+    const keptLength = this.decisions.items[
+      second === undefined ? 0 : this.#depthOf(second)
+    ] as number;
+    this.decisions.length = second === undefined ? 0 : this.#depthOf(second);
+    while (this.trail.length > keptLength) {
+      const literal = this.trail.items[--this.trail.length] as number;
+      this.#depth.items[literal] = -1;
       this.#reason.delete(literal);
     }
     const learned = { literals, antecedents };
@@ -117,19 +119,19 @@ export class Choices {
   #resolve(conflict: Clause): { literals: number[]; antecedents: Clause[] } {
     const [literals, antecedents]: [number[], Clause[]] = [[], []];
     const seen = new Set<number>();
-    let [clause, at, open] = [conflict, this.trail.n, 0];
+    let [clause, at, open] = [conflict, this.trail.length, 0];
     for (;;) {
       antecedents.push(clause);
       this.steps += clause.literals.length;
       for (const literal of clause.literals) {
         if (this.#isTrue(literal) || seen.has(literal)) continue;
         seen.add(literal);
-        if (this.#depthOf(literal) === this.decisions.n) open++;
+        if (this.#depthOf(literal) === this.decisions.length) open++;
         else if (this.#depthOf(literal) > 0) literals.push(literal);
       }
       do at--;
-      while (!seen.has((this.trail.a[at] as number) ^ 1));
-      const assigned = this.trail.a[at] as number;
+      while (!seen.has((this.trail.items[at] as number) ^ 1));
+      const assigned = this.trail.items[at] as number;
       if (--open === 0) return { literals: [assigned ^ 1, ...literals], antecedents };
       clause = this.#reason.get(assigned) as Clause;
     }
@@ -152,18 +154,18 @@ export class Choices {
   }
 
   #assign(literal: number, reason?: Clause): void {
-    this.#depth.a[literal] = this.decisions.n;
+    this.#depth.items[literal] = this.decisions.length;
     if (reason !== undefined) this.#reason.set(literal, reason);
     this.trail.push(literal);
   }
 
   #isTrue(literal: number): boolean {
-    return (this.#depth.a[literal] as number) >= 0;
+    return (this.#depth.items[literal] as number) >= 0;
   }
 
   /** Returns the decision level at which a literal became false. */
   #depthOf(falseLiteral: number): number {
-    return this.#depth.a[falseLiteral ^ 1] as number;
+    return this.#depth.items[falseLiteral ^ 1] as number;
   }
 
   #watch(literal: number, clause: Clause): void {

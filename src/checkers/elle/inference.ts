@@ -156,7 +156,7 @@ export class KeyPairs {
   byKey(keys: number): TxnsByKey {
     const start = new Int32Array(keys + 1);
     const ts = this.#ts.view();
-    const keyOf = this.#keys.a;
+    const keyOf = this.#keys.items;
     for (const k of this.#keys.view()) (start[k + 1] as number)++;
     for (let k = 0; k < keys; k++) (start[k + 1] as number) += start[k] as number;
     const sorted = new Int32Array(ts.length);

@@ -160,7 +160,7 @@ export class LevelGraph {
 
   /** Records that the next edge added to the graph exists only if the write `earlier` precedes the write `later`. */
   assumeForNextEdge(earlier: number, later: number): void {
-    this.#assumed.n = 2 * (this.precedence.edges - this.#firstAssumed);
+    this.#assumed.length = 2 * (this.precedence.edges - this.#firstAssumed);
     this.#assumed.push(earlier);
     this.#assumed.push(later);
   }
@@ -168,10 +168,10 @@ export class LevelGraph {
   /** Converts the edges of a cycle or path to steps between transactions, omitting the auxiliary nodes. */
   toSteps(edges: readonly number[]): Step[] {
     const { precedence } = this;
-    const first = edges.findIndex((e) => precedence.kinds.a[e] !== HUB);
+    const first = edges.findIndex((e) => precedence.kinds.items[e] !== HUB);
     const steps: Step[] = [];
     for (const e of [...edges.slice(first), ...edges.slice(0, first)]) {
-      const kind = precedence.kinds.a[e] as number;
+      const kind = precedence.kinds.items[e] as number;
       if (kind === EXECUTION) continue;
       const to = this.txnOf(precedence.targetOf(e));
       const last = steps.at(-1);
@@ -188,6 +188,6 @@ export class LevelGraph {
     const at = 2 * (edge - this.#firstAssumed);
     return at < 0
       ? {}
-      : { assumes: [this.#assumed.a[at] as number, this.#assumed.a[at + 1] as number] };
+      : { assumes: [this.#assumed.items[at] as number, this.#assumed.items[at + 1] as number] };
   }
 }

@@ -25,8 +25,8 @@ class EdgeLists {
   }
 
   pop(node: number): void {
-    this.head[node] = this.next.a[--this.next.n] as number;
-    this.target.n--;
+    this.head[node] = this.next.items[--this.next.length] as number;
+    this.target.length--;
   }
 }
 
@@ -75,15 +75,15 @@ export class Precedence {
   }
 
   get edges(): number {
-    return this.kinds.n;
+    return this.kinds.length;
   }
 
   sourceOf(edge: number): number {
-    return this.#in.target.a[edge] as number;
+    return this.#in.target.items[edge] as number;
   }
 
   targetOf(edge: number): number {
-    return this.#out.target.a[edge] as number;
+    return this.#out.target.items[edge] as number;
   }
 
   /** Returns the first edge out of a node, or −1. `nextOut` iterates over the rest. */
@@ -92,7 +92,7 @@ export class Precedence {
   }
 
   nextOut(edge: number): number {
-    return this.#out.next.a[edge] as number;
+    return this.#out.next.items[edge] as number;
   }
 
   /** Adds an edge without updating the topological order, and returns its index. Call `sort` afterwards. */
@@ -109,7 +109,7 @@ export class Precedence {
       this.#in.pop(this.targetOf(e));
       this.#out.pop(from);
     }
-    this.kinds.n = count;
+    this.kinds.length = count;
   }
 
   /**
@@ -118,14 +118,14 @@ export class Precedence {
    */
   sort(): readonly number[] | undefined {
     const { position } = this;
-    const [head, next, source] = [this.#in.head, this.#in.next.a, this.#in.target.a];
+    const [head, next, source] = [this.#in.head, this.#in.next.items, this.#in.target.items];
     const unplacedSuccessors = this.#scratch.fill(0);
     for (let e = 0; e < this.edges; e++) (unplacedSuccessors[source[e] as number] as number)++;
     const ready = new IntList(position.length);
     for (let x = 0; x < position.length; x++) if (unplacedSuccessors[x] === 0) ready.push(x);
     let placedCount = 0;
-    for (; ready.n > 0; placedCount++) {
-      const y = ready.a[--ready.n] as number;
+    for (; ready.length > 0; placedCount++) {
+      const y = ready.items[--ready.length] as number;
       for (let e = head[y] as number; e >= 0; e = next[e] as number) {
         const x = source[e] as number;
         position[x] = Math.min(position[x] as number, (position[y] as number) - 1);
@@ -176,7 +176,7 @@ export class Precedence {
   ): 'moved' | 'cycle' | 'limit' {
     const { position } = this;
     const lists = direction === 1 ? this.#out : this.#in;
-    const [head, next, target] = [lists.head, lists.next.a, lists.target.a];
+    const [head, next, target] = [lists.head, lists.next.items, lists.target.items];
     const [visited, priority, heap, shifted] = [
       this.#visited,
       this.#priority,
@@ -185,7 +185,7 @@ export class Precedence {
     ];
     const traversal = ++this.#traversal;
     const end = this.steps + limit;
-    heap.size = shifted.n = 0;
+    heap.size = shifted.length = 0;
     heap.push(origin);
     // Positions are multiplied by the direction (1 or −1), so that the same code moves nodes forward and backward.
     let last = direction * (position[anchor] as number);
@@ -205,8 +205,8 @@ export class Precedence {
         heap.push(y);
       }
     }
-    for (let i = 0; i < shifted.n; i++) {
-      const x = shifted.a[i] as number;
+    for (let i = 0; i < shifted.length; i++) {
+      const x = shifted.items[i] as number;
       position[x] = this.#scratch[x] as number;
       this.moved.push(x);
     }
@@ -233,7 +233,7 @@ export class Precedence {
     for (let i = 0; visited[to] !== traversal; i++) {
       if (i === queue.length) for (const e of deferred.splice(0)) visit(this.targetOf(e), e);
       for (let e = this.firstOut(queue[i] as number); e >= 0; e = this.nextOut(e), this.steps++)
-        if (mask !== undefined && ((this.kinds.a[e] as number) & mask) === 0) continue;
+        if (mask !== undefined && ((this.kinds.items[e] as number) & mask) === 0) continue;
         else if (e < this.facts) visit(this.targetOf(e), e);
         else deferred.push(e);
     }

@@ -41,17 +41,17 @@ export function chooseOrder(
     return { literals: [...new Set(negations)], cycle };
   };
   while (precedence.steps + choices.steps <= maxSteps) {
-    if (choices.decisions.n === 0) precedence.facts = precedence.edges;
-    if (edgesBefore.n === choices.trail.n) {
+    if (choices.decisions.length === 0) precedence.facts = precedence.edges;
+    if (edgesBefore.length === choices.trail.length) {
       const overlap = order.findOverlap();
       if (overlap === undefined) return 'found';
       choices.decide(choices.literalFor(overlap));
     }
-    const conflict = apply(choices.trail.a[edgesBefore.n] as number);
+    const conflict = apply(choices.trail.items[edgesBefore.length] as number);
     if (conflict === undefined) continue;
-    if (choices.decisions.n === 0) return choices.refutation(conflict);
-    edgesBefore.n = choices.learn(conflict);
-    precedence.truncate(edgesBefore.a[edgesBefore.n] as number);
+    if (choices.decisions.length === 0) return choices.refutation(conflict);
+    edgesBefore.length = choices.learn(conflict);
+    precedence.truncate(edgesBefore.items[edgesBefore.length] as number);
   }
   return 'budget';
 }

@@ -61,9 +61,9 @@ export class RegisterOrder {
     const { of, key } = this.#txns;
     const { position, moved } = this.graph.precedence;
     const [slots, pending] = [this.#slots, this.#pending];
-    while (moved.n > 0) this.#scheduleNode(moved.a[--moved.n] as number);
-    while (pending.n > 0) {
-      const slot = pending.a[pending.n - 1] as number;
+    while (moved.length > 0) this.#scheduleNode(moved.items[--moved.length] as number);
+    while (pending.length > 0) {
+      const slot = pending.items[pending.length - 1] as number;
       const a = slots[slot] as number;
       const b = slot + 1 < slots.length ? (slots[slot + 1] as number) : -1;
       if (b >= 0 && key[a] === key[b]) {
@@ -74,7 +74,7 @@ export class RegisterOrder {
         if (this.#overlap(a, b) >= 0) return this.#isLikelyBefore(a, b) ? [a, b] : [b, a];
       }
       this.#isPending[slot] = 0;
-      pending.n--;
+      pending.length--;
     }
     return undefined;
   }

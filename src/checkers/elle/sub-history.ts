@@ -47,18 +47,18 @@ export function filterMicros(
   // The remaining transactions are renumbered. `newIndex` maps a dropped transaction to the next one that is kept.
   const count = Math.max(0, end - begin);
   const [first, last] = [minusOnes(count), new Int32Array(count)];
-  for (let i = 0; i < micros.n; i++) {
-    const t = (of[micros.a[i] as number] as number) - begin;
+  for (let i = 0; i < micros.length; i++) {
+    const t = (of[micros.items[i] as number] as number) - begin;
     if (first[t] === -1) first[t] = i;
     last[t] = i + 1;
   }
   const keptTxnList = new IntList();
   const newIndex = new Int32Array(count + 1);
   for (let t = 0; t < count; t++) {
-    newIndex[t] = keptTxnList.n;
+    newIndex[t] = keptTxnList.length;
     if (first[t] !== -1) keptTxnList.push(t);
   }
-  newIndex[count] = keptTxnList.n;
+  newIndex[count] = keptTxnList.length;
   const keptTxns = keptTxnList.view();
   const keptMicros = micros.view();
   const originalIndices = keptTxns.map((t) => begin + t);
@@ -113,9 +113,9 @@ function remapBarriers(
   for (const barrier of usedBarriers) {
     if (barrier < 0 || newBarrierOf.has(barrier)) continue;
     const first = newIndex(barrierFirst[barrier] as number);
-    const last = barriers.n - 1;
+    const last = barriers.length - 1;
     if (first === keptTxns.length) newBarrierOf.set(barrier, -1);
-    else if (last >= 0 && barriers.a[last] === first) newBarrierOf.set(barrier, last);
+    else if (last >= 0 && barriers.items[last] === first) newBarrierOf.set(barrier, last);
     else newBarrierOf.set(barrier, barriers.push(first));
   }
   return {

@@ -101,7 +101,7 @@ class ForcedOrders {
       .map((edge) => edge - precedence.facts)
       .filter((i) => i >= 0)
       .map((i) =>
-        this.#cycleIfOverwritten(this.#reads.a[i] as number, this.#writes.a[i] as number),
+        this.#cycleIfOverwritten(this.#reads.items[i] as number, this.#writes.items[i] as number),
       );
     return [...reasons, this.#graph.toSteps(cycle)];
   }

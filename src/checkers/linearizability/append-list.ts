@@ -29,7 +29,7 @@ export function listPositions(
   calls: readonly Call[],
   initial: Value,
 ): Positions | { readonly conflict: Conflict } | Inapplicable {
-  if (!isEmptyList(initial)) return { unfit: 'the list is not initially empty' };
+  if (!isEmptyList(initial)) return { unsupported: 'the list is not initially empty' };
   const analysis = new ListAnalysis(calls);
   return (
     analysis.parse() ?? analysis.checkReads() ?? analysis.checkResults() ?? analysis.positions()
@@ -65,11 +65,11 @@ class ListAnalysis {
       else if (invoke.f === 'read') this.#addRead(row, end?.type === 'ok' ? end.value : undefined);
       else if (invoke.f === 'append') {
         const id = this.#ids.add(invoke.value);
-        if (id < this.#position.length) return { unfit: 'an element is appended twice' };
+        if (id < this.#position.length) return { unsupported: 'an element is appended twice' };
         this.#position.push(0);
         this.#operands.push(id);
         this.#hasResults ||= end?.result !== undefined;
-      } else return { unfit: `"${invoke.f}" is used on a key that also receives appends` };
+      } else return { unsupported: `"${invoke.f}" is used on a key that also receives appends` };
     }
     return undefined;
   }
@@ -139,7 +139,7 @@ class ListAnalysis {
         this.#positionOf(row) === undefined,
     );
     return hasUnplacedAppend
-      ? { unfit: 'an append returned no position and is not observed by any read' }
+      ? { unsupported: 'an append returned no position and is not observed by any read' }
       : undefined;
   }
 

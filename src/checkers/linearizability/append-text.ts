@@ -19,7 +19,7 @@ import {
 import { ValueIndex } from '../value-index.ts';
 
 const NOT_A_LIST: Inapplicable = {
-  unfit: 'the string does not behave like a list of distinct elements',
+  unsupported: 'the string does not behave like a list of distinct elements',
 };
 
 export function textPositions(calls: readonly Call[], initial: Value): Positions | Inapplicable {

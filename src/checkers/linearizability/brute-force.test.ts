@@ -54,7 +54,7 @@ const zones: Pick<Path, 'check' | 'model'> = {
   check(calls, initial) {
     const columns = registerColumns(calls, initial);
     return isInapplicable(columns)
-      ? { type: 'not-applicable', why: columns.unfit }
+      ? { type: 'not-applicable', why: columns.unsupported }
       : checkZones(columns, true);
   },
   model: (calls, initial) =>
@@ -62,7 +62,7 @@ const zones: Pick<Path, 'check' | 'model'> = {
 };
 
 function chain(positions: ReturnType<typeof counterPositions>): SearchResult {
-  if (isInapplicable(positions)) return { type: 'not-applicable', why: positions.unfit };
+  if (isInapplicable(positions)) return { type: 'not-applicable', why: positions.unsupported };
   if ('conflict' in positions) return { type: 'invalid', conflict: positions.conflict };
   return checkChain(positions, true);
 }
@@ -90,7 +90,7 @@ const wglList: Pick<Path, 'check' | 'model'> = {
 const frontier: Pick<Path, 'check' | 'model'> = {
   check(calls, initial) {
     const columns = registerColumns(calls, initial);
-    if (isInapplicable(columns)) return { type: 'not-applicable', why: columns.unfit };
+    if (isInapplicable(columns)) return { type: 'not-applicable', why: columns.unsupported };
     return checkFrontier(registerTask(columns), { wantOrder: true }).result;
   },
   model: zones.model,

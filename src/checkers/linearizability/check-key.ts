@@ -54,7 +54,7 @@ export interface KeyResult {
    * The key's operations, if they were checked against a built-in model. The self-check needs such a model to inject
    * violations into them.
    */
-  readonly searched?: {
+  readonly modelCheck?: {
     readonly calls: readonly Call[];
     readonly kind: ObjectKind;
     /** Checks a modified list of operations with the algorithm that checked the key. */
@@ -135,14 +135,14 @@ function refuteOrSearch(task: KeyTask): SearchResult {
 function rerunHandle(
   { calls, kind, initial, algorithm }: KeyTask,
   run: (other: KeyTask) => SearchResult | undefined,
-): Pick<KeyResult, 'searched'> {
+): Pick<KeyResult, 'modelCheck'> {
   if (kind === undefined) return {};
   const check = (other: readonly Call[], limits: Limits): SearchResult => {
     const model = builtInModel(kind, other, initial);
     const result = run({ calls: other, kind, initial, model, algorithm, limits });
     return result ?? notApplicable('the algorithm does not apply to these calls');
   };
-  return { searched: { calls, kind, check } };
+  return { modelCheck: { calls, kind, check } };
 }
 
 const MAX_STATES_SHOWN = 10;
@@ -206,7 +206,7 @@ function checkRegister({
     if (counter.result.type !== 'not-applicable') return counter;
   }
   const columns = registerColumns(calls, initial, hasAdd);
-  if (isInapplicable(columns)) return { by: 'zones', result: notApplicable(columns.unfit) };
+  if (isInapplicable(columns)) return { by: 'zones', result: notApplicable(columns.unsupported) };
   return { by: 'zones', result: checkZones(columns, verdictOnly !== true), columns };
 }
 
@@ -265,7 +265,7 @@ export function checkPositions(
   by: AlgorithmUsed,
   positions: ReturnType<typeof counterPositions>,
 ): KeyResult {
-  if (isInapplicable(positions)) return { by, result: notApplicable(positions.unfit) };
+  if (isInapplicable(positions)) return { by, result: notApplicable(positions.unsupported) };
   if ('conflict' in positions)
     return { by, result: { type: 'invalid', conflict: positions.conflict } };
   return { by, result: checkChain(positions, true), positions };

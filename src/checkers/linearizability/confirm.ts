@@ -26,28 +26,30 @@ export function confirmReason(
   calls: readonly Call[],
   reduced: Weakened,
   models: readonly Model<unknown>[],
-  searched = false,
+  foundByWgl = false,
 ): boolean {
   const kept = new Map(reduced.rows.map((row, i) => [row, reduced.calls[i] as Call]));
   return (
     findUnsoundReduction(calls, kept) === undefined &&
-    confirmInvalid(reduced.calls, models, searched)
+    confirmInvalid(reduced.calls, models, foundByWgl)
   );
 }
 
 /**
- * Returns whether a second checker also finds no linearization. If `searched` is set, the WGL search found the
+ * Returns whether a second checker also finds no linearization. If `foundByWgl` is set, the WGL search found the
  * conflict, so only brute force counts as independent.
  */
 export function confirmInvalid(
   calls: readonly Call[],
   models: readonly Model<unknown>[],
-  searched: boolean,
+  foundByWgl: boolean,
   steps = WGL_STEP_LIMIT,
 ): boolean {
   if (calls.length <= MAX_BRUTE_FORCE_OPERATIONS)
     return models.every((model) => !bruteForce(calls, model));
-  return !searched && models.every((model) => checkWgl(calls, model, { steps }).type === 'invalid');
+  return (
+    !foundByWgl && models.every((model) => checkWgl(calls, model, { steps }).type === 'invalid')
+  );
 }
 
 /**

@@ -22,7 +22,7 @@ export function counterPositions(
 ): Positions | { readonly conflict: Conflict } | Inapplicable {
   const start = initial ?? 0;
   if (typeof start !== 'number')
-    return { unfit: 'the initial value of the counter is not a number' };
+    return { unsupported: 'the initial value of the counter is not a number' };
   const increment = commonIncrement(calls);
   if (typeof increment !== 'number') return increment;
   const positions = emptyPositions(calls.length);
@@ -60,14 +60,14 @@ function commonIncrement(calls: readonly Call[]): number | Inapplicable {
     const { invoke, end } = calls[row] as Call;
     if (invoke.f === 'read' || end?.type === 'fail') continue;
     if (invoke.f !== 'add')
-      return { unfit: `"${invoke.f}" is used on a key that also receives adds` };
+      return { unsupported: `"${invoke.f}" is used on a key that also receives adds` };
     if (typeof invoke.value !== 'number' || invoke.value === 0)
-      return { unfit: 'an add has a zero or non-numeric increment' };
+      return { unsupported: 'an add has a zero or non-numeric increment' };
     if (increment !== undefined && invoke.value !== increment)
-      return { unfit: 'the adds have different increments' };
+      return { unsupported: 'the adds have different increments' };
     increment = invoke.value;
   }
-  return increment ?? { unfit: 'there are no adds' };
+  return increment ?? { unsupported: 'there are no adds' };
 }
 
 /** Returns whether the operation is a successful add that did not return the sum. */

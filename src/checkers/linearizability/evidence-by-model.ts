@@ -35,13 +35,13 @@ export function evidenceFromModel(
   const { calls, kind, model, initial } = task;
   const elements = Array.isArray(initial) ? initial : [];
   const limits = { steps: Math.max(5000, 4 * calls.length) };
-  const searched = kind === 'register' ? undefined : keyResult.searched;
+  const modelCheck = kind === 'register' ? undefined : keyResult.modelCheck;
   const shrinkOptions = {
     kind,
     model,
     always: kind === 'multi-register' ? [] : elements.map(valueId),
     check: (candidate: readonly Call[]): SearchResult =>
-      searched?.check(candidate, limits) ?? checkByFrontier(candidate, model, limits),
+      modelCheck?.check(candidate, limits) ?? checkByFrontier(candidate, model, limits),
   };
   const shrunk = shrinkByModel(calls, conflict, shrinkOptions);
   if (shrunk === undefined) return undefined;

@@ -128,8 +128,8 @@ function orderItems(
     const takeLimit = items.takeRet[returns.take[t] as number] as number;
     putsReached = sweep(byPutCall, items.putCall, putsReached, putLimit);
     takesReached = sweep(byTakeCall, items.takeCall, takesReached, takeLimit);
-    if (at === ready.n) return undefined;
-    ordered[ready.a[at] as number] = 1;
+    if (at === ready.length) return undefined;
+    ordered[ready.items[at] as number] = 1;
   }
   return ready.view();
 }

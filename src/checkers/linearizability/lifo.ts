@@ -91,17 +91,17 @@ function nestElements(
   const popTime = new Int32Array(put.length);
   const pushed = new IntList(stored.length);
   const pending = new IntList();
-  for (let first = 0, invoked = 0; pushed.n < stored.length;) {
+  for (let first = 0, invoked = 0; pushed.length < stored.length;) {
     while (popTime[byReturn[first] as number] !== 0) first++;
     const start = putRet[byReturn[first] as number] as number;
     const end = coverage.firstGap(start);
     while (invoked < stored.length && (putCall[stored[invoked] as number] as number) < start)
       pending.push(stored[invoked++] as number);
     let kept = 0;
-    for (let i = 0; i < pending.n; i++) {
-      const item = pending.a[i] as number;
+    for (let i = 0; i < pending.length; i++) {
+      const item = pending.items[i] as number;
       if ((putRet[item] as number) > end || (takeRet[item] as number) < Math.min(end, UNRETURNED))
-        pending.a[kept++] = item;
+        pending.items[kept++] = item;
       else {
         coverage.remove(putRet[item] as number, takeCall[item] as number);
         points.add(put[item] as number, start);
@@ -109,17 +109,17 @@ function nestElements(
         pushed.push(item);
       }
     }
-    if (kept === pending.n)
+    if (kept === pending.length)
       return reportPeriod(
         items,
         byReturn.filter((item) => popTime[item] === 0),
         start,
         end,
       );
-    pending.n = kept;
+    pending.length = kept;
   }
-  for (let i = pushed.n - 1; i >= 0; i--) {
-    const item = pushed.a[i] as number;
+  for (let i = pushed.length - 1; i >= 0; i--) {
+    const item = pushed.items[i] as number;
     if (popTime[item] !== NEVER) points.add(take[item] as number, popTime[item] as number);
   }
   return undefined;

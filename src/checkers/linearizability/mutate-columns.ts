@@ -10,7 +10,7 @@
  *   earlier read returned.
  */
 import { NEVER } from '../calls.ts';
-import { CAS, type Columns, NOT, READ, withColumns } from '../columns.ts';
+import { CAS, type Columns, FAILED_CAS, READ, withColumns } from '../columns.ts';
 import { sampleFromMiddle, middle, type Mutation, rowsWhere } from './mutation.ts';
 
 /** Returns a copy of the columns with the violation injected, or undefined if no operation is suitable for it. */
@@ -55,7 +55,7 @@ function findOverwrittenValue(c: Columns, i: number): number | undefined {
   latestWriterReturn[0] = -1;
   for (let j = 0; j < c.n; j++) {
     const f = c.f[j] as number;
-    if (f === NOT || j === i) continue;
+    if (f === FAILED_CAS || j === i) continue;
     const value = valueAfter(c, j);
     if (f !== READ && (c.call[j] as number) < end)
       latestWriterReturn[value] = Math.max(latestWriterReturn[value] as number, c.ret[j] as number);
@@ -75,7 +75,7 @@ function findOverwrittenValue(c: Columns, i: number): number | undefined {
     const overwriter = valueAfter(c, last) === value ? other : last;
     if (lastWritten === -2 || overwriter === -1 || lastWritten >= (c.call[overwriter] as number))
       continue;
-    if (c.f[i] === CAS && value === c.b[i]) continue;
+    if (c.f[i] === CAS && value === c.newValue[i]) continue;
     if (best === undefined || lastWritten > (latestWriterReturn[best] as number)) best = value;
   }
   return best;
@@ -86,7 +86,7 @@ function swapReads(c: Columns, reads: readonly number[]): Columns | undefined {
   const firstWriteCall = new Int32Array(c.size).fill(NEVER);
   firstWriteCall[0] = -1;
   for (let j = 0; j < c.n; j++) {
-    if (c.f[j] === READ || c.f[j] === NOT) continue;
+    if (c.f[j] === READ || c.f[j] === FAILED_CAS) continue;
     const value = valueAfter(c, j);
     if ((c.call[j] as number) < (firstWriteCall[value] as number))
       firstWriteCall[value] = c.call[j] as number;
@@ -96,12 +96,12 @@ function swapReads(c: Columns, reads: readonly number[]): Columns | undefined {
     const y = reads.find(
       (later) =>
         (c.call[later] as number) > readReturn &&
-        (firstWriteCall[c.a[later] as number] as number) > readReturn,
+        (firstWriteCall[c.operand[later] as number] as number) > readReturn,
     );
     if (y === undefined) continue;
     return withValues(c, [
-      [x, c.a[y] as number],
-      [y, c.a[x] as number],
+      [x, c.operand[y] as number],
+      [y, c.operand[x] as number],
     ]);
   }
   return undefined;
@@ -109,7 +109,7 @@ function swapReads(c: Columns, reads: readonly number[]): Columns | undefined {
 
 /** Returns the value that an operation observed or wrote. */
 function valueAfter(c: Columns, i: number): number {
-  return (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
+  return (c.f[i] === CAS ? c.newValue[i] : c.operand[i]) as number;
 }
 
 function withValues(
@@ -117,7 +117,7 @@ function withValues(
   changes: readonly (readonly [number, number])[],
   size = c.size,
 ): Columns {
-  const a = c.a.slice();
-  for (const [i, value] of changes) a[i] = value;
-  return withColumns(c, { a, size });
+  const operand = c.operand.slice();
+  for (const [i, value] of changes) operand[i] = value;
+  return withColumns(c, { operand, size });
 }

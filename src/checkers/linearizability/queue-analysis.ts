@@ -30,7 +30,8 @@ export function analyzeQueue(
     if (call.end?.type === 'fail') continue;
     if (isPut(call)) {
       const count = ids.size;
-      if (ids.add(call.invoke.value) < count) return { unfit: 'an element is inserted twice' };
+      if (ids.add(call.invoke.value) < count)
+        return { unsupported: 'an element is inserted twice' };
       items.addElement(row);
     } else if (isIndeterminate(call)) items.lost.push(row);
     else if (call.end?.value === null) emptyDequeues.push(row);
@@ -52,8 +53,8 @@ function matchDequeues(
   { rows, values }: Dequeues,
   ids: ValueIndex,
 ): Conflict | undefined {
-  for (let i = 0; i < rows.n; i++) {
-    const row = rows.a[i] as number;
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows.items[i] as number;
     const item = ids.find(values[i] as Value);
     if (item === -1) return { kind: 'phantom', op: row };
     const first = items.take[item] as number;

@@ -23,7 +23,7 @@ export function checkQueue(
   const objectName = kind === 'stack' ? 'the stack' : 'the queue';
   if (!isEmptyList(initial)) return notApplicable(`${objectName} is not initially empty`);
   const items = analyzeQueue(calls);
-  if ('unfit' in items) return notApplicable(items.unfit);
+  if ('unsupported' in items) return notApplicable(items.unsupported);
   if ('conflict' in items) return { type: 'invalid', conflict: items.conflict };
   if (kind === 'stack') return checkLifo(items);
   return kind === 'queue' ? checkFifo(items) : checkBag(items);

@@ -20,8 +20,9 @@ export class LinearizationPoints {
   }
 
   order(): Int32Array {
-    const order = sortByKey(indices(this.#rows.n), this.#times.a);
-    for (let i = 0; i < order.length; i++) order[i] = this.#rows.a[order[i] as number] as number;
+    const order = sortByKey(indices(this.#rows.length), this.#times.items);
+    for (let i = 0; i < order.length; i++)
+      order[i] = this.#rows.items[order[i] as number] as number;
     return order;
   }
 }

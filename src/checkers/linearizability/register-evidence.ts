@@ -33,7 +33,7 @@ function checkAsColumns(
   check: (columns: Columns) => SearchResult,
 ): SearchResult {
   const columns = registerColumns(calls, initial, hasAdd);
-  return isInapplicable(columns) ? notApplicable(columns.unfit) : check(columns);
+  return isInapplicable(columns) ? notApplicable(columns.unsupported) : check(columns);
 }
 
 /** Returns a function that checks a subset of the key's operations with the zones algorithm. */
@@ -47,19 +47,19 @@ export function createZonesCheck({
 
 /**
  * Shrinks a history by weakening it, or returns undefined if the violation cannot be reproduced. `first` lists the
- * operations to try first. `searched` means that the WGL search found the conflict and therefore cannot confirm it.
+ * operations to try first. `foundByWgl` means that the WGL search found the conflict and therefore cannot confirm it.
  */
 export function evidenceFromShrinking(
   task: KeyTask,
   first: readonly number[],
   check: (calls: readonly Call[]) => SearchResult,
-  { searched = false, trials = 400 } = {},
+  { foundByWgl = false, trials = 400 } = {},
 ): Evidence | undefined {
   const { calls, model } = task;
   const shrunk = shrink(calls, first, check, trials);
   if (shrunk === undefined) return undefined;
   const models = [model];
-  const confirmed = confirmReason(calls, shrunk, models, searched);
+  const confirmed = confirmReason(calls, shrunk, models, foundByWgl);
   return standaloneEvidence(task, { ...shrunk, models }, confirmed);
 }
 
@@ -75,11 +75,11 @@ export function evidenceFromPrefix(
   const { calls, model, initial } = task;
   const steps = Math.max(20_000, 3 * calls.length);
   const hasAdd = containsAdd(calls);
-  const searched = by === 'wgl';
+  const foundByWgl = by === 'wgl';
   const check = (candidate: readonly Call[]): SearchResult =>
-    searched ? checkWgl(candidate, model, { steps }) : refute(candidate, initial, hasAdd, steps);
+    foundByWgl ? checkWgl(candidate, model, { steps }) : refute(candidate, initial, hasAdd, steps);
   const trials = Math.ceil(SHRINK_STEPS / steps);
-  return evidenceFromShrinking(task, prefix, check, { searched, trials });
+  return evidenceFromShrinking(task, prefix, check, { foundByWgl, trials });
 }
 
 /** The step limit for searching a window of the history, and the maximum number of checks while shrinking it. */

@@ -28,7 +28,7 @@ export class RegisterGroups {
     let first = -1;
     this.#transactions++;
     this.#hasRepeat = false;
-    this.#accessed.n = 0;
+    this.#accessed.length = 0;
     for (const micro of micros) {
       const id = this.ids.add(micro[1] ?? null);
       if (id === this.#parent.length) this.#parent.push(id);
@@ -55,10 +55,10 @@ export class RegisterGroups {
 
   /** Returns an ID for the values of the last transaction, which must be uniform, in the order of their registers. */
   numberValues(micros: readonly Micro[]): number {
-    const { a: registers, n } = this.#accessed;
-    sortRange(registers, 0, n);
+    const { items: registers, length } = this.#accessed;
+    sortRange(registers, 0, length);
     let node = NONE;
-    for (let i = 0; i < n; i++) {
+    for (let i = 0; i < length; i++) {
       const micro = micros[this.#lastMicro[registers[i] as number] as number] as Micro;
       node = this.#values.extend(node, i, micro[2]);
     }

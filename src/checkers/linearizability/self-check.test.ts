@@ -34,7 +34,8 @@ import { checkZones } from './zones.ts';
 function asCalls(c: Columns): Call[] {
   return Array.from({ length: c.n }, (_, i) => {
     const f = c.f[i] === READ ? 'read' : c.f[i] === CAS ? 'cas' : 'write';
-    const value = f === 'cas' ? [c.a[i] as number, c.b[i] as number] : (c.a[i] as number);
+    const value =
+      f === 'cas' ? [c.operand[i] as number, c.newValue[i] as number] : (c.operand[i] as number);
     const base = { index: i, process: i, f, key: 1, value, time: 0 };
     const ret = c.ret[i] as number;
     return {
@@ -146,7 +147,7 @@ test('fails the self-check for a checker that detects nothing', () => {
     check: () => ({ type: 'valid' as const, order: [] }),
   };
   const power = runSelfCheck([
-    { by: 'wgl', result: { type: 'valid', order: [] }, searched: blind },
+    { by: 'wgl', result: { type: 'valid', order: [] }, modelCheck: blind },
   ]);
   expect(power).toMatchObject({ planted: 1, found: 0 });
 });

@@ -48,7 +48,7 @@ export function runSelfCheck(keys: readonly (KeyResult | DiscardedKey)[]): Power
 
 function countOperations(key: KeyResult | DiscardedKey): number {
   if ('recompute' in key) return key.size;
-  return (key.columns ?? key.positions)?.n ?? key.searched?.calls.length ?? 0;
+  return (key.columns ?? key.positions)?.n ?? key.modelCheck?.calls.length ?? 0;
 }
 
 /**
@@ -112,7 +112,7 @@ export function selfCheckKey(key: KeyResult): Power {
 type MutationTest = (mutation: Mutation) => boolean | undefined;
 
 /** Yields a test for each sample of a key, cheapest first. The last sample is the whole history. */
-function* samples({ by, columns, positions, searched }: KeyResult): Iterable<MutationTest> {
+function* samples({ by, columns, positions, modelCheck }: KeyResult): Iterable<MutationTest> {
   if (columns !== undefined) {
     const isRefuted = by === 'zones' ? refutedByZones : refutedByFrontier;
     if (columns.n > MAX_SAMPLE) yield testColumns(prefixColumns(columns, MAX_SAMPLE), isRefuted);
@@ -120,17 +120,17 @@ function* samples({ by, columns, positions, searched }: KeyResult): Iterable<Mut
   } else if (positions !== undefined) {
     if (positions.n > MAX_SAMPLE) yield testPositions(prefixPositions(positions, MAX_SAMPLE));
     yield testPositions(positions);
-  } else if (searched !== undefined) {
-    const { calls, kind } = searched;
+  } else if (modelCheck !== undefined) {
+    const { calls, kind } = modelCheck;
     if (calls.length > MAX_SAMPLE) {
       const prefix = prefixCalls(calls, MAX_SAMPLE);
       // Most violations in a set need a read, and a set is often read only a few times.
       if (kind !== 'set' || prefix.some(({ invoke }) => invoke.f === 'read'))
-        yield testCalls(searched, prefix);
+        yield testCalls(modelCheck, prefix);
       const projection = projectOntoPrefix(calls, kind, prefix);
-      if (projection !== undefined) yield testCalls(searched, projection);
+      if (projection !== undefined) yield testCalls(modelCheck, projection);
     }
-    yield testCalls(searched, calls);
+    yield testCalls(modelCheck, calls);
   }
 }
 
@@ -152,16 +152,16 @@ function testPositions(positions: Positions): MutationTest {
 }
 
 function testCalls(
-  searched: NonNullable<KeyResult['searched']>,
+  modelCheck: NonNullable<KeyResult['modelCheck']>,
   calls: readonly Call[],
 ): MutationTest {
   return (mutation) => {
-    let detected = tryInCalls(searched, calls, mutation);
+    let detected = tryInCalls(modelCheck, calls, mutation);
     // The search may have given up because many indeterminate operations precede the violation. A short prefix has
     // fewer of them.
     for (const length of SHORT_PREFIX_LENGTHS)
       if (detected === undefined && calls.length > length)
-        detected = tryInCalls(searched, prefixCalls(calls, length), mutation);
+        detected = tryInCalls(modelCheck, prefixCalls(calls, length), mutation);
     return detected;
   };
 }
@@ -194,7 +194,7 @@ function prefixCalls(calls: readonly Call[], length: number): Call[] {
 }
 
 function tryInCalls(
-  { kind, check }: NonNullable<KeyResult['searched']>,
+  { kind, check }: NonNullable<KeyResult['modelCheck']>,
   calls: readonly Call[],
   mutate: Mutation,
 ): boolean | undefined {

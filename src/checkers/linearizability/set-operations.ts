@@ -66,8 +66,8 @@ export class SetOperations {
     if (this.id[op] !== NONE) return this.id[op] === id ? this.isMember(op) : undefined;
     for (let low = this.start[op] as number, high = this.start[op + 1] as number; low < high;) {
       const middle = (low + high) >>> 1;
-      if (this.seen.a[middle] === id) return true;
-      if ((this.seen.a[middle] as number) < id) low = middle + 1;
+      if (this.seen.items[middle] === id) return true;
+      if ((this.seen.items[middle] as number) < id) low = middle + 1;
       else high = middle;
     }
     return false;
@@ -93,10 +93,10 @@ export class SetOperations {
     this.#flags[op] = (isUpdate ? UPDATE : 0) | (isMember ? MEMBER : 0);
     if (saw !== null) {
       for (const element of saw) this.seen.push(this.ids.add(element));
-      sortRange(this.seen.a, this.start[op] as number, this.seen.n);
+      sortRange(this.seen.items, this.start[op] as number, this.seen.length);
       this.reads.push(op);
     }
-    this.start[op + 1] = this.seen.n;
+    this.start[op + 1] = this.seen.length;
     if (call.ret === NEVER)
       getOrCreate(this.#indeterminate, 2 * id + Number(isMember), () => []).push(op);
     return true;

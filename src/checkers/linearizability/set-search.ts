@@ -116,8 +116,8 @@ class SetSearch {
     const members = this.#members;
     if (isMember) this.#memberAt[id] = members.push(id);
     else {
-      const moved = members.a[--members.n] as number;
-      members.a[(this.#memberAt[moved] = this.#memberAt[id] as number)] = moved;
+      const moved = members.items[--members.length] as number;
+      members.items[(this.#memberAt[moved] = this.#memberAt[id] as number)] = moved;
     }
   }
 
@@ -129,15 +129,15 @@ class SetSearch {
     const from = ops.start[op] as number;
     const to = ops.start[op + 1] as number;
     const changed: number[] = [];
-    let surplus = this.#members.n;
+    let surplus = this.#members.length;
     for (let i = from; i < to; i++) {
-      const element = ops.seen.a[i] as number;
-      if (i > from && element === ops.seen.a[i - 1]) continue;
+      const element = ops.seen.items[i] as number;
+      if (i > from && element === ops.seen.items[i - 1]) continue;
       if (this.#isPresent[element] === 1) surplus--;
       else changed.push(element);
     }
     for (let i = 0; surplus > 0; i++) {
-      const member = this.#members.a[i] as number;
+      const member = this.#members.items[i] as number;
       if (ops.has(op, member) === true) continue;
       changed.push(member);
       surplus--;
@@ -228,7 +228,7 @@ class SetSearch {
     const move = moves[0] as Move;
     const now = this.#now();
     if (moves.length > 1) {
-      const depth = this.#trail.n;
+      const depth = this.#trail.length;
       this.#choices.push({ moves: moves.slice(1), open: open.slice(), next: this.#next, depth });
       if (this.#choices.length > 2 * MAX_CHOICES) this.#choices.splice(0, MAX_CHOICES);
     }
@@ -261,8 +261,8 @@ class SetSearch {
     let choice = this.#choices.pop();
     while (choice && isDistant && this.#now(choice.open) > used) choice = this.#choices.pop();
     if (choice === undefined || this.#steps > MAX_STEPS) return undefined;
-    while (this.#trail.n > choice.depth) {
-      const op = this.#trail.a[--this.#trail.n] as number;
+    while (this.#trail.length > choice.depth) {
+      const op = this.#trail.items[--this.#trail.length] as number;
       const id = ops.id[op] as number;
       this.#position[op] = 0;
       if (ops.isUpdate(op) && this.#last[id] === op)

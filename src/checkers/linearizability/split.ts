@@ -55,7 +55,7 @@ export function selectCalls(calls: readonly Call[], rows: ArrayLike<number>): Ca
 /** Rewrites an operation of a part as a read or a write of a register. `op` is its translation. */
 export function asRegisterCall(call: Call, op: RegisterOp): Call {
   const { invoke, end } = call;
-  const [f, value] = [op.f === WRITE ? 'write' : 'read', op.a];
+  const [f, value] = [op.f === WRITE ? 'write' : 'read', op.operand];
   return {
     ...call,
     invoke: { ...invoke, f, value: f === 'write' ? value : null },
@@ -90,8 +90,12 @@ function* splitSet(
 function asMembershipOp(call: Call): RegisterOp | undefined {
   const { invoke, end } = call;
   if (invoke.f === 'contains')
-    return isOk(call) ? { f: READ, a: Number(isTrue(end?.result)), b: null } : undefined;
-  return isFailed(call) ? undefined : { f: WRITE, a: Number(invoke.f === 'add'), b: null };
+    return isOk(call)
+      ? { f: READ, operand: Number(isTrue(end?.result)), newValue: null }
+      : undefined;
+  return isFailed(call)
+    ? undefined
+    : { f: WRITE, operand: Number(invoke.f === 'add'), newValue: null };
 }
 
 /**
@@ -125,13 +129,13 @@ function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefin
       const values = micros.map((): Value => null);
       for (const micro of micros)
         values[slots[groups.ids.find(micro[1] ?? null)] as number] = micro[2];
-      return { f: isRead((micros[0] as Micro)[0]) ? READ : WRITE, a: values, b: null };
+      return { f: isRead((micros[0] as Micro)[0]) ? READ : WRITE, operand: values, newValue: null };
     };
     const asNumbered = (_: Call, index: number): RegisterOp | undefined => {
       const row = rows[index] as number;
       if (width[row] === ANY_WIDTH) return undefined;
       const code = access[row] as number;
-      return { f: (code & 1) === 1 ? READ : WRITE, a: code >> 1, b: null };
+      return { f: (code & 1) === 1 ? READ : WRITE, operand: code >> 1, newValue: null };
     };
     const isSingle = rows.every((row) => width[row] === size || width[row] === ANY_WIDTH);
     parts.push(isSingle ? { rows, initial: [], asRegister, asNumbered } : { rows, initial: null });

@@ -85,22 +85,22 @@ class Chains {
 
   constructor(columns: Columns) {
     this.#c = columns;
-    const { n, f, a, b, size } = columns;
+    const { n, f, operand, newValue, size } = columns;
     this.#writer = new Int32Array(size).fill(-1);
     this.#next = new Int32Array(size).fill(-1);
     for (let i = 0; i < n; i++)
-      if (f[i] !== READ) this.#writer[(f[i] === CAS ? b[i] : a[i]) as number] = i;
+      if (f[i] !== READ) this.#writer[(f[i] === CAS ? newValue[i] : operand[i]) as number] = i;
     for (let i = 0; i < n; i++) {
-      if (f[i] === CAS && columns.ret[i] !== NEVER) this.#next[a[i] as number] = i;
+      if (f[i] === CAS && columns.ret[i] !== NEVER) this.#next[operand[i] as number] = i;
       // The value was observed, so its writer took effect, as did every read-modify-write that led to it.
-      if (f[i] === READ || columns.ret[i] !== NEVER) this.#markApplied(a[i] as number);
+      if (f[i] === READ || columns.ret[i] !== NEVER) this.#markApplied(operand[i] as number);
     }
   }
 
   #markApplied(value: number): void {
-    const { f, a } = this.#c;
+    const { f, operand } = this.#c;
     for (let writer = this.#writer[value] as number; writer !== -1 && f[writer] === CAS;) {
-      const from = a[writer] as number;
+      const from = operand[writer] as number;
       if (this.#next[from] === writer) return;
       this.#next[from] = writer;
       writer = this.#writer[from] as number;
@@ -111,22 +111,22 @@ class Chains {
    * Returns all operations in the chain of reads and read-modify-writes that contains operation `i`, in chain order.
    */
   elementsOfBlock(i: number): BlockElement[] {
-    const { n, f, a, b, call, ret } = this.#c;
+    const { n, f, operand, newValue, call, ret } = this.#c;
     const position = new Map<number, number>();
-    let root = (f[i] === CAS ? b[i] : a[i]) as number;
+    let root = (f[i] === CAS ? newValue[i] : operand[i]) as number;
     for (let writer = this.#writer[root] as number; writer !== -1 && f[writer] === CAS;) {
-      root = a[writer] as number;
+      root = operand[writer] as number;
       writer = this.#writer[root] as number;
     }
     for (let value = root; value !== -1 && !position.has(value);) {
       position.set(value, position.size);
       const replacement = this.#next[value] as number;
-      value = replacement === -1 ? -1 : (b[replacement] as number);
+      value = replacement === -1 ? -1 : (newValue[replacement] as number);
     }
     const parts: BlockElement[] =
       root === 0 ? [{ i: undefined, position: 0, call: -1, ret: -1 }] : [];
     for (let j = 0; j < n; j++) {
-      const at = position.get((f[j] === CAS ? b[j] : a[j]) as number);
+      const at = position.get((f[j] === CAS ? newValue[j] : operand[j]) as number);
       if (at === undefined) continue;
       const readOffset = f[j] === READ ? 0.5 : 0;
       parts.push({
@@ -152,12 +152,12 @@ class Chains {
       const writer = this.#writer[value] as number;
       if (writer !== -1) writers.push(writer);
       if (steps-- === 0) return writers;
-      value = this.#c.b[this.#next[value] as number] as number;
+      value = this.#c.newValue[this.#next[value] as number] as number;
     }
   }
 
   #valueOf({ i }: BlockElement): number {
     if (i === undefined) return 0;
-    return (this.#c.f[i] === CAS ? this.#c.b[i] : this.#c.a[i]) as number;
+    return (this.#c.f[i] === CAS ? this.#c.newValue[i] : this.#c.operand[i]) as number;
   }
 }

@@ -22,12 +22,12 @@ export function verifyColumns(c: Columns, order: ArrayLike<number>): string | un
     if ((c.ret[i] as number) < latestCall)
       return `operation ${order[k]} completed before a preceding operation was invoked`;
     if ((c.call[i] as number) > latestCall) latestCall = c.call[i] as number;
-    const [f, a] = [c.f[i], c.a[i] as number];
+    const [f, a] = [c.f[i], c.operand[i] as number];
     const isLegal = f === WRITE || (f === READ || f === CAS ? value === a : value !== a);
     if (!isLegal)
       return `operation ${order[k]} could not have returned its result at that position`;
     if (f === WRITE) value = a;
-    else if (f === CAS) value = c.b[i] as number;
+    else if (f === CAS) value = c.newValue[i] as number;
   }
   for (let i = 0; i < c.n; i++)
     if (placed[i] === 0 && c.ret[i] !== NEVER) return `operation ${c.row[i]} is missing`;

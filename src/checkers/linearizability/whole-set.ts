@@ -65,7 +65,7 @@ class WholeSet {
       const { f, value } = call.invoke;
       if (f === 'add') {
         if (isFailed(call)) continue;
-        if (this.#ids.add(value) === this.#adds.n) this.#adds.push(row);
+        if (this.#ids.add(value) === this.#adds.length) this.#adds.push(row);
         else isAddedTwice = true;
       } else if (f === 'remove' || (f === 'contains' && isDefinite(call) && !isOk(call)))
         return notApplicable(OTHER_OPERATIONS);
@@ -79,7 +79,7 @@ class WholeSet {
   }
 
   #readAll(rows: readonly number[]): Conflict | undefined {
-    const lastRead = minusOnes(this.#adds.n);
+    const lastRead = minusOnes(this.#adds.length);
     for (const row of rows) {
       const { end } = this.#call(row);
       const elements = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
@@ -102,7 +102,7 @@ class WholeSet {
 
   /** Checks that each read contains the previous one, and assigns positions to the reads and the observed adds. */
   #checkNesting(): Conflict | undefined {
-    const isSeen = new Uint8Array(this.#adds.n);
+    const isSeen = new Uint8Array(this.#adds.length);
     let [previous, seen] = [this.#reads[0] as Read, 0];
     for (const read of this.#reads) {
       const { row, saw } = read;
@@ -111,7 +111,7 @@ class WholeSet {
         if (isSeen[id] === 1) continue;
         isSeen[id] = 1;
         seen++;
-        this.#position[this.#adds.a[id] as number] = 2 * saw.length;
+        this.#position[this.#adds.items[id] as number] = 2 * saw.length;
       }
       if (seen !== saw.length)
         return {
@@ -129,7 +129,7 @@ class WholeSet {
   /** Returns a list of one element that `read` returned and `other` did not, or an empty list if there is none. */
   #difference(read: Read | undefined, other: Read | undefined): Value[] {
     if (read === undefined || other === undefined) return [];
-    const isInOther = new Uint8Array(this.#adds.n);
+    const isInOther = new Uint8Array(this.#adds.length);
     for (const id of other.saw) isInOther[id] = 1;
     const id = read.saw.find((each) => isInOther[each] === 0);
     return id === undefined ? [] : [this.#ids.valueAt(id)];
@@ -139,7 +139,7 @@ class WholeSet {
     const { call, ret } = this.#ranks;
     for (const row of this.#queries) {
       const { invoke, end } = this.#call(row);
-      const add = this.#adds.a[this.#ids.find(invoke.value)];
+      const add = this.#adds.items[this.#ids.find(invoke.value)];
       if (add === undefined) {
         if (isTrue(end?.result)) return { kind: 'no-place', op: row };
         continue;

@@ -19,7 +19,7 @@
  * Indeterminate writers are omitted unless a chain of observations shows that they took effect.
  */
 import { NEVER } from '../calls.ts';
-import { CAS, type Columns, NOT, READ, WRITE } from '../columns.ts';
+import { CAS, type Columns, FAILED_CAS, READ, WRITE } from '../columns.ts';
 import { type SearchResult, type Conflict, type ValueSpan, notApplicable } from './conflict.ts';
 
 /**
@@ -27,7 +27,7 @@ import { type SearchResult, type Conflict, type ValueSpan, notApplicable } from 
  * linear time and about 30 bytes per operation.
  */
 export function checkZones(columns: Columns, wantOrder = false): SearchResult {
-  if (columns.f.includes(NOT))
+  if (columns.f.includes(FAILED_CAS))
     return notApplicable('a failed cas only reveals which value was not present');
   const tables = new Tables(columns);
   const reason = tables.observe();
@@ -87,7 +87,7 @@ class Tables {
    * written values are not unique.
    */
   observe(): string | undefined {
-    const { n, f, a, b, call, ret } = this.#columns;
+    const { n, f, operand, newValue, call, ret } = this.#columns;
     let blockCount = 1;
     let hasIndeterminate = false;
     let events = 0;
@@ -97,12 +97,12 @@ class Tables {
       if (callTime >= events) events = callTime + 1;
       if (returnTime !== NEVER && returnTime >= events) events = returnTime + 1;
       if (f[i] === READ) {
-        const valueId = a[i] as number;
+        const valueId = operand[i] as number;
         if (returnTime < (this.#minRet[valueId] as number)) this.#minRet[valueId] = returnTime;
         if (callTime > (this.#maxCall[valueId] as number)) this.#maxCall[valueId] = callTime;
         continue;
       }
-      const valueId = (f[i] === CAS ? b[i] : a[i]) as number;
+      const valueId = (f[i] === CAS ? newValue[i] : operand[i]) as number;
       if (valueId === 0) return 'the initial value is written again';
       if (this.#writer[valueId] !== -1) return 'a value is written twice';
       this.#writer[valueId] = i;
@@ -119,7 +119,7 @@ class Tables {
 
   /** Pass 2 finds the indeterminate writers that must have taken effect because their values were observed. */
   #include(): void {
-    const { n, f, a, ret, size } = this.#columns;
+    const { n, f, operand, ret, size } = this.#columns;
     const included = (this.#included = new Uint8Array(n));
     const mark = (value: number): void => {
       for (let valueId = value; valueId !== 0;) {
@@ -127,12 +127,12 @@ class Tables {
         if (writerIndex < 0 || ret[writerIndex] !== NEVER || included[writerIndex] === 1) return;
         included[writerIndex] = 1;
         if (f[writerIndex] !== CAS) return;
-        valueId = a[writerIndex] as number;
+        valueId = operand[writerIndex] as number;
       }
     };
     for (let valueId = 1; valueId < size; valueId++)
       if (this.#minRet[valueId] !== NEVER) mark(valueId);
-    for (let i = 0; i < n; i++) if (f[i] === CAS && ret[i] !== NEVER) mark(a[i] as number);
+    for (let i = 0; i < n; i++) if (f[i] === CAS && ret[i] !== NEVER) mark(operand[i] as number);
   }
 
   #happened(i: number): boolean {
@@ -141,13 +141,13 @@ class Tables {
 
   /** Pass 3 checks that every observed value has a writer and that no value was replaced twice. */
   link(): Conflict | undefined {
-    const { n, f, a, size, row } = this.#columns;
+    const { n, f, operand, size, row } = this.#columns;
     for (let valueId = 1; valueId < size; valueId++)
       if (this.#minRet[valueId] !== NEVER && this.#writer[valueId] === -1)
         return { kind: 'phantom', op: row[this.#readEnding(valueId)] as number };
     for (let i = 0; i < n; i++) {
       if (f[i] !== CAS || !this.#happened(i)) continue;
-      const from = a[i] as number;
+      const from = operand[i] as number;
       if (from !== 0 && this.#writer[from] === -1) return { kind: 'phantom', op: row[i] as number };
       const other = this.#rmw[from] as number;
       if (other !== -1)
@@ -160,12 +160,12 @@ class Tables {
 
   /** Pass 4 checks real-time order within each block, that is, each write with the operations that depend on it. */
   walkBlocks(): Conflict | undefined {
-    const { n, f, a } = this.#columns;
+    const { n, f, operand } = this.#columns;
     this.#at = scratchTable(7, this.#events + 2).fill(-1, 0, this.#events + 2);
     let rmwCount = this.#walk(0, -1);
     for (let i = 0; i < n && typeof rmwCount === 'number'; i++) {
       if (f[i] !== WRITE || !this.#happened(i)) continue;
-      const blockResult: number | Conflict = this.#walk(a[i] as number, i);
+      const blockResult: number | Conflict = this.#walk(operand[i] as number, i);
       rmwCount = typeof blockResult === 'number' ? rmwCount + blockResult : blockResult;
     }
     if (typeof rmwCount !== 'number') return rmwCount;
@@ -177,7 +177,7 @@ class Tables {
    * read-modify-writes in the chain.
    */
   #walk(root: number, writer: number): number | Conflict {
-    const { call, ret, b } = this.#columns;
+    const { call, ret, newValue } = this.#columns;
     let latest = writer < 0 ? -1 : (call[writer] as number);
     let earliest = writer < 0 ? -1 : (ret[writer] as number);
     let rmwCount = 0;
@@ -194,11 +194,12 @@ class Tables {
       if (rmwIndex === -1) break;
       rmwCount++;
       const rmwRet = ret[rmwIndex] as number;
-      if (latest > rmwRet) return this.#inverted(root, latest, rmwIndex, b[rmwIndex] as number);
+      if (latest > rmwRet)
+        return this.#inverted(root, latest, rmwIndex, newValue[rmwIndex] as number);
       if (rmwRet < earliest) earliest = rmwRet;
       const rmwCall = call[rmwIndex] as number;
       if (rmwCall > latest) latest = rmwCall;
-      valueId = b[rmwIndex] as number;
+      valueId = newValue[rmwIndex] as number;
     }
     const block = this.#blocks++;
     this.#root[block] = root;
@@ -228,12 +229,12 @@ class Tables {
 
   /** Builds the linearization: the blocks in scan order, with the reads of each value in invocation order. */
   order(): Int32Array {
-    const { n, f, a, b, row, size } = this.#columns;
+    const { n, f, operand, newValue, row, size } = this.#columns;
     const head = new Int32Array(size).fill(-1);
     const next = new Int32Array(n);
     for (let i = n - 1; i >= 0; i--) {
       if (f[i] !== READ) continue;
-      const valueId = a[i] as number;
+      const valueId = operand[i] as number;
       next[i] = head[valueId] as number;
       head[valueId] = i;
     }
@@ -250,7 +251,7 @@ class Tables {
         const rmwIndex = this.#rmw[valueId] as number;
         if (rmwIndex === -1) break;
         order[length++] = row[rmwIndex] as number;
-        valueId = b[rmwIndex] as number;
+        valueId = newValue[rmwIndex] as number;
       }
     }
     return length === n ? order : order.subarray(0, length);
@@ -258,9 +259,9 @@ class Tables {
 
   /** Returns the read of `valueId` that completed first. */
   #readEnding(valueId: number): number {
-    const { f, a, ret } = this.#columns;
+    const { f, operand, ret } = this.#columns;
     const at = this.#minRet[valueId];
-    return this.#find((i) => f[i] === READ && a[i] === valueId && ret[i] === at);
+    return this.#find((i) => f[i] === READ && operand[i] === valueId && ret[i] === at);
   }
 
   #find(predicate: (i: number) => boolean): number {
@@ -299,13 +300,13 @@ class Tables {
       if (started && writerIndex !== -1) writers.push(writerIndex);
       const rmwIndex = this.#rmw[valueId] as number;
       if (valueId === last || rmwIndex === -1) return writers;
-      valueId = this.#columns.b[rmwIndex] as number;
+      valueId = this.#columns.newValue[rmwIndex] as number;
     }
   }
 
   /** Returns the value that a READ observed, or -1 for any other operation. */
   #observedValue(i: number): number {
-    return this.#columns.f[i] === READ ? (this.#columns.a[i] as number) : -1;
+    return this.#columns.f[i] === READ ? (this.#columns.operand[i] as number) : -1;
   }
 
   #interleaved(p: number, q: number): Conflict {
@@ -331,19 +332,19 @@ class Tables {
    * cycle.
    */
   #cycle(): Conflict {
-    const { n, f, a, b, row } = this.#columns;
+    const { n, f, operand, newValue, row } = this.#columns;
     const reached = new Uint8Array(n);
     for (let block = 0; block < this.#blocks; block++)
       for (let rmwIndex = this.#rmw[this.#root[block] as number] as number; rmwIndex !== -1;) {
         reached[rmwIndex] = 1;
-        rmwIndex = this.#rmw[b[rmwIndex] as number] as number;
+        rmwIndex = this.#rmw[newValue[rmwIndex] as number] as number;
       }
     const start = this.#find((i) => f[i] === CAS && this.#happened(i) && reached[i] === 0);
     const ops: number[] = [];
     let i = start;
     do {
       ops.push(row[i] as number);
-      i = this.#writer[a[i] as number] as number;
+      i = this.#writer[operand[i] as number] as number;
     } while (i !== start);
     return { kind: 'cycle', ops: ops.toReversed() };
   }

@@ -76,9 +76,11 @@ export function isModelName(name: string): name is ModelName {
 export function objectKind(
   calls: readonly Call[],
   name: ModelName | undefined,
-): { readonly kind: ObjectKind } | { readonly unfit: string } {
+): { readonly kind: ObjectKind } | { readonly unsupported: string } {
   const [first] = findUnsupported(calls, name);
-  return first === undefined ? { kind: resolveKind(calls, name) } : { unfit: first.unfit };
+  return first === undefined
+    ? { kind: resolveKind(calls, name) }
+    : { unsupported: first.unsupported };
 }
 
 function operationNames(calls: readonly Call[]): ReadonlySet<string> {
@@ -95,21 +97,21 @@ export function findUnsupported(
   calls: readonly Call[],
   name: ModelName | undefined,
   names: ReadonlySet<string> = operationNames(calls),
-): { readonly call: Call; readonly unfit: string }[] {
+): { readonly call: Call; readonly unsupported: string }[] {
   const kind = resolveKind(calls, name);
   const supported = OPERATIONS[kind];
   const isRegister = supported.includes('cas');
   const hasArguments = isRegister && ['cas', 'cas-version', 'add'].some((f) => names.has(f));
   if (!hasArguments && [...names].every((f) => supported.includes(f))) return [];
-  const found: { call: Call; unfit: string }[] = [];
+  const found: { call: Call; unsupported: string }[] = [];
   calls.forEach((call) => {
     const { f, index } = call.invoke;
-    const unfit = !supported.includes(f)
+    const unsupported = !supported.includes(f)
       ? `the ${name ?? kind} model does not support the operation "${f}" (event ${index}); it supports ${supported.join(', ')}`
       : isRegister
         ? validateRegisterArgument(call.invoke)
         : undefined;
-    if (unfit !== undefined) found.push({ call, unfit });
+    if (unsupported !== undefined) found.push({ call, unsupported });
   });
   return found;
 }

@@ -48,7 +48,7 @@ const requireInitiallyEmpty =
     isEmptyList(initial)
       ? create()
       : {
-          called: () => ({ unfit: `${what} is not initially empty` }),
+          called: () => ({ unsupported: `${what} is not initially empty` }),
           returned: () => 'fine',
         };
 

@@ -23,7 +23,7 @@ interface OpenOperation {
 }
 
 const UNSUPPORTED_ADDS: OnlineStatus = {
-  unfit: 'the adds have different increments or do not return the sum',
+  unsupported: 'the adds have different increments or do not return the sum',
 };
 
 export class OnlineCounter implements ObjectChecker {
@@ -51,7 +51,7 @@ export class OnlineCounter implements ObjectChecker {
     const { f, value } = call.invoke;
     if (!Number.isSafeInteger(this.#initial ?? 0)) return UNSUPPORTED_ADDS;
     if (f !== 'add' && f !== 'read')
-      return { unfit: `"${f}" is used on a key that also receives adds` };
+      return { unsupported: `"${f}" is used on a key that also receives adds` };
     if (!isDefinite(call) && (f === 'read' || !isIndeterminate(call))) return 'fine';
     const adds = f === 'add' && call.end?.type !== 'fail';
     if (adds) {

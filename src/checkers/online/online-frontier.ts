@@ -35,7 +35,7 @@ const INITIAL_SLOTS = 32;
 
 /** The status that is reported when the search exceeds one of its limits and gives up. */
 const LIMIT_EXCEEDED: OnlineStatus = {
-  unfit: 'the operations have too many possible orders to check during the run',
+  unsupported: 'the operations have too many possible orders to check during the run',
 };
 
 export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {

@@ -82,7 +82,7 @@ export class OnlineKey implements SettledSink {
   #take(eventType: 'called' | 'returned', call: Call): void {
     const status = this.#dispatch(eventType, call);
     if (status === 'violated') this.#end(call);
-    else if (status !== 'fine') this.#fallBack(this.#tier + 1, status.unfit);
+    else if (status !== 'fine') this.#fallBack(this.#tier + 1, status.unsupported);
   }
 
   /** Passes an event to the current checker. If the checker throws, it is reported as inapplicable. */
@@ -90,7 +90,7 @@ export class OnlineKey implements SettledSink {
     try {
       return this.#online[eventType](call);
     } catch (error) {
-      return { unfit: error instanceof Error ? error.message : String(error) };
+      return { unsupported: error instanceof Error ? error.message : String(error) };
     }
   }
 
@@ -102,7 +102,7 @@ export class OnlineKey implements SettledSink {
       this.#online = this.#createChecker();
       const inapplicable = this.#replay(this.#buffered);
       if (inapplicable === undefined) return;
-      why = inapplicable.unfit;
+      why = inapplicable.unsupported;
     }
     this.#defer(why);
   }
@@ -158,8 +158,8 @@ export class OnlineKey implements SettledSink {
     if (op === undefined) return;
     // An operation that has no register form, such as a delete of an unknown value, may leave the key absent.
     if (isInapplicable(op)) return this.#noteValue(null);
-    this.#noteValue(op.a);
-    if (op.f === CAS) this.#noteValue(op.b);
+    this.#noteValue(op.operand);
+    if (op.f === CAS) this.#noteValue(op.newValue);
   }
 
   #noteValue(value: Value): void {

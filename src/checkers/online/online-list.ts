@@ -64,7 +64,7 @@ export class OnlineList implements ObjectChecker {
   called(call: Call): OnlineStatus {
     const { f } = call.invoke;
     if (f !== 'append' && f !== 'read')
-      return { unfit: `"${f}" is used on a key that also receives appends` };
+      return { unsupported: `"${f}" is used on a key that also receives appends` };
     if (isDefinite(call) && (f === 'read' || call.end?.type === 'fail')) {
       const { end } = call;
       const list = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
@@ -92,7 +92,7 @@ export class OnlineList implements ObjectChecker {
 
   #append(call: Call): OnlineStatus {
     const element = toValueKey(call.invoke.value);
-    if (this.#appends.has(element)) return { unfit: 'an element is appended twice' };
+    if (this.#appends.has(element)) return { unsupported: 'an element is appended twice' };
     const position = call.end?.type === 'ok' ? call.end.result : undefined;
     const hasPosition = position !== undefined;
     const isLegal = hasPosition && Number.isSafeInteger(position) && (position as number) >= 1;

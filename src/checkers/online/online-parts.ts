@@ -1,8 +1,12 @@
 /** Checks each independent part of an object separately, such as each element of a set. */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Call } from '../calls.ts';
-import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
-import { toValueKey, type ValueKey } from './object-checker.ts';
+import {
+  type ObjectChecker,
+  type OnlineStatus,
+  toValueKey,
+  type ValueKey,
+} from './object-checker.ts';
 
 export class OnlineParts implements ObjectChecker {
   readonly #create: () => ObjectChecker;
@@ -24,7 +28,7 @@ export class OnlineParts implements ObjectChecker {
 
   called(call: Call): OnlineStatus {
     const { f, value } = call.invoke;
-    if (this.#whole.has(f)) return { unfit: `"${f}" accesses all elements at once` };
+    if (this.#whole.has(f)) return { unsupported: `"${f}" accesses all elements at once` };
     return getOrCreate(this.#parts, toValueKey(value), this.#create).called(call);
   }
 

@@ -53,12 +53,13 @@ export class OnlineQueue implements ObjectChecker {
 
   called(call: Call): OnlineStatus {
     const { f } = call.invoke;
-    if (f !== 'enqueue' && f !== 'dequeue') return { unfit: `a queue does not support "${f}"` };
+    if (f !== 'enqueue' && f !== 'dequeue')
+      return { unsupported: `a queue does not support "${f}"` };
     if (!isDefinite(call) && !isIndeterminate(call)) return 'fine';
     if (f === 'enqueue') return this.#put(call);
     if (isIndeterminate(call)) this.#indeterminate++;
     else if (call.end?.type !== 'ok')
-      return { unfit: 'a failed dequeue reports an observed value' };
+      return { unsupported: 'a failed dequeue reports an observed value' };
     else if (call.end.value === null) this.#empties.set(call, call.call);
     else this.#take(call, toValueKey(call.end.value));
     return 'fine';
@@ -86,7 +87,7 @@ export class OnlineQueue implements ObjectChecker {
 
   #put(call: Call): OnlineStatus {
     const element = this.#element(toValueKey(call.invoke.value));
-    if (element.put !== NEVER) return { unfit: 'an element is enqueued twice' };
+    if (element.put !== NEVER) return { unsupported: 'an element is enqueued twice' };
     element.put = call.call;
     if (call.ret !== NEVER) this.#puts.set(call, element);
     return 'fine';

@@ -45,10 +45,10 @@ export class OnlineSet implements ObjectChecker {
       if (call.end?.type === 'ok') this.#reads.add(call);
       return 'fine';
     }
-    if (f !== 'add') return { unfit: 'the set has operations other than add and read' };
+    if (f !== 'add') return { unsupported: 'the set has operations other than add and read' };
     if (!isDefinite(call) && !isIndeterminate(call)) return 'fine';
     if (!this.#novelty.take(value))
-      return { unfit: 'an element may have been added to the set twice' };
+      return { unsupported: 'an element may have been added to the set twice' };
     const element = JSON.stringify(value);
     this.#elements.set(element, { call: call.call, since: NEVER });
     if (call.ret !== NEVER) this.#adds.set(call, element);

@@ -37,7 +37,7 @@ import type { TrackedOp } from './translating-checker.ts';
 type TrackedRegisterOp = TrackedOp<RegisterOp>;
 
 /** The status that is reported when a value is written twice, in which case the zones algorithm does not apply. */
-const WRITTEN_TWICE: OnlineStatus = { unfit: 'a value is written twice' };
+const WRITTEN_TWICE: OnlineStatus = { unsupported: 'a value is written twice' };
 
 /** A value that was written or read and may still be observed. */
 interface ValueNode {
@@ -103,7 +103,7 @@ export class OnlineZones implements ObjectChecker<TrackedRegisterOp> {
    */
   #suspected: { readonly at: number; open: number } | undefined;
 
-  constructor(initial: RegisterOp['a']) {
+  constructor(initial: RegisterOp['operand']) {
     const node = this.#nodeFor(toValueKey(initial));
     node.written = true;
     const block = this.#newBlock(node);
@@ -135,9 +135,9 @@ export class OnlineZones implements ObjectChecker<TrackedRegisterOp> {
     return 'fine';
   }
 
-  #writesAgain({ f, a, b }: RegisterOp): boolean {
+  #writesAgain({ f, operand, newValue }: RegisterOp): boolean {
     if (f === READ) return false;
-    const node = this.#nodeFor(toValueKey(f === CAS ? b : a));
+    const node = this.#nodeFor(toValueKey(f === CAS ? newValue : operand));
     const wasWritten = node.written;
     node.written = true;
     return wasWritten;
@@ -145,7 +145,7 @@ export class OnlineZones implements ObjectChecker<TrackedRegisterOp> {
 
   #called({ op, call, ret }: TrackedRegisterOp): OnlineStatus {
     const isIndeterminate = ret === NEVER;
-    const value = toValueKey(op.a);
+    const value = toValueKey(op.operand);
     switch (op.f) {
       case READ:
         return this.#read(this.#nodeFor(value), call);
@@ -154,16 +154,17 @@ export class OnlineZones implements ObjectChecker<TrackedRegisterOp> {
           ? this.#addIndeterminate(value, undefined, call)
           : this.#write(this.#nodeFor(value), call);
       case CAS:
-        if (isIndeterminate) return this.#addIndeterminate(toValueKey(op.b), value, call);
-        return this.#exchange(this.#nodeFor(value), this.#nodeFor(toValueKey(op.b)), call);
+        if (isIndeterminate) return this.#addIndeterminate(toValueKey(op.newValue), value, call);
+        return this.#exchange(this.#nodeFor(value), this.#nodeFor(toValueKey(op.newValue)), call);
       default:
-        return { unfit: 'a failed cas only reveals which value was not present' };
+        return { unsupported: 'a failed cas only reveals which value was not present' };
     }
   }
 
   #returned({ op, ret }: TrackedRegisterOp): OnlineStatus {
-    const node = this.#nodes.get(toValueKey(op.a)) as ValueNode;
-    const resultNode = op.f === CAS ? (this.#nodes.get(toValueKey(op.b)) as ValueNode) : node;
+    const node = this.#nodes.get(toValueKey(op.operand)) as ValueNode;
+    const resultNode =
+      op.f === CAS ? (this.#nodes.get(toValueKey(op.newValue)) as ValueNode) : node;
     const block = findBlock(resultNode) as Block;
     if (!block.rooted) return 'violated';
     if (block.first === NEVER) this.#begin(block, ret);

@@ -20,9 +20,9 @@ export class RegisterVocabulary implements Vocabulary<RegisterOp> {
     return this.#names.length;
   }
 
-  kind({ f, a, b }: RegisterOp): number | undefined {
-    const from = this.number(toValueKey(a));
-    const to = f === CAS ? this.number(toValueKey(b)) : 0;
+  kind({ f, operand, newValue }: RegisterOp): number | undefined {
+    const from = this.number(toValueKey(operand));
+    const to = f === CAS ? this.number(toValueKey(newValue)) : 0;
     const code = `${f},${from},${to}`;
     const existing = this.#kinds.get(code);
     if (existing !== undefined) return existing;

@@ -69,9 +69,10 @@ export function asRegister(nullIsZero: boolean): Translate<RegisterOp> {
   return (call) => {
     const op = registerOp(call);
     if (op === undefined || isInapplicable(op)) return op;
-    const [a, b] = [normalize(op.a), normalize(op.b)];
-    if (op.f !== CAS || toValueKey(a) !== toValueKey(b)) return { f: op.f, a, b };
+    const [operand, newValue] = [normalize(op.operand), normalize(op.newValue)];
+    if (op.f !== CAS || toValueKey(operand) !== toValueKey(newValue))
+      return { f: op.f, operand, newValue };
     // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
-    return call.ret === NEVER ? undefined : { f: READ, a, b };
+    return call.ret === NEVER ? undefined : { f: READ, operand, newValue };
   };
 }

@@ -46,7 +46,7 @@ type Position = Map<number, number>;
  */
 function forEachSuccession(
   records: LogRecords,
-  { a: list, n: length }: IntList,
+  { items: list, length }: IntList,
   advances: (record: number) => boolean,
   visit: (before: number, after: number) => void,
 ): void {

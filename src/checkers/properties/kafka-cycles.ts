@@ -24,7 +24,7 @@ export function checkDependencies(records: LogRecords, findings: LogFindings): v
   });
   // The order of the ranks respects real time, so a cycle needs a dependency that runs against that order.
   if (!runsBackwards) return;
-  const graph = new OrderGraph(calls, 0, polled.n);
+  const graph = new OrderGraph(calls, 0, polled.length);
   forEachRecord(polled, (poll) => {
     const sender = senderOf(poll);
     if (sender === NONE || sender === records.operationOf(poll)) return;

@@ -83,7 +83,7 @@ export class LogRecords {
     const earlier = this.sendOf(record);
     this.sent.push(record);
     if (earlier !== NONE && !this.isFailed(earlier)) return this.isFailed(record);
-    this.#send.a[this.messageOf(record)] = record;
+    this.#send.items[this.messageOf(record)] = record;
     return true;
   }
 
@@ -93,15 +93,15 @@ export class LogRecords {
   }
 
   /** Counts the records of a list whose operations succeeded. */
-  countOk({ a, n }: IntList): number {
+  countOk({ items, length }: IntList): number {
     let count = 0;
-    for (let i = 0; i < n; i++) if (this.isOk(a[i] as number)) count++;
+    for (let i = 0; i < length; i++) if (this.isOk(items[i] as number)) count++;
     return count;
   }
 
   /** Returns the position of a record's operation in `calls`. */
   operationOf(record: number): number {
-    return this.#operation.a[record] as number;
+    return this.#operation.items[record] as number;
   }
 
   callOf(record: number): Call {
@@ -127,12 +127,12 @@ export class LogRecords {
   }
 
   messageOf(record: number): number {
-    return this.#message.a[record] as number;
+    return this.#message.items[record] as number;
   }
 
   /** Returns `NONE` if the client did not learn the offset. */
   slotOf(record: number): number {
-    return this.#slot.a[record] as number;
+    return this.#slot.items[record] as number;
   }
 
   offsetOf(record: number): number | undefined {
@@ -142,7 +142,7 @@ export class LogRecords {
 
   /** Returns the record that sent the message of a record, or `NONE`. */
   sendOf(record: number): number {
-    return this.#send.a[this.messageOf(record)] as number;
+    return this.#send.items[this.messageOf(record)] as number;
   }
 
   at(record: number): LogRecord {
@@ -156,7 +156,7 @@ export class LogRecords {
 
   #add(operation: number, key: number, message: Value, offset: number | null): number {
     const id = this.messages.add(message, key);
-    if (id === this.#send.n) this.#send.push(NONE);
+    if (id === this.#send.length) this.#send.push(NONE);
     this.#message.push(id);
     this.#slot.push(offset === null ? NONE : this.slots.add(offset, key));
     return this.#operation.push(operation);
@@ -164,6 +164,6 @@ export class LogRecords {
 }
 
 /** Calls `visit` with each record of a list. */
-export function forEachRecord({ a, n }: IntList, visit: (record: number) => void): void {
-  for (let i = 0; i < n; i++) visit(a[i] as number);
+export function forEachRecord({ items, length }: IntList, visit: (record: number) => void): void {
+  for (let i = 0; i < length; i++) visit(items[i] as number);
 }

@@ -58,7 +58,7 @@ export const kafka: Property = {
         ...losses.anomalies.slice(1),
       ],
       figures: {
-        sent: records.sent.n,
+        sent: records.sent.length,
         acknowledged,
         polled,
         ...(losses.count > 0 && { lost: losses.count }),

@@ -155,14 +155,14 @@ const collectVersions = oncePerHistory(({ all }): Versions => {
     if (isSuccessfulIncrement) increments++;
     for (const entry of observationsOf(call)) {
       const version = index.add(entry[1], keys.add(entry[0]));
-      if (version === lastIncrement.n) lastIncrement.push(NONE);
+      if (version === lastIncrement.length) lastIncrement.push(NONE);
       observed.push(version);
       if (!isSuccessfulIncrement || entry[1] === null) continue;
-      const previous = lastIncrement.a[version] as number;
+      const previous = lastIncrement.items[version] as number;
       if (previous !== NONE) lostUpdates.push([all[previous] as Call, call, entry]);
-      lastIncrement.a[version] = operation;
+      lastIncrement.items[version] = operation;
     }
-    ends[operation] = observed.n;
+    ends[operation] = observed.length;
   });
   return { keys, index, observed: observed.view(), ends, increments, lostUpdates, unreadable };
 });

@@ -28,7 +28,7 @@ export class ReadGroups {
   }
 
   get reads(): number {
-    return this.#position.n;
+    return this.#position.length;
   }
 
   /** Adds a key to the current read. */
@@ -37,8 +37,8 @@ export class ReadGroups {
   }
 
   endRead(position: number): void {
-    const { a: entries, n: end } = this.#entries;
-    const start = this.#start.a[this.reads] as number;
+    const { items: entries, length: end } = this.#entries;
+    const start = this.#start.items[this.reads] as number;
     sortRange(entries, start, end);
     let node = NONE;
     let observed = 0;
@@ -57,7 +57,7 @@ export class ReadGroups {
    * the first observed a write that the second did not. Returns the number of pairs that were compared.
    */
   findForks(onFork: (a: number, b: number) => void): number {
-    const [group, position] = [this.#group.view(), this.#position.a];
+    const [group, position] = [this.#group.view(), this.#position.items];
     const sorted = sortByKey(sortByKey(indices(this.reads), this.#observed.view()), group);
     let pairs = 0;
     for (let i = 1; i < sorted.length; i++) {
@@ -71,8 +71,8 @@ export class ReadGroups {
   }
 
   #isAhead(a: number, b: number): boolean {
-    const entries = this.#entries.a;
-    const start = this.#start.a;
+    const entries = this.#entries.items;
+    const start = this.#start.items;
     for (let i = start[a] as number, j = start[b] as number; i < (start[a + 1] as number); i++, j++)
       if ((entries[i] as number) > (entries[j] as number)) return true;
     return false;

@@ -40,8 +40,8 @@ export class WatchChecker {
     const { received, index } = revisions;
     let [complete, isWrong] = [0, false];
     for (let i = from; i < to; i++) {
-      const id = received.revision.a[i] as number;
-      const write = received.write.a[i] as number;
+      const id = received.revision.items[i] as number;
+      const write = received.write.items[i] as number;
       const revision = index.valueAt(id) as number;
       const agrees = revisions.includes(id, write);
       if (this.#receive(id, agrees) && revision >= first && revision <= last) complete++;

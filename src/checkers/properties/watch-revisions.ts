@@ -79,7 +79,7 @@ export class Revisions {
     const { revision, write } = this.received;
     for (const { position, from, to } of this.watches)
       for (let i = from; i < to; i++)
-        this.#addChange(position, revision.a[i] as number, write.a[i] as number);
+        this.#addChange(position, revision.items[i] as number, write.items[i] as number);
   }
 
   /** Counts the keys that were written. */
@@ -91,20 +91,20 @@ export class Revisions {
   }
 
   sourceOf(id: number): Call {
-    return this.#calls[this.#source.a[id] as number] as Call;
+    return this.#calls[this.#source.items[id] as number] as Call;
   }
 
   countChanges(id: number): number {
-    return this.#changes.a[id] as number;
+    return this.#changes.items[id] as number;
   }
 
   wasWritten(write: number): boolean {
-    return this.#isWritten.a[write] === 1;
+    return this.#isWritten.items[write] === 1;
   }
 
   /** Returns whether the source of a revision reports the write. */
   includes(id: number, write: number): boolean {
-    return this.#firstWrite.a[id] === write || this.#otherWrites.find(write, id) !== NONE;
+    return this.#firstWrite.items[id] === write || this.#otherWrites.find(write, id) !== NONE;
   }
 
   /** Returns the known revisions from `first` to `last`, inclusive, in ascending order. */
@@ -120,7 +120,7 @@ export class Revisions {
     const revision = revisionOf(call);
     for (const pair of writesOf(call)) {
       const write = this.#addWrite(pair[0], pair[1]);
-      this.#isWritten.a[write] = 1;
+      this.#isWritten.items[write] = 1;
       if (revision !== undefined) this.#addChange(position, this.#addRevision(revision), write);
     }
   }
@@ -131,7 +131,7 @@ export class Revisions {
       return;
     }
     const { revision, write } = this.received;
-    const from = write.n;
+    const from = write.length;
     for (const event of eventsOf(call)) {
       if (!isChange(event)) continue;
       revision.push(this.#addRevision(event[0]));
@@ -145,19 +145,19 @@ export class Revisions {
       last,
       outOfOrder: firstOutOfOrder(call),
       from,
-      to: write.n,
+      to: write.length,
     });
   }
 
   #addWrite(key: Value, value: Value): number {
     const id = this.#writes.add(value, this.#keys.add(key));
-    if (id === this.#isWritten.n) this.#isWritten.push(0);
+    if (id === this.#isWritten.length) this.#isWritten.push(0);
     return id;
   }
 
   #addRevision(revision: number): number {
     const id = this.index.add(revision);
-    if (id < this.#source.n) return id;
+    if (id < this.#source.length) return id;
     this.areIntegers &&= Number.isInteger(revision);
     this.#changes.push(0);
     this.#firstWrite.push(NONE);
@@ -165,13 +165,13 @@ export class Revisions {
   }
 
   #addChange(position: number, id: number, write: number): void {
-    if (this.#source.a[id] === NONE) {
-      this.#source.a[id] = position;
-      this.#changes.a[id] = 1;
-      this.#firstWrite.a[id] = write;
-    } else if (this.#source.a[id] === position && !this.includes(id, write)) {
+    if (this.#source.items[id] === NONE) {
+      this.#source.items[id] = position;
+      this.#changes.items[id] = 1;
+      this.#firstWrite.items[id] = write;
+    } else if (this.#source.items[id] === position && !this.includes(id, write)) {
       // A change that the source repeats counts once, because a watch must receive it only once.
-      (this.#changes.a[id] as number)++;
+      (this.#changes.items[id] as number)++;
       this.#otherWrites.add(write, id);
     }
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toForm } from '../../checkers/signature.ts';
+import { maskNumbers } from '../../checkers/signature.ts';
 import { withoutShared, type CountedRun, classifyRun, type FinishedRun } from './classify-run.ts';
 
 const PLAN = { workload: { name: 'register' }, nodes: ['n1'], ops: 200, faults: [] };
@@ -75,7 +75,7 @@ test('a form does not depend on numbers, addresses or times', () => {
     '2026-01-01T10:00:00Z panic: index 7\tat 0xc0ffee',
     '2027-02-03T11:12:13Z panic: index 1234 at 0x1a',
   ];
-  expect(forms.map(toForm)).toEqual(['N panic: index N at N', 'N panic: index N at N']);
+  expect(forms.map(maskNumbers)).toEqual(['N panic: index N at N', 'N panic: index N at N']);
 });
 
 test('a round counts its faults and each of its failures once', () => {

@@ -31,7 +31,7 @@ import { JobLimit, WINDOW_MS } from './job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../plan/plan-request.ts';
 import { HuntDiagnosis } from './hunt-diagnosis.ts';
 import { listKnobs } from './knobs.ts';
-import { type RoundOutcome, type RunTask, toWastedRound } from './hunt-task.ts';
+import { type RoundOutcome, type RunTask, createWastedRound } from './hunt-task.ts';
 import type { DrawFailure } from '../shrink/shrink-trial.ts';
 import type { WorkerPool } from './worker-pool.ts';
 
@@ -288,7 +288,7 @@ export class HuntLoop {
     const startMs = this.elapsedMs;
     const outcome = await this.#track(
       { kind: 'run', text },
-      pool.perform(task, stop).catch(toWastedRound),
+      pool.perform(task, stop).catch(createWastedRound),
     );
     if (outcome === null) return null;
     this.#finishedRounds++;

@@ -1,6 +1,6 @@
 /** The tasks that a hunt hands to its worker processes, and their outcomes. */
 import { redact } from '../../base/secrets.ts';
-import { toForm } from '../../checkers/signature.ts';
+import { maskNumbers } from '../../checkers/signature.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
@@ -36,14 +36,14 @@ export interface RunTask {
   readonly fresh: boolean;
   /** The time after which adaptive faults end. */
   readonly limitMs: number;
-  /** The settings in the requests that the hunt drew. */
+  /** The knob values that the hunt chose for this round, as server arguments or protocol options. */
   readonly knobs: readonly string[];
   /** The signatures of `--known`. */
   readonly known: readonly string[];
   readonly settings: Pick<FuzzRunOptions, 'check' | 'logPatterns'>;
   /** The hunt's directory, in which the run is recorded. */
   readonly dir: string;
-  /** The keys of the groups that have enough examples. A run that belongs to no other is discarded. */
+  /** The keys of the groups that have enough examples. A failed run is kept on disk only if one of its failures is in another group. */
   readonly saturated: readonly string[];
 }
 
@@ -62,21 +62,21 @@ export interface RoundOutcome {
   readonly overloaded: boolean;
   /** Whether the worker has kept the cluster. */
   readonly warm: boolean;
-  /** The longest time that the system took to serve again during a fault, or 0 if it never had to. */
+  /** The longest outage that the system ended by itself while a fault was still active. It is 0 if there was none. */
   readonly reactionMs?: number;
   /** Whether each power loss of the round took effect. */
   readonly powerLosses?: readonly boolean[];
 }
 
 /** Returns the outcome of a run that ended with an error instead of a verdict. */
-export function toWasted({ message }: Pick<Error, 'message'>): RunOutcome {
+export function createWastedOutcome({ message }: Pick<Error, 'message'>): RunOutcome {
   const why = redact(message);
-  const cause = toForm(why.split('\n', 1)[0] ?? '');
+  const cause = maskNumbers(why.split('\n', 1)[0] ?? '');
   return { run: { class: 'wasted', cause, why } };
 }
 
-export function toWastedRound(error: Pick<Error, 'message'>): RoundOutcome {
-  return { runs: [toWasted(error)], overloaded: true, warm: false };
+export function createWastedRound(error: Pick<Error, 'message'>): RoundOutcome {
+  return { runs: [createWastedOutcome(error)], overloaded: true, warm: false };
 }
 
 export interface ShrinkTask {

@@ -28,8 +28,8 @@ import {
   type RoundOutcome,
   type RunOutcome,
   type RunTask,
-  toWasted,
-  toWastedRound,
+  createWastedOutcome,
+  createWastedRound,
 } from './hunt-task.ts';
 
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
@@ -82,7 +82,7 @@ export async function performRound(
       : { runs: [{ run }], overloaded: false, warm: false };
   } catch (error) {
     stop.throwIfAborted();
-    return toWastedRound(
+    return createWastedRound(
       timeout?.aborted === true ? { message: 'the run took too long' } : (error as Error),
     );
   }
@@ -126,7 +126,7 @@ async function record(
     let injected: readonly FaultResult[] = [];
     for (const [i, result] of finished.entries()) {
       if (result instanceof Error) {
-        outcomes.push(toWasted(result));
+        outcomes.push(createWastedOutcome(result));
         continue;
       }
       const { faults, left, recorder } = result.results;

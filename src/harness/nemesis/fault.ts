@@ -25,7 +25,10 @@ export interface Fault extends FaultFields {
    * slowly, the later ones are delayed too and keep their gaps.
    */
   readonly sequence?: number;
-  /** If set, the gap before the fault begins only when an operation has succeeded again, or after this long. */
+  /**
+   * If set, the system may recover from the previous fault for up to this long. The planned gap between the two faults
+   * starts when an operation succeeds again, or when this time has passed.
+   */
   readonly recoveryNs?: number;
   /**
    * If set, the fault becomes due this long after the previous one in its sequence was injected, and heals that one when
@@ -50,7 +53,7 @@ export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string
 export interface MessageTrigger {
   /** The type of the message, such as `VOTE`. */
   readonly type: string;
-  /** The end of the message that takes the place of the fault's first node. */
+  /** Whether the message's sender or its receiver becomes the fault's first node, in place of the planned one. */
   readonly target: 'sender' | 'receiver';
   /** The time from the delivery until the fault is injected. The default is 0. */
   readonly delayNs?: number;

@@ -5,7 +5,7 @@
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
 import { capitalize } from '../../base/format.ts';
-import { toForm } from '../../checkers/signature.ts';
+import { maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Span } from '../plan/sim-conditions.ts';
@@ -152,7 +152,7 @@ function crashAnomaly(
     panic === undefined ? last && ` The last line of its log: ${last}` : ` ${panicText(panic)}`;
   return {
     type: 'crash',
-    form: panic === undefined ? `exited ${exitStatus}` : toForm(panic.excerpt[0] ?? ''),
+    form: panic === undefined ? `exited ${exitStatus}` : maskNumbers(panic.excerpt[0] ?? ''),
     why: `${node} exited unexpectedly ${exitStatus}, ${(timeNs / 1e9).toFixed(1)} s into the run.${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
@@ -163,7 +163,7 @@ function panicAnomaly(panic: Panic): Anomaly {
   const { node, line, excerpt } = panic;
   return {
     type: 'panic',
-    form: toForm(excerpt[0] ?? ''),
+    form: maskNumbers(excerpt[0] ?? ''),
     why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
     operations: [],
     detail: { node, line, log: excerpt },
@@ -187,7 +187,7 @@ function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation)
   const consequence = means === undefined ? '' : `${capitalize(means)}. `;
   return {
     type: kind === 'invariant' ? 'invariant' : 'crash',
-    form: kind === 'invariant' ? name : toForm(text),
+    form: kind === 'invariant' ? name : maskNumbers(text),
     why:
       kind === 'invariant'
         ? `${consequence}The invariant ${name} does not hold, ${timeText}: ${text}.`

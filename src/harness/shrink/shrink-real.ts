@@ -2,7 +2,7 @@
  * Runs the candidates of the shrinker on real clusters, where a failing plan does not fail every time.
  */
 import { rm } from 'node:fs/promises';
-import { mapConcurrently } from '../../base/in-order.ts';
+import { mapConcurrently } from '../../base/map-concurrently.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { RunDirectory } from '../../history/store.ts';

@@ -101,7 +101,7 @@ export abstract class EventReader {
     this.bytes = bytes;
     this.#templates.setBuffer(bytes);
     this.at = 0;
-    const consumed = this.events(last);
+    const consumed = this.scanEvents(last);
     if (consumed < 0) return -1;
     if (last && this.#clampedTimes > 0)
       this.builder.notes.push(clampedTimesNote(this.#clampedTimes));
@@ -110,7 +110,8 @@ export abstract class EventReader {
     return consumed;
   }
 
-  protected abstract events(last: boolean): number;
+  /** Reads the events in the current block. Returns the number of bytes consumed, or −1 if the file needs the general reader. */
+  protected abstract scanEvents(last: boolean): number;
 
   /** Parses one event with the format's full parser, or returns undefined if the text is not an event. */
   protected abstract parse(text: string): Record<string, unknown> | undefined;

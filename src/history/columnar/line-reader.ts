@@ -4,7 +4,7 @@ import { EventReader } from './event-reader.ts';
 
 export abstract class LineReader extends EventReader {
   /** Consumes all complete lines. In the last block, it also consumes a final line that has no line break. */
-  protected override events(last: boolean): number {
+  protected override scanEvents(last: boolean): number {
     const { bytes, builder } = this;
     const length = last ? bytes.length : bytes.lastIndexOf(NEWLINE) + 1;
     builder.line ||= 1;

@@ -16,7 +16,7 @@ export class LongestLists {
 
   /** The number of keys that have been added. */
   get keys(): number {
-    return this.#start.n;
+    return this.#start.length;
   }
 
   /** Adds an empty list for the next key ID. */
@@ -32,9 +32,9 @@ export class LongestLists {
    * divergent lists.
    */
   read(key: number, ids: Int32Array, from: number, n: number): number {
-    const length = this.#length.a[key] as number;
-    const start = this.#start.a[key] as number;
-    const items = this.#items.a;
+    const length = this.#length.items[key] as number;
+    const start = this.#start.items[key] as number;
+    const items = this.#items.items;
     const commonLength = n < length ? n : length;
     for (let i = 0; i < commonLength; i++)
       if (items[start + i] !== ids[from + i]) {
@@ -49,12 +49,12 @@ export class LongestLists {
   columns(keys: number): Pick<Txns, 'listStart' | 'listItems' | 'divergent'> {
     const listStart = new Int32Array(keys + 1);
     for (let k = 0; k < keys; k++)
-      listStart[k + 1] = (listStart[k] as number) + (this.#length.a[k] as number);
+      listStart[k + 1] = (listStart[k] as number) + (this.#length.items[k] as number);
     const listItems = new Int32Array(listStart[keys] as number);
     for (let k = 0, to = 0; k < keys; k++) {
-      const from = this.#start.a[k] as number;
-      const end = from + (this.#length.a[k] as number);
-      for (let at = from; at < end; at++) listItems[to++] = this.#items.a[at] as number;
+      const from = this.#start.items[k] as number;
+      const end = from + (this.#length.items[k] as number);
+      for (let at = from; at < end; at++) listItems[to++] = this.#items.items[at] as number;
     }
     return { listStart, listItems, divergent: this.#divergent };
   }
@@ -67,13 +67,13 @@ export class LongestLists {
     const longest = new Map<number, Int32Array>();
     for (const [i, list] of this.#divergent.entries()) {
       const k = this.#divergentKey[i] as number;
-      const bestLength = longest.get(k)?.length ?? (this.#length.a[k] as number);
+      const bestLength = longest.get(k)?.length ?? (this.#length.items[k] as number);
       if (list.length > bestLength) longest.set(k, list);
     }
     if (longest.size === 0) return;
     const previousLists = new Map([...longest.keys()].map((k) => [k, this.#view(k).slice()]));
     for (const [k, list] of longest) {
-      this.#length.a[k] = 0;
+      this.#length.items[k] = 0;
       this.#extend(k, list, 0, list.length);
     }
     for (let m = 0; m < v.length; m++) {
@@ -90,26 +90,26 @@ export class LongestLists {
   }
 
   #view(key: number): Int32Array {
-    const start = this.#start.a[key] as number;
-    return this.#items.a.subarray(start, start + (this.#length.a[key] as number));
+    const start = this.#start.items[key] as number;
+    return this.#items.items.subarray(start, start + (this.#length.items[key] as number));
   }
 
   #extend(key: number, ids: Int32Array, from: number, n: number): void {
-    const length = this.#length.a[key] as number;
-    if (n > (this.#capacity.a[key] as number)) this.#move(key, Math.max(8, 2 * n));
-    const { a } = this.#items;
-    const start = this.#start.a[key] as number;
-    for (let i = length; i < n; i++) a[start + i] = ids[from + i] as number;
-    this.#length.a[key] = n;
+    const length = this.#length.items[key] as number;
+    if (n > (this.#capacity.items[key] as number)) this.#move(key, Math.max(8, 2 * n));
+    const { items } = this.#items;
+    const start = this.#start.items[key] as number;
+    for (let i = length; i < n; i++) items[start + i] = ids[from + i] as number;
+    this.#length.items[key] = n;
   }
 
   #move(key: number, capacity: number): void {
-    const from = this.#start.a[key] as number;
-    const length = this.#length.a[key] as number;
+    const from = this.#start.items[key] as number;
+    const length = this.#length.items[key] as number;
     const to = this.#items.grow(capacity);
-    this.#items.a.copyWithin(to, from, from + length);
-    this.#start.a[key] = to;
-    this.#capacity.a[key] = capacity;
+    this.#items.items.copyWithin(to, from, from + length);
+    this.#start.items[key] = to;
+    this.#capacity.items[key] = capacity;
   }
 }
 

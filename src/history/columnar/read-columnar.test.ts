@@ -104,14 +104,14 @@ function registers(r: Random): History {
 }
 
 /** Decodes the columns of a key into plain values. */
-function plain({ n, f, a, b, values, ...ranks }: Columns): unknown {
+function plain({ n, f, operand, newValue, values, ...ranks }: Columns): unknown {
   // Only the general reader's columns have already been compacted.
   const [call, ret] = [ranks.call.slice(), ranks.ret.slice()];
   compactRanks(call, ret);
   const rows = Array.from({ length: n }, (_, i) => [
     f[i],
-    values[a[i] as number],
-    f[i] === 2 ? values[b[i] as number] : null,
+    values[operand[i] as number],
+    f[i] === 2 ? values[newValue[i] as number] : null,
     call[i],
     ret[i],
   ]);

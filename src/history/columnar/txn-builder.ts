@@ -61,20 +61,20 @@ export class TxnBuilder {
       this.#end,
     ];
     for (const list of [...perTxnColumns, this.#barrierOf, this.#of, this.#f, this.#key, this.#v])
-      list.reserve(Math.min(MAX_RESERVE, Math.ceil((1.05 * list.n) / fractionRead)));
+      list.reserve(Math.min(MAX_RESERVE, Math.ceil((1.05 * list.length) / fractionRead)));
   }
 
   /** Adds a transaction with its requested micro-operations, if known, and returns its index. */
   invoke(process: number | string, event: number, requested: Micros | undefined): number {
     const t = this.#n++;
-    if (this.#recentlyCommitted.n > 0) this.#closeBarrier(t);
+    if (this.#recentlyCommitted.length > 0) this.#closeBarrier(t);
     this.#lane.push(getOrCreate(this.#processes, process, () => this.#processes.size));
     this.#type.push(INFO);
     this.#invoked.push(event);
     this.#completed.push(-1);
-    this.#first.push(this.#f.n);
+    this.#first.push(this.#f.length);
     if (requested !== undefined) this.#add(t, requested);
-    this.#end.push(requested === undefined ? UNSPECIFIED : this.#f.n);
+    this.#end.push(requested === undefined ? UNSPECIFIED : this.#f.length);
     this.#barrierOf.push(-1);
     return t;
   }
@@ -94,21 +94,21 @@ export class TxnBuilder {
    * false if the completion's micro-operations, `reported`, differ from those of the invocation.
    */
   complete(t: number, type: number, event: number, reported?: Micros): boolean {
-    if (this.#end.a[t] === UNSPECIFIED) {
-      this.#first.a[t] = this.#f.n;
+    if (this.#end.items[t] === UNSPECIFIED) {
+      this.#first.items[t] = this.#f.length;
       if (type === OK && reported !== undefined) this.#add(t, reported);
-      this.#end.a[t] = this.#f.n;
+      this.#end.items[t] = this.#f.length;
     }
-    this.#type.a[t] = type;
-    this.#completed.a[t] = event;
+    this.#type.items[t] = type;
+    this.#completed.items[t] = event;
     if (type === OK) this.#recentlyCommitted.push(t);
     return reported === undefined || this.#applyResults(t, reported, type === OK);
   }
 
   #applyResults(t: number, { n, f, key, v, items, length }: Micros, isKnown: boolean): boolean {
-    const first = this.#first.a[t] as number;
-    if ((this.#end.a[t] as number) - first !== n) return false;
-    const [fs, keys, vs] = [this.#f.a, this.#key.a, this.#v.a];
+    const first = this.#first.items[t] as number;
+    if ((this.#end.items[t] as number) - first !== n) return false;
+    const [fs, keys, vs] = [this.#f.items, this.#key.items, this.#v.items];
     for (let i = 0, m = first; i < n; i++, m++) {
       if (fs[m] !== f[i] || keys[m] !== key[i]) return false;
       const value = v[i] as number;
@@ -167,8 +167,8 @@ export class TxnBuilder {
 
   #closeBarrier(t: number): void {
     const barrier = this.#barrierFirst.push(t);
-    for (let i = 0; i < this.#recentlyCommitted.n; i++)
-      this.#barrierOf.a[this.#recentlyCommitted.a[i] as number] = barrier;
-    this.#recentlyCommitted.n = 0;
+    for (let i = 0; i < this.#recentlyCommitted.length; i++)
+      this.#barrierOf.items[this.#recentlyCommitted.items[i] as number] = barrier;
+    this.#recentlyCommitted.length = 0;
   }
 }

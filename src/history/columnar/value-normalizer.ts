@@ -38,9 +38,9 @@ export class ValueNormalizer {
     if (id >= NIL || id === NONE) return id;
     const normalizedIds = this.#normalizedIds;
     // The IDs of interned values count downward from `NIL` − 1.
-    while (normalizedIds.n < NIL - id)
-      normalizedIds.push(this.#normalize(NIL - 1 - normalizedIds.n));
-    return normalizedIds.a[NIL - 1 - id] as number;
+    while (normalizedIds.length < NIL - id)
+      normalizedIds.push(this.#normalize(NIL - 1 - normalizedIds.length));
+    return normalizedIds.items[NIL - 1 - id] as number;
   }
 
   #normalize(id: number): number {

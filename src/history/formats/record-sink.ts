@@ -1,4 +1,8 @@
-import type { ChooseTies } from '../import/rows/tied-times.ts';
+/** How to order an operation that starts at the time at which another ends. */
+export type Ties = 'overlap' | 'sequential';
+
+/** Returns the order of ties, given the orders that are plausible for the file. */
+export type ChooseTies = (plausible: readonly Ties[]) => Ties;
 
 /** Receives the event records, notes and errors that the parser of a history format produces. */
 export interface RecordSink {

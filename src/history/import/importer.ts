@@ -15,7 +15,7 @@ import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.
 import { detectFileFormat, type Format } from './readers/sniff.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
 import type { ColumnMap } from './rows/fields.ts';
-import type { ChooseTies } from './rows/tied-times.ts';
+import type { ChooseTies } from '../formats/record-sink.ts';
 import { readEtcdReport } from './tools/etcd-report.ts';
 
 export { createColumnarImport } from './columnar/columnar-import.ts';

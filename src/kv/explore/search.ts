@@ -77,8 +77,13 @@ export class Search {
 
   /** The size of the state tables, in bytes. */
   get bytes(): number {
-    const { a } = this.#parents;
-    return this.#states.bytes + a.byteLength + (this.#depths?.a.byteLength ?? 0) + this.space.bytes;
+    const { items } = this.#parents;
+    return (
+      this.#states.bytes +
+      items.byteLength +
+      (this.#depths?.items.byteLength ?? 0) +
+      this.space.bytes
+    );
   }
 
   /** Expands up to `expansions` states. Returns true if the search has ended, in which case `end` holds the reason. */
@@ -109,7 +114,7 @@ export class Search {
   /** Returns the states on the path from the initial state to the given state. */
   path(state: number): Uint32Array[] {
     const pathStates: Uint32Array[] = [];
-    for (let at = state; at >= 0; at = this.#parents.a[at] as number) {
+    for (let at = state; at >= 0; at = this.#parents.items[at] as number) {
       pathStates.push(this.state(at));
     }
     return pathStates.reverse();
@@ -129,12 +134,12 @@ export class Search {
   }
 
   #stepDepthFirst(): void {
-    if (this.#stack.n === 0) {
+    if (this.#stack.length === 0) {
       this.end ??= this.#hitDepth ? { type: 'limit', limit: 'depth' } : { type: 'complete' };
       return;
     }
-    const from = this.#stack.a[--this.#stack.n] as number;
-    const depth = this.#depths!.a[from] as number;
+    const from = this.#stack.items[--this.#stack.length] as number;
+    const depth = this.#depths!.items[from] as number;
     this.depth = Math.max(this.depth, depth);
     const previousCount = this.#states.count;
     this.#expand(from, depth);

@@ -22,7 +22,7 @@ function openSystem(seed: number, invariants: number): SimSystem {
     bugs: [],
     timeScale: 1,
     clientTimeoutMs: CLIENT_TIMEOUT_MS,
-    wire: { elementBytes: 0, valueBytes: 0 },
+    encoding: { elementBytes: 0, valueBytes: 0 },
     invariants,
     record: false,
     stepsPerSlice: 1,

@@ -54,7 +54,7 @@ export interface SimOptions {
   readonly timeScale: number;
   readonly clientTimeoutMs: number;
   /** The value encoding. Keys use the simulator's own prefix. */
-  readonly wire: Omit<ValueEncoding, 'keyPrefix'>;
+  readonly encoding: Omit<ValueEncoding, 'keyPrefix'>;
   /** The number of steps between invariant checks, or 0 to disable them. */
   readonly invariants: number;
   /** Whether to record the simulation's steps, so that they can be replayed and shrunk. */
@@ -121,7 +121,7 @@ export class SimSystem implements System {
   readonly #faults: FaultEngine;
   readonly #livelock: LivelockDetector;
   readonly #random: Random;
-  readonly #wire: ValueEncoding;
+  readonly #encoding: ValueEncoding;
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   readonly #sessions = new Set<SimulatedSession>();
   readonly #responseHandlers = new Map<number, (outcome: Outcome) => void>();
@@ -143,17 +143,21 @@ export class SimSystem implements System {
       this.settled = (ms, done): void => this.#awaitResponses(ms, done);
     const rootRandom = random(options.seed).split('simulation');
     this.#random = rootRandom.split('clients');
-    this.#wire = { ...options.wire, keyPrefix: 'k' };
+    this.#encoding = { ...options.encoding, keyPrefix: 'k' };
     const { invariants: checkEvery, record } = options;
     const trace =
       options.trace &&
       new WorldTrace(options.protocol, (): number => this.#sinceUs(), options.trace);
-    this.world = new World(options.protocol, buildWorldConfig(options, rootRandom, this.#wire), {
-      checkEvery,
-      record,
-      history: false,
-      ...(trace && { observer: trace }),
-    });
+    this.world = new World(
+      options.protocol,
+      buildWorldConfig(options, rootRandom, this.#encoding),
+      {
+        checkEvery,
+        record,
+        history: false,
+        ...(trace && { observer: trace }),
+      },
+    );
     const { world } = this;
     this.#livelock = new LivelockDetector(world, options.timeScale);
     const sizeWriter = new Writer(1024);
@@ -319,8 +323,8 @@ export class SimSystem implements System {
       if (!this.#nodes.isResponsive(node)) return done({ error: `${node} is not responding` });
       const { protocol } = this.#options;
       const state = this.world.hosts[toNodeId(node)]?.state;
-      const { value, ts, state: name } = protocol.peek(state, encodeKey(key, this.#wire));
-      done({ value: decodeValue(value, this.#wire), ts, state: name });
+      const { value, ts, state: name } = protocol.peek(state, encodeKey(key, this.#encoding));
+      done({ value: decodeValue(value, this.#encoding), ts, state: name });
     });
   }
 
@@ -451,7 +455,7 @@ const FRAME_BYTES = 5;
 function buildWorldConfig(
   options: SimOptions,
   rootRandom: Random,
-  wire: ValueEncoding,
+  encoding: ValueEncoding,
 ): WorldConfig {
   return {
     nodes: options.nodes.length,
@@ -461,7 +465,7 @@ function buildWorldConfig(
     bugs: options.bugs,
     seed: rootRandom.split('machines').below(1_000_000),
     keys: [],
-    wire,
+    wire: encoding,
     clocks: options.conditions.clocks,
     wallMs: WALL_MS,
   };

@@ -10,7 +10,10 @@ export type KeyKind = 'register' | 'counter' | 'list';
 export interface WorldConfig {
   /** The number of nodes, with ids 0 … nodes − 1. */
   readonly nodes: number;
-  /** The number of initial members, starting at id 0 (`Config.acceptors`). The default is all nodes. */
+  /**
+   * The number of nodes, starting at id 0, that vote on membership changes (`Config.acceptors`). They form the first view,
+   * and the other nodes join later. The default is all nodes.
+   */
   readonly acceptors?: number;
   readonly timing: Timing;
   readonly options: Readonly<Record<string, boolean | number>>;

@@ -47,7 +47,7 @@ export function simulatedSystem(
     bugs: plan.bugs,
     timeScale: plan.timing.scale,
     clientTimeoutMs: plan.clients.timeoutMs,
-    wire: encodingForPlan(plan, workload),
+    encoding: encodingForPlan(plan, workload),
     invariants,
     record,
     trace,

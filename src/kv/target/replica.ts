@@ -68,7 +68,7 @@ export function replicaTarget(
   options: ReplicaTargetOptions,
   identity: ReplicaIdentity = newIdentity(),
 ): Target {
-  const wire = options.wire ?? DEFAULT_ENCODING;
+  const encoding = options.wire ?? DEFAULT_ENCODING;
   const protocol = loadProtocol(options.protocol);
   const target: Target = {
     name: options.protocol,
@@ -79,7 +79,7 @@ export function replicaTarget(
       const { state } = await fetchStatus(node, signal);
       if (state !== 'serving') throw new Error(`its state is "${state}"`);
     },
-    connect: (node, signal) => connect(node, wire, signal),
+    connect: (node, signal) => connect(node, encoding, signal),
     status: fetchStatus,
     ...(protocol?.hasLeader === true && { leader: findLeader }),
     ...(protocol?.members !== undefined && { members: MEMBERS }),
@@ -88,7 +88,7 @@ export function replicaTarget(
     faults: FAULTS,
     // The divergence check is available only for protocols whose replicas must converge.
     ...(protocol?.converges === true && {
-      peek: (node, key, signal) => peek(node, key, wire, signal),
+      peek: (node, key, signal) => peek(node, key, encoding, signal),
     }),
   };
   return withSpec(target, { kind: 'replica', options: { ...options } }, { ...identity });
@@ -136,15 +136,19 @@ function replicaProgram(
   return { command: process.execPath, args, stdin, ...(trace && { appendsTo: trace }) };
 }
 
-async function connect(node: NodeInfo, wire: ValueEncoding, signal: AbortSignal): Promise<Client> {
+async function connect(
+  node: NodeInfo,
+  encoding: ValueEncoding,
+  signal: AbortSignal,
+): Promise<Client> {
   const resp = await connectTo(node, signal);
   return {
     closed: resp.closed,
     close: async () => resp.close(),
     async invoke(op) {
-      const command = commandFor(op, wire);
+      const command = commandFor(op, encoding);
       const reply = await resp.request(toRespArgs(command));
-      return toOutcome(op, parseResult(command, reply), wire);
+      return toOutcome(op, parseResult(command, reply), encoding);
     },
   };
 }
@@ -153,9 +157,9 @@ async function connect(node: NodeInfo, wire: ValueEncoding, signal: AbortSignal)
  * Converts an operation to a replica command. An operation that cannot be encoded is never sent, so it fails with a
  * `Definite` error.
  */
-function commandFor(op: Op, wire: ValueEncoding): ReturnType<typeof toCommand> {
+function commandFor(op: Op, encoding: ValueEncoding): ReturnType<typeof toCommand> {
   try {
-    return toCommand(op, wire);
+    return toCommand(op, encoding);
   } catch (error) {
     throw new Definite((error as Error).message);
   }
@@ -164,10 +168,14 @@ function commandFor(op: Op, wire: ValueEncoding): ReturnType<typeof toCommand> {
 async function peek(
   node: NodeInfo,
   key: number,
-  wire: ValueEncoding,
+  encoding: ValueEncoding,
   signal: AbortSignal,
 ): Promise<Peek> {
-  const response = (await queryJson(node, ['HERMES', 'PEEK', encodeKey(key, wire)], signal)) as {
+  const response = (await queryJson(
+    node,
+    ['HERMES', 'PEEK', encodeKey(key, encoding)],
+    signal,
+  )) as {
     value: { utf8?: string; b64?: string } | null;
     ts: unknown;
     state: string;
@@ -180,5 +188,5 @@ async function peek(
         ? Buffer.from(value.utf8 ?? '', 'utf8')
         : Buffer.from(value.b64, 'base64');
   const tsText = ts === null || typeof ts === 'string' ? ts : JSON.stringify(ts);
-  return { value: decodeValue(bytes, wire), ts: tsText, state };
+  return { value: decodeValue(bytes, encoding), ts: tsText, state };
 }

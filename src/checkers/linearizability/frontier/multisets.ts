@@ -51,12 +51,12 @@ export class Multisets {
   }
 
   get bytes(): number {
-    return this.#pages.a.byteLength + this.#counts.a.byteLength + 80 * this.stored;
+    return this.#pages.items.byteLength + this.#counts.items.byteLength + 80 * this.stored;
   }
 
   count(id: number, kind: number): number {
-    const page = this.#pages.a[id * this.#width + (kind >> PAGE_BITS)] as number;
-    return this.#counts.a[page + (kind & (PAGE_SIZE - 1))] as number;
+    const page = this.#pages.items[id * this.#width + (kind >> PAGE_BITS)] as number;
+    return this.#counts.items[page + (kind & (PAGE_SIZE - 1))] as number;
   }
 
   size(id: number): number {
@@ -84,10 +84,10 @@ export class Multisets {
   }
 
   #isSubset(x: number, y: number): boolean {
-    const counts = this.#counts.a;
+    const counts = this.#counts.items;
     for (let page = 0; page < this.#width; page++) {
-      const a = this.#pages.a[x * this.#width + page] as number;
-      const b = this.#pages.a[y * this.#width + page] as number;
+      const a = this.#pages.items[x * this.#width + page] as number;
+      const b = this.#pages.items[y * this.#width + page] as number;
       for (let i = 0; a !== b && i < this.#pageSize; i++)
         if ((counts[a + i] as number) > (counts[b + i] as number)) return false;
     }
@@ -97,7 +97,12 @@ export class Multisets {
   /** Discards every multiset except `ids`, and returns a map from their old IDs to their new ones. */
   keep(ids: Iterable<number>): ReadonlyMap<number, number> {
     const newIds = new Map<number, number>([[0, 0]]);
-    const [pages, counts, size, hash] = [this.#pages.a, this.#counts.a, this.#size, this.#hash];
+    const [pages, counts, size, hash] = [
+      this.#pages.items,
+      this.#counts.items,
+      this.#size,
+      this.#hash,
+    ];
     const kept = [...new Set(ids)].filter((id) => id !== 0).toSorted((a, b) => a - b);
     const newOffsets = new Map<number, number>();
     this.#pages = new IntList();
@@ -134,10 +139,10 @@ export class Multisets {
   #store(id: number, kind: number, hash: number): number {
     const newId = this.#size.length;
     const start = this.#pages.grow(this.#width);
-    const pages = this.#pages.a.copyWithin(start, id * this.#width, (id + 1) * this.#width);
+    const pages = this.#pages.items.copyWithin(start, id * this.#width, (id + 1) * this.#width);
     const at = start + (kind >> PAGE_BITS);
-    const page = (pages[at] = this.#copyPage(this.#counts.a, pages[at] as number));
-    (this.#counts.a[page + (kind & (PAGE_SIZE - 1))] as number)++;
+    const page = (pages[at] = this.#copyPage(this.#counts.items, pages[at] as number));
+    (this.#counts.items[page + (kind & (PAGE_SIZE - 1))] as number)++;
     this.#register(this.size(id) + 1, hash);
     return newId;
   }
@@ -146,7 +151,7 @@ export class Multisets {
   #copyPage(source: Int32Array, offset: number): number {
     const copy = this.#counts.grow(this.#pageSize);
     for (let i = 0; i < this.#pageSize; i++)
-      this.#counts.a[copy + i] = source[offset + i] as number;
+      this.#counts.items[copy + i] = source[offset + i] as number;
     return copy;
   }
 

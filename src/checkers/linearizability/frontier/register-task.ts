@@ -4,7 +4,7 @@
  * it reaches a fixed point.
  */
 import { NEVER } from '../../calls.ts';
-import { CAS, type Columns, NOT, READ, WRITE, withColumns } from '../../columns.ts';
+import { CAS, type Columns, FAILED_CAS, READ, WRITE, withColumns } from '../../columns.ts';
 import { RegisterTransitions } from './register-transitions.ts';
 import { type Task, hasIndeterminate } from './task.ts';
 
@@ -47,19 +47,27 @@ class KindNumbers {
   }
 }
 
-function numberKinds({ n, f, a, b, call, ret, size }: Columns): Pick<Task, 'kind' | 'moves'> {
+function numberKinds({
+  n,
+  f,
+  operand,
+  newValue,
+  call,
+  ret,
+  size,
+}: Columns): Pick<Task, 'kind' | 'moves'> {
   const kindNumbers = new KindNumbers(size);
   const kind = new Int32Array(n);
   const firstOfKind: number[] = [];
   const lastUse = new Int32Array(size + 1).fill(-1);
   let hasNegation = false;
   for (let i = 0; i < n; i++) {
-    const valueId = a[i] as number;
+    const valueId = operand[i] as number;
     const op = f[i] as number;
-    const kindId = kindNumbers.of(op, valueId, op === CAS ? (b[i] as number) : 0);
+    const kindId = kindNumbers.of(op, valueId, op === CAS ? (newValue[i] as number) : 0);
     if (kindId === firstOfKind.length) firstOfKind.push(i);
     kind[i] = kindId;
-    if (op === NOT) hasNegation = true;
+    if (op === FAILED_CAS) hasNegation = true;
     if (op === WRITE) continue;
     const useTime = ret[i] === NEVER ? NEVER : (call[i] as number);
     if (useTime > (lastUse[valueId] as number)) lastUse[valueId] = useTime;
@@ -68,7 +76,7 @@ function numberKinds({ n, f, a, b, call, ret, size }: Columns): Pick<Task, 'kind
   const moves = new RegisterTransitions(firstOfKind.length, lastUse, hasNegation ? -1 : size);
   for (let kindId = 0; kindId < firstOfKind.length; kindId++) {
     const i = firstOfKind[kindId] as number;
-    moves.set(kindId, f[i] as number, a[i] as number, b[i] as number);
+    moves.set(kindId, f[i] as number, operand[i] as number, newValue[i] as number);
   }
   return { kind, moves };
 }
@@ -81,8 +89,9 @@ function dropUnobserved(c: Columns): Columns {
   if (!hasIndeterminate(c)) return c;
   const observers = new Int32Array(c.size);
   for (let i = 0; i < c.n; i++) {
-    if (c.f[i] === NOT) return c;
-    if (c.f[i] !== WRITE) observers[c.a[i] as number] = (observers[c.a[i] as number] as number) + 1;
+    if (c.f[i] === FAILED_CAS) return c;
+    if (c.f[i] !== WRITE)
+      observers[c.operand[i] as number] = (observers[c.operand[i] as number] as number) + 1;
   }
   const isDropped = new Uint8Array(c.n);
   let dropped = 0;
@@ -90,12 +99,12 @@ function dropUnobserved(c: Columns): Columns {
     changed = false;
     for (let i = 0; i < c.n; i++) {
       if (c.ret[i] !== NEVER || isDropped[i] === 1) continue;
-      const written = (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
+      const written = (c.f[i] === CAS ? c.newValue[i] : c.operand[i]) as number;
       if (c.f[i] !== READ && observers[written] !== 0) continue;
       isDropped[i] = 1;
       dropped++;
       if (c.f[i] === WRITE) continue;
-      observers[c.a[i] as number] = (observers[c.a[i] as number] as number) - 1;
+      observers[c.operand[i] as number] = (observers[c.operand[i] as number] as number) - 1;
       changed = true;
     }
   }
@@ -105,8 +114,8 @@ function dropUnobserved(c: Columns): Columns {
   return withColumns(c, {
     n: c.n - dropped,
     f: keep(c.f),
-    a: keep(c.a),
-    b: keep(c.b),
+    operand: keep(c.operand),
+    newValue: keep(c.newValue),
     call: keep(c.call),
     ret: keep(c.ret),
     row: keep(c.row),

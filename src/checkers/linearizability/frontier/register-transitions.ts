@@ -1,8 +1,8 @@
 /**
- * The transition table of a register. A state is a value ID, and an operation kind is READ, WRITE, CAS or NOT (a failed
+ * The transition table of a register. A state is a value ID, and an operation kind is READ, WRITE, CAS or FAILED_CAS (a failed
  * cas) together with its values.
  */
-import { CAS, NOT, READ, WRITE } from '../../columns.ts';
+import { CAS, FAILED_CAS, READ, WRITE } from '../../columns.ts';
 import type { Transitions, RegisterFacts } from './task.ts';
 
 export class RegisterTransitions implements Transitions {
@@ -26,11 +26,11 @@ export class RegisterTransitions implements Transitions {
   }
 
   set(kindId: number, f: number, a: number, b: number): void {
-    this.pure[kindId] = f === READ || f === NOT ? 1 : 0;
+    this.pure[kindId] = f === READ || f === FAILED_CAS ? 1 : 0;
     this.reset[kindId] = f === WRITE ? 1 : 0;
     this.register.needs[kindId] = f === READ || f === CAS ? a : -1;
     this.register.writes[kindId] = f === WRITE ? a : f === CAS ? b : -1;
-    this.register.refuses[kindId] = f === NOT ? a : -1;
+    this.register.refuses[kindId] = f === FAILED_CAS ? a : -1;
   }
 
   step(state: number, kindId: number): number {

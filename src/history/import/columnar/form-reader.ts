@@ -23,7 +23,7 @@ const EDN_SEPARATORS = SEPARATORS.slice();
 for (const c of Buffer.from('()')) EDN_SEPARATORS[c] = 1;
 
 export class FormReader extends EventReader {
-  protected override events(last: boolean): number {
+  protected override scanEvents(last: boolean): number {
     const { bytes, builder } = this;
     const lastEventEnd = last ? bytes.length : bytes.lastIndexOf(CLOSE_MAP);
     builder.line ||= 1;

@@ -22,8 +22,8 @@ export class LogReader extends LineReader {
    */
   readonly #otherLines = new LogEvents(this.#fields);
 
-  protected override events(last: boolean): number {
-    const consumed = super.events(last);
+  protected override scanEvents(last: boolean): number {
+    const consumed = super.scanEvents(last);
     return last && this.lastIndex < 0 ? -1 : consumed;
   }
 

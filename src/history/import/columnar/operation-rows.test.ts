@@ -40,10 +40,16 @@ const written = (all: readonly Row[]): string => HEAD + all.map(({ text }) => te
 function describeKeys(packed: ColumnarHistory | undefined): string[] {
   const keys = packed && splitColumnsByKey(packed, 0, {});
   if (keys === undefined) throw new Error('the columnar reader declined');
-  return keys.map(({ key, columns: { n, f, a, b, call, ret, values } }) =>
+  return keys.map(({ key, columns: { n, f, operand, newValue, call, ret, values } }) =>
     JSON.stringify([
       key,
-      Array.from({ length: n }, (_, i) => [f[i], values[a[i] as number], b[i], call[i], ret[i]]),
+      Array.from({ length: n }, (_, i) => [
+        f[i],
+        values[operand[i] as number],
+        newValue[i],
+        call[i],
+        ret[i],
+      ]),
     ]),
   );
 }

@@ -82,14 +82,14 @@ export class OperationRows {
     this.#begins[this.#n] = time;
     this.#ends[this.#n++] = ends;
     const at = this.#fields.grow(STRIDE);
-    const { a } = this.#fields;
-    a[at + PROCESS] = this.#idOf(process);
-    a[at + LANE] = -1;
-    a[at + KIND] = 8 * f + 4 * Number(timedOut) + type;
-    a[at + KEY] = key;
-    a[at + VALUE] = value;
-    a[at + SECOND] = second;
-    a[at + RESULT] = result;
+    const fields = this.#fields.items;
+    fields[at + PROCESS] = this.#idOf(process);
+    fields[at + LANE] = -1;
+    fields[at + KIND] = 8 * f + 4 * Number(timedOut) + type;
+    fields[at + KEY] = key;
+    fields[at + VALUE] = value;
+    fields[at + SECOND] = second;
+    fields[at + RESULT] = result;
     return this.#n < this.#capacity || this.#flushPrefix();
   }
 
@@ -98,9 +98,9 @@ export class OperationRows {
    * adds, as in `3/2`.
    */
   get process(): number | string {
-    const { a } = this.#fields;
-    const name = this.#names[a[this.#at + PROCESS] as number] as number | string;
-    const lane = a[this.#at + LANE] as number;
+    const fields = this.#fields.items;
+    const name = this.#names[fields[this.#at + PROCESS] as number] as number | string;
+    const lane = fields[this.#at + LANE] as number;
     return lane === 0 ? name : `${name}/${lane + 1}`;
   }
 
@@ -139,16 +139,16 @@ export class OperationRows {
   /** Emits all events before the time `until` in order. Returns false if an event needs the general reader. */
   #emitUntil(until: number): boolean {
     const [begins, ends] = [this.#begins.subarray(0, this.#n), this.#ends.subarray(0, this.#n)];
-    const { a } = this.#fields;
+    const fields = this.#fields.items;
     this.#names = [...this.#processes.keys()];
     const process = new Int32Array(this.#n);
     const assignedLanes = new Int32Array(this.#n);
     // Operations that start at or after `until` are ordered in a later call, so each gets a temporary process of its
     // own and cannot affect the others.
     for (let i = 0, nextSpareProcess = this.#processes.size; i < this.#n; i++) {
-      const processId = a[STRIDE * i + PROCESS] as number;
+      const processId = fields[STRIDE * i + PROCESS] as number;
       process[i] = (begins[i] as number) >= until ? nextSpareProcess++ : processId;
-      assignedLanes[i] = a[STRIDE * i + LANE] as number;
+      assignedLanes[i] = fields[STRIDE * i + LANE] as number;
     }
     const { events, lanes, notes } = orderByTime({ begins, ends, process, lanes: assignedLanes });
     this.#notes.push(...notes);
@@ -162,7 +162,7 @@ export class OperationRows {
       const time = (isEnd ? ends : begins)[i] as number;
       if (time >= until) break;
       if (time < this.#emittedUntil) continue;
-      if (!isEnd) a[STRIDE * i + LANE] = lanes[i] as number;
+      if (!isEnd) fields[STRIDE * i + LANE] = lanes[i] as number;
       if (!this.#emit(STRIDE * i, isEnd, time, isReadByName)) return false;
     }
     return true;
@@ -170,20 +170,20 @@ export class OperationRows {
 
   /** Emits the invocation or completion of the operation at offset `at`. */
   #emit(at: number, isEnd: boolean, time: number, isReadByName: readonly boolean[]): boolean {
-    const { a } = this.#fields;
+    const fields = this.#fields.items;
     const event = this.#event;
-    const kind = a[at + KIND] as number;
+    const kind = fields[at + KIND] as number;
     event.f = kind >> 3;
     event.type = isEnd ? kind & 3 : INVOKE;
     event.timedOut = isEnd && (kind & 4) !== 0;
     event.time = time - (this.#timeOrigin as number);
-    event.key = a[at + KEY] as number;
+    event.key = fields[at + KEY] as number;
     const isReadInvocation = !isEnd && isReadByName[event.f] === true;
-    event.value = isReadInvocation ? NIL : (a[at + VALUE] as number);
-    event.second = isReadInvocation ? NONE : (a[at + SECOND] as number);
-    event.result = isEnd ? (a[at + RESULT] as number) : NONE;
-    if (!isEnd) a[at + CLIENT] = this.#idleProcesses.pop() ?? this.#clients++;
-    event.process = a[at + CLIENT] as number;
+    event.value = isReadInvocation ? NIL : (fields[at + VALUE] as number);
+    event.second = isReadInvocation ? NONE : (fields[at + SECOND] as number);
+    event.result = isEnd ? (fields[at + RESULT] as number) : NONE;
+    if (!isEnd) fields[at + CLIENT] = this.#idleProcesses.pop() ?? this.#clients++;
+    event.process = fields[at + CLIENT] as number;
     this.#at = at;
     if (isEnd) this.#idleProcesses.push(event.process);
     return this.#receiver.take(event);
@@ -191,7 +191,7 @@ export class OperationRows {
 
   /** Discards the operations that completed before `until`. */
   #discardUntil(until: number): void {
-    const { a } = this.#fields;
+    const fields = this.#fields.items;
     this.#processes.clear();
     let n = 0;
     for (let i = 0; i < this.#n; i++) {
@@ -199,11 +199,13 @@ export class OperationRows {
       this.#begins[n] = this.#begins[i] as number;
       this.#ends[n] = this.#ends[i] as number;
       const at = STRIDE * n++;
-      a.copyWithin(at, STRIDE * i, STRIDE * (i + 1));
-      a[at + PROCESS] = this.#idOf(this.#names[a[at + PROCESS] as number] as number | string);
+      fields.copyWithin(at, STRIDE * i, STRIDE * (i + 1));
+      fields[at + PROCESS] = this.#idOf(
+        this.#names[fields[at + PROCESS] as number] as number | string,
+      );
     }
     this.#n = n;
-    this.#fields.n = STRIDE * n;
+    this.#fields.length = STRIDE * n;
     this.#emittedUntil = until;
   }
 

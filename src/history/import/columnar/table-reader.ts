@@ -79,7 +79,7 @@ export class TableReader extends LineReader {
     this.#templateParser = table(rejectingSink());
   }
 
-  protected override events(last: boolean): number {
+  protected override scanEvents(last: boolean): number {
     const consumed = this.rows(last);
     if (consumed < 0 || !last) return consumed;
     const { rows } = this.#table;
@@ -96,7 +96,7 @@ export class TableReader extends LineReader {
 
   /** Consumes all complete rows and returns the number of bytes used, or −1 if the table needs the general reader. */
   protected rows(last: boolean): number {
-    return super.events(last);
+    return super.scanEvents(last);
   }
 
   protected override take(event: ScannedEvent, from: number): boolean {

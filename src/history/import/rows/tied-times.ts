@@ -1,11 +1,6 @@
 /** Decides whether an operation that starts at the time at which another ends may be meant to follow it. */
+import type { Ties } from '../../formats/record-sink.ts';
 import type { OperationTimes } from './order-by-time.ts';
-
-/** How to order an operation that starts at the time at which another ends. */
-export type Ties = 'overlap' | 'sequential';
-
-/** Returns the order of ties, given the orders that are plausible for the file. */
-export type ChooseTies = (plausible: readonly Ties[]) => Ties;
 
 /** Fewer ties per operation are coincidences of a fine clock. */
 const TIES_PER_OPERATION_MIN = 1 / 1000;

@@ -39,7 +39,7 @@ function copy(path: string, root: string): void {
     if (!stats.isSymbolicLink()) chmodSync(to, stats.mode);
     if (stats.isDirectory()) for (const name of readdirSync(from)) copy(`${path}/${name}`, root);
   } catch (error) {
-    // The user's own instance may be deleting files.
+    // The user may be running the same project, whose services can delete a file while it is being copied.
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
 }
@@ -49,7 +49,7 @@ for (const root of paths.filter((path) => !paths.some((other) => path.startsWith
   mkdirSync(dirname(`/to${root}`), { recursive: true });
   copy(root, root);
 }
-// Like the engine, this creates a directory for a mount whose source does not exist.
+// Docker creates a directory for a bind mount whose source does not exist, so the copy needs one too.
 for (const path of paths)
   if (!existsSync(`/to${path}`)) mkdirSync(`/to${path}`, { recursive: true });
 // A path through a symbolic link is omitted, because the link may lead out of the copy.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mapConcurrently } from './in-order.ts';
+import { mapConcurrently } from './map-concurrently.ts';
 
 /** Creates tasks that the test completes manually, and tracks which ones have started. */
 function manualTasks(): {
