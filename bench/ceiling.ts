@@ -19,15 +19,32 @@ const time = new Float64Array(ROWS);
 const inner = new Int32Array(16 * ROWS);
 const words = new Map<number, number>();
 
-const [NEWLINE, MAP, CLOSE, LIST, END, HASH] = [0x0a, 0x7b, 0x7d, 0x5b, 0x5d, 0x23];
-const [SPACE, COMMA, COLON, QUOTE] = [0x20, 0x2c, 0x3a, 0x22];
-const [ZERO, NINE, LETTER_I, LETTER_Y] = [0x30, 0x39, 0x69, 0x79];
+const NEWLINE = 0x0a;
+const MAP = 0x7b;
+const CLOSE = 0x7d;
+const LIST = 0x5b;
+const END = 0x5d;
+const HASH = 0x23;
+const SPACE = 0x20;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const QUOTE = 0x22;
+const ZERO = 0x30;
+const NINE = 0x39;
+const LETTER_I = 0x69;
+const LETTER_Y = 0x79;
 /** Lookup tables for the bytes that may precede a name or value, and for those that end a token. */
 const IS_SEPARATOR = new Uint8Array(256);
 for (const c of Buffer.from(' ,:"')) IS_SEPARATOR[c] = 1;
 const IS_TERMINATOR = new Uint8Array(256);
 for (const c of Buffer.from(' ,"]}')) IS_TERMINATOR[c] = 1;
-const [PROCESS, TYPE, F, KEY, VALUE, TIME, NONE] = [1, 2, 3, 4, 5, 6, 0];
+const PROCESS = 1;
+const TYPE = 2;
+const F = 3;
+const KEY = 4;
+const VALUE = 5;
+const TIME = 6;
+const NONE = 0;
 
 function identifyField(b: Buffer, from: number, length: number): number {
   if (length === 4) return b[from + 1] === LETTER_Y ? TYPE : TIME;
@@ -43,7 +60,8 @@ function internToken(b: Buffer, from: number, to: number): number {
   return tokenId;
 }
 
-let [row, filled] = [0, 0];
+let row = 0;
+let filled = 0;
 
 /** Parses the complete lines up to `end`. */
 function scan(b: Buffer, end: number): void {

@@ -118,8 +118,19 @@ function measurePorcupine(
 }
 
 const HEAD = [
-  ...['history', 'cold ms', 'cpu ms', 'warm ms', '× lost', 'read ms', 'MB', 'proof ms'],
-  ...['porcupine (wall)', '÷ cold', '÷ warm', 'load', 'by'],
+  'history',
+  'cold ms',
+  'cpu ms',
+  'warm ms',
+  '× lost',
+  'read ms',
+  'MB',
+  'proof ms',
+  'porcupine (wall)',
+  '÷ cold',
+  '÷ warm',
+  'load',
+  'by',
 ];
 const WIDTHS = [-46, 9, 8, 9, 8, 9, 7, 9, 19, 8, 8, 6, 0];
 const print = (cells: readonly string[]): void =>
@@ -150,7 +161,8 @@ function formatSlowdown(shape: Shape, warmMs: number): string {
 }
 
 async function timed<T>(work: () => T | Promise<T>) {
-  const [before, began] = [process.cpuUsage(), performance.now()];
+  const before = process.cpuUsage();
+  const began = performance.now();
   const result = await work();
   const { user, system } = process.cpuUsage(before);
   return { cpuMs: (user + system) / 1000, wallMs: performance.now() - began, result };

@@ -106,7 +106,9 @@ function measure(row: Row, path: string): string[] {
   const initial = row.keys === undefined ? [] : ['--init', '0'];
   const measureHermes = (): number =>
     measureCpu(process.execPath, [here('../bin/run.js'), 'check', '--no-report', ...initial, path]);
-  let [minCpu, minCeiling, elapsed] = [Infinity, Infinity, Infinity];
+  let minCpu = Infinity;
+  let minCeiling = Infinity;
+  let elapsed = Infinity;
   for (let round = 0; round < Number(flags.rounds); round++) {
     const began = performance.now();
     minCpu = Math.min(minCpu, measureHermes());
@@ -130,7 +132,8 @@ const print = (cells: readonly string[]): void =>
   console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(24) : cell.padStart(16))).join(''));
 
 function measureLarge(path: string): string {
-  const [keys, keysAtOnce] = [Number(flags.keys), Number(flags['at-once'] ?? flags.keys)];
+  const keys = Number(flags.keys);
+  const keysAtOnce = Number(flags['at-once'] ?? flags.keys);
   const shape = { operations, clients: 30, values: 0, lostPermille: 0, keys, keysAtOnce };
   if (!existsSync(path)) writeHistory(path, { ...shape, notation: 'edn' });
   const began = performance.now();
@@ -150,7 +153,9 @@ function measureLarge(path: string): string {
 
 /** Returns the table cells for one history of a model: CPU time, its ratio to the ceiling, and peak memory. */
 function measureModel(path: string, args: readonly string[], expectedStatus: number): string[] {
-  let [cpu, ceiling, megabytes] = [Infinity, Infinity, 0];
+  let cpu = Infinity;
+  let ceiling = Infinity;
+  let megabytes = 0;
   for (let round = 0; round < Number(flags.rounds); round++) {
     const { status, output } = spawnSync(
       process.execPath,

@@ -128,7 +128,10 @@ function findOnlineError(
 
 const total = Number(process.argv[2] ?? 1_000_000);
 const label = `differential/${process.argv[3] ?? 'fixed'}`;
-let [valid, invalid, passedOnline, missed] = [0, 0, 0, 0];
+let valid = 0;
+let invalid = 0;
+let passedOnline = 0;
+let missed = 0;
 for (let i = 0; i < total; i++) {
   const [kind, family] = FAMILIES[i % FAMILIES.length] as (typeof FAMILIES)[number];
   const events = randomEvents(random(`${label}/${i}`), family);

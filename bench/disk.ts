@@ -34,7 +34,8 @@ const NOBODY = { uid: 65_534, gid: 65_534, cwd: '/' };
 const run = promisify(execFile);
 
 const etcd: System = async (directory, cleanup) => {
-  const [client, peer] = [await freeUrl(), await freeUrl()];
+  const client = await freeUrl();
+  const peer = await freeUrl();
   const args = [
     `--data-dir=${directory}`,
     `--listen-client-urls=${client}`,
@@ -92,10 +93,12 @@ async function compare(name: string): Promise<void> {
     return system(directory, cleanup);
   };
   try {
-    const [measurePlain, measureMounted] = [await start(false), await start(true)];
+    const measurePlain = await start(false);
+    const measureMounted = await start(true);
     const ratios: number[] = [];
     for (let round = 1; round <= Number(values.rounds); round++) {
-      const [plain, mounted] = [await measurePlain(), await measureMounted()];
+      const plain = await measurePlain();
+      const mounted = await measureMounted();
       ratios.push(mounted / plain);
       const rates = `plain ${plain.toFixed(0)}/s, mounted ${mounted.toFixed(0)}/s`;
       console.log(`${name}, round ${round}: ${rates}, ratio ${(mounted / plain).toFixed(2)}`);

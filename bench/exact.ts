@@ -38,7 +38,8 @@ async function hermes(
   command: string,
   untilRunning = false,
 ): Promise<{ stdout: string; seconds: number; cpu: number }> {
-  const [began, cpuBefore] = [performance.now(), childSeconds()];
+  const began = performance.now();
+  const cpuBefore = childSeconds();
   const child = spawn(process.execPath, ['bin/run.js', ...command.split(' '), '--store', store], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],

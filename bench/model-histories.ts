@@ -23,7 +23,9 @@ export function writeModelHistory(
   const requests = object.create(r);
   const out = new LineWriter(path);
   const pending = new Map<number, Pending>();
-  let [left, index, isFaultDue] = [operations, 0, isFaulty];
+  let left = operations;
+  let index = 0;
+  let isFaultDue = isFaulty;
   // Queues and logs spend their last 1,000 requests on draining, so the fault must come earlier.
   const faultFrom = Math.max(operations / 10, 1200);
   const emit = (client: number, type: string, f: string, value: string): void =>

@@ -126,7 +126,8 @@ function appends(f: 'read' | 'get', format: (items: readonly unknown[]) => strin
 }
 
 function register(r: Random): Requests {
-  let [current, next] = ['nil', 0];
+  let current = 'nil';
+  let next = 0;
   return () => {
     if (r.below(2) === 0) return query('read', (isFaulty) => (isFaulty ? '1' : current));
     const value = String(++next);
@@ -147,7 +148,8 @@ function mutex(): Requests {
 
 /** Each transaction reads or writes both of two registers. */
 function multiRegister(r: Random): Requests {
-  let [current, next] = ['nil', 0];
+  let current = 'nil';
+  let next = 0;
   const both = (f: string, x: string, y = x): string => `[[:${f} :x ${x}] [:${f} :y ${y}]]`;
   return () => {
     if (r.below(2) === 0)
@@ -167,7 +169,9 @@ function bank(r: Random): Requests {
     `{${balances.map((balance, i) => `${i} ${balance + extra}`).join(', ')}}`;
   return () => {
     if (r.below(2) === 0) return query('read', (isFaulty) => show(Number(isFaulty)));
-    const [from, to, amount] = [r.below(8), r.below(8), 1 + r.below(5)];
+    const from = r.below(8);
+    const to = r.below(8);
+    const amount = 1 + r.below(5);
     return update('transfer', `{:from ${from}, :to ${to}, :amount ${amount}}`, () => {
       if ((balances[from] as number) < amount) return false;
       (balances[from] as number) -= amount;

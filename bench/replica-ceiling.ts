@@ -16,10 +16,20 @@ const NODES = 3;
 const SLOTS = 1 << 18;
 const words = new Int32Array(SLOTS * 16);
 const bytes = new Uint8Array(words.buffer);
-const [HASH, TS, ACKS, REPLY] = [0, 1, 2, 3];
-const [STATE, KEY_LENGTH, VALUE_LENGTH, KEY, VALUE] = [16, 17, 18, 20, 44];
-const [VALID, INVALID] = [0, 1];
-const [INV, ACK, VAL] = [1, 2, 3];
+const HASH = 0;
+const TS = 1;
+const ACKS = 2;
+const REPLY = 3;
+const STATE = 16;
+const KEY_LENGTH = 17;
+const VALUE_LENGTH = 18;
+const KEY = 20;
+const VALUE = 44;
+const VALID = 0;
+const INVALID = 1;
+const INV = 1;
+const ACK = 2;
+const VAL = 3;
 let used = 0;
 
 function copy(from: Uint8Array, at: number, to: Uint8Array, offset: number, length: number): void {

@@ -38,9 +38,17 @@ export class Servers implements AsyncDisposable {
       return [
         ...(profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile]),
         source('../dist/src/kv/server/main.js'),
-        ...['--id', String(i + 1), '--data', join(this.#dir, String(port))],
-        ...['--listen', `${HOST}:${port}`, '--peer-listen', `${HOST}:${peerPorts[i]}`],
-        ...['--peers', peers.join(','), '--bootstrap'],
+        '--id',
+        String(i + 1),
+        '--data',
+        join(this.#dir, String(port)),
+        '--listen',
+        `${HOST}:${port}`,
+        '--peer-listen',
+        `${HOST}:${peerPorts[i]}`,
+        '--peers',
+        peers.join(','),
+        '--bootstrap',
       ];
     });
   }

@@ -57,8 +57,21 @@ function benchmarkArgs(
   keys: number,
 ): string[] {
   return [
-    ...['-h', HOST, '-p', String(port), '-t', command, '-c', String(clients), '-P', '16', '--csv'],
-    ...['-n', String(requests), '-r', String(keys)],
+    '-h',
+    HOST,
+    '-p',
+    String(port),
+    '-t',
+    command,
+    '-c',
+    String(clients),
+    '-P',
+    '16',
+    '--csv',
+    '-n',
+    String(requests),
+    '-r',
+    String(keys),
   ];
 }
 
@@ -87,11 +100,9 @@ async function measureSpread(
   requests: number,
 ): Promise<Measurement> {
   const { ports } = server;
-  const [before, startUs, startMs] = [
-    await Promise.all(ports.map(countCommands)),
-    cpuUs(server),
-    performance.now(),
-  ];
+  const before = await Promise.all(ports.map(countCommands));
+  const startUs = cpuUs(server);
+  const startMs = performance.now();
   const runs = ports.map((port, i) => {
     const clients = Math.floor((CLIENTS + i) / ports.length);
     return run(
@@ -174,7 +185,8 @@ async function fill({ port }: Server, keys: number): Promise<number> {
 }
 
 async function compareServers(servers: Servers): Promise<void> {
-  const [replicas, standalone] = [await servers.hermes(), await servers.redis()];
+  const replicas = await servers.hermes();
+  const standalone = await servers.redis();
   const contenders = [
     { name: 'hermes, 3 replicas', server: replicas, keys: KEYS },
     { name: 'ceiling, 3 replicas', server: await servers.ceiling(), keys: KEYS },
@@ -189,7 +201,8 @@ async function compareServers(servers: Servers): Promise<void> {
 }
 
 async function compareSizes(servers: Servers, keys: number): Promise<void> {
-  const [large, redis] = [await servers.hermes(), await servers.redis()];
+  const large = await servers.hermes();
+  const redis = await servers.redis();
   for (const [name, server] of Object.entries({ hermes: large, 'redis-server': redis })) {
     const longestMs = Math.round(await fill(server, keys));
     const memory = `${Math.round(residentMb(server))} MB per process`;

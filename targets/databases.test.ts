@@ -29,7 +29,9 @@ async function mockMongo(
   hello: Document,
   respond: (command: Document) => Document,
 ): Promise<NodeInfo> {
-  const [OP_REPLY, OP_QUERY, OP_MSG] = [1, 2004, 2013];
+  const OP_REPLY = 1;
+  const OP_QUERY = 2004;
+  const OP_MSG = 2013;
   const greeting = {
     ok: 1,
     minWireVersion: 0,
@@ -148,7 +150,10 @@ test.each([
   "has a caveat for each mode that exceeds the vendor's guarantees (%#)",
   ({ modes = [] }, names) => {
     const exceeding = modes.filter(
-      (mode) => (mode.caveat ?? mode.workloadCaveats ?? mode.faultCaveats) !== undefined,
+      (mode) =>
+        mode.caveat !== undefined ||
+        mode.workloadCaveats !== undefined ||
+        mode.faultCaveats !== undefined,
     );
     expect(exceeding.map(({ name }) => name)).toEqual(names);
   },

@@ -88,8 +88,16 @@ export function etcdClient(mode: string, access: Access): Target {
   return {
     name: 'etcd',
     operations: [
-      ...['read', 'write', 'cas', 'getset', 'txn'],
-      ...['acquire', 'release', 'put', 'watch', 'compact'],
+      'read',
+      'write',
+      'cas',
+      'getset',
+      'txn',
+      'acquire',
+      'release',
+      'put',
+      'watch',
+      'compact',
     ],
     storeWide: ['compact'],
     modes: MODES,

@@ -52,7 +52,10 @@ export function injectViolations(history: History, workload: string): Violation[
 const UPDATES = ['linearizable', 'linearizable-updates'];
 const SESSIONS = ['linearizable', 'session-guarantees'];
 /** Values and a key that no workload uses. */
-const [A, B, C, NEW_KEY] = [-1, -2, -3, 1_000_000];
+const A = -1;
+const B = -2;
+const C = -3;
+const NEW_KEY = 1_000_000;
 
 function breakRegisters(history: History): Violation[] {
   const { events } = history;
@@ -105,7 +108,8 @@ function breakLists(history: History): Violation[] {
 }
 
 function breakTransactions(history: History): Violation[] {
-  const [x, y] = [NEW_KEY, NEW_KEY + 1];
+  const x = NEW_KEY;
+  const y = NEW_KEY + 1;
   const inject = (
     name: string,
     weakest: readonly string[],

@@ -44,7 +44,8 @@ async function twoRuns(target: Target, args: readonly string[] = []): Promise<re
   const system = (await processRuntime.open(used, options, () => {}, signal)) as ClusterSystem;
   onTestFinished(async () => void (await system.stop()));
   const address = system.infos.map(({ host, port }) => `${host}:${port}`).join();
-  const [own, other] = [await run(target, address, 'run-1'), await run(target, address, 'run-10')];
+  const own = await run(target, address, 'run-1');
+  const other = await run(target, address, 'run-10');
   expect(await own.peek(KEY)).toBe(null);
   await own.invoke('write', KEY, 1);
   await other.invoke('write', KEY, 2);

@@ -59,7 +59,8 @@ function completeRead({ final }: Op, outcome: Outcome): Outcome {
   // A read has no effect, so it is never indeterminate.
   if (outcome.type !== 'ok') return { ...outcome, type: 'fail' };
   const lists = itemsOf(outcome.value).map((micro) => itemsOf(micro)[2] ?? []);
-  const [first, second] = [lists.slice(0, ACCOUNTS.length), lists.slice(ACCOUNTS.length)];
+  const first = lists.slice(0, ACCOUNTS.length);
+  const second = lists.slice(ACCOUNTS.length);
   if (final === true && JSON.stringify(first) !== JSON.stringify(second))
     return { type: 'fail', error: 'a transfer committed during the read' };
   return { type: 'ok', value: first.map(sumEntries) };

@@ -69,7 +69,11 @@ async function run(name: string, bug?: Bug, promises?: string[], valueBytes = 0)
   const { value: workload } = await loadWorkload(name);
   const system = new Store(bug);
   const plan = {
-    ...{ seed: 1, nodes: system.nodes, ops: OPS, timeLimitMs: 60_000, faults: [] },
+    seed: 1,
+    nodes: system.nodes,
+    ops: OPS,
+    timeLimitMs: 60_000,
+    faults: [],
     mode: promises && { name: 'mode', promises },
     workload: { keys: 2, opsPerKey: 0, distribution: 'uniform', mix: workload.mix, valueBytes },
     clients: { count: 5, timeoutMs: 1500, pacing: 'max' },

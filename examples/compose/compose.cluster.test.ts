@@ -32,7 +32,8 @@ afterAll(() => state.remove());
 
 /** Adds the environment that `.ci/run` installs in /opt/PACKAGE to an image, and returns the tag of the result. */
 function addCondaPackage(base: string, name: string): string {
-  const [prefix, tag] = [`/opt/${name}`, `hermes-example-${name}:conda`];
+  const prefix = `/opt/${name}`;
+  const tag = `hermes-example-${name}:conda`;
   if (!existsSync(prefix))
     throw new Error(`run: micromamba create -p ${prefix} -c conda-forge ${name}`);
   const input = `FROM ${base}\nCOPY . ${prefix}\nENV PATH=${prefix}/bin:$PATH\n`;

@@ -61,7 +61,9 @@ export function base64Text(bytes: Uint8Array): string {
 /** Decodes base64 in the standard or the URL-safe alphabet, skipping all other characters. */
 export function base64Bytes(text: string): Uint8Array {
   const bytes = allocate(Math.floor((text.length * 3) / 4));
-  let [at, bits, bitCount] = [0, 0, 0];
+  let at = 0;
+  let bits = 0;
+  let bitCount = 0;
   for (let i = 0; i < text.length; i++) {
     const sextet = BASE64_VALUES[text.charCodeAt(i)];
     if (sextet === undefined) continue;

@@ -3,7 +3,8 @@
  * `holds` must be monotonic.
  */
 export function firstWhere(n: number, holds: (i: number) => boolean): number {
-  let [low, high] = [0, n];
+  let low = 0;
+  let high = n;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (holds(middle)) high = middle;

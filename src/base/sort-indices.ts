@@ -25,7 +25,8 @@ export function sortByKey(items: Int32Array, key: Int32Array): Int32Array {
   const n = items.length;
   if (n < MIN_RADIX_LENGTH)
     return items.toSorted((x, y) => (key[x] as number) - (key[y] as number));
-  let [from, to] = [items.slice(), new Int32Array(n)];
+  let from = items.slice();
+  let to = new Int32Array(n);
   const starts = new Int32Array(RADIX_MASK + 2);
   for (let shift = 0; shift < 31 && !isSorted(from, key); shift += RADIX_BITS) {
     distribute(from, to, key, shift, starts.fill(0));

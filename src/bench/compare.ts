@@ -67,7 +67,8 @@ function testChange(
   { before, after, figure }: Pick<Change, 'before' | 'after' | 'figure'>,
   significance: number,
 ): Pick<Change, 'ratio' | 'judgement'> {
-  const [old, now] = [before[figure], after[figure]];
+  const old = before[figure];
+  const now = after[figure];
   const ratio = now.median / old.median;
   const logs = (values: readonly number[]): number[] =>
     values.map((value) => Math.log(Math.max(value, Number.MIN_VALUE)));

@@ -109,7 +109,9 @@ export function measureOutage(
   const restartStep = Math.round(revivedMs / STEP_MS);
   const baselineRate = rate(steps.slice(0, killStep));
   const threshold = (baselineRate * STEP_MS) / 1000 / 10;
-  let [longest, end, run] = [0, killStep, 0];
+  let longest = 0;
+  let end = killStep;
+  let run = 0;
   for (let step = killStep; step < restartStep; step++) {
     run = (steps[step] as number) < threshold ? run + 1 : 0;
     if (run > longest) [longest, end] = [run, step + 1];

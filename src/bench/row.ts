@@ -96,7 +96,8 @@ export function computeSpread(values: readonly number[]): Spread {
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.length / 2;
-  const [low, high] = [Math.ceil(middle) - 1, Math.floor(middle)];
+  const low = Math.ceil(middle) - 1;
+  const high = Math.floor(middle);
   return ((sorted[low] as number) + (sorted[high] as number)) / 2;
 }
 

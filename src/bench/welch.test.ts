@@ -23,7 +23,8 @@ test('agrees with a permutation test', () => {
   const distance = (a: readonly number[], b: readonly number[]): number =>
     Math.abs(a.reduce((sum, x) => sum + x, 0) - b.reduce((sum, x) => sum + x, 0));
   for (const shift of [0, 0.1, 0.2]) {
-    const [a, b] = [sample(0), sample(shift)];
+    const a = sample(0);
+    const b = sample(shift);
     let further = 0;
     for (let i = 0; i < 20_000; i++) {
       const shuffled = draw.shuffle([...a, ...b]);

@@ -97,7 +97,7 @@ export function isTake({ invoke: { f } }: Call): boolean {
 export function toOp(call: Call): Op {
   const { f, key, value } = call.invoke;
   const op = { f, key: key as number, value };
-  if ((call.invoke.fields ?? call.end?.fields) === undefined) return op;
+  if (call.invoke.fields === undefined && call.end?.fields === undefined) return op;
   return { ...op, fields: { ...call.invoke.fields, ...(isOk(call) && call.end?.fields) } };
 }
 

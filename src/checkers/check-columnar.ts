@@ -108,7 +108,8 @@ function replicasAgree({ final }: ColumnarHistory): boolean {
  * of the initial value is left to the general checker.
  */
 function hasObservation({ n, f, operand, ret }: Columns): boolean {
-  let [done, first] = [0, false];
+  let done = 0;
+  let first = false;
   for (let i = 0; i < n; i++) {
     if (ret[i] === NEVER) continue;
     done++;

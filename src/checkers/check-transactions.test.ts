@@ -48,7 +48,8 @@ async function recordHistory(locks: boolean) {
   let next = 0;
   const client = async (name: number): Promise<void> => {
     for (let i = 0; i < 10; i++) {
-      const [a, b] = [name % 2, 1 - (name % 2)];
+      const a = name % 2;
+      const b = 1 - (name % 2);
       const micros: Micro[] = [
         ['r', a, null],
         ['append', b, ++next],

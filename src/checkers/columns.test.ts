@@ -10,7 +10,8 @@ function formatColumns(text: string, initial: number | null = null): string[] | 
   const value = (id: number | undefined) => JSON.stringify(columns.values[id as number]);
   return Array.from({ length: columns.n }, (_, i) => {
     const lost = columns.ret[i] === 0x7fff_ffff ? '?' : '';
-    const [a, b] = [value(columns.operand[i]), value(columns.newValue[i])];
+    const a = value(columns.operand[i]);
+    const b = value(columns.newValue[i]);
     switch (columns.f[i]) {
       case READ:
         return `read ${a}${lost}`;

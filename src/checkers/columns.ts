@@ -78,7 +78,8 @@ export function prefixColumns(columns: Columns, n: number): Columns {
     (i) => (ret[i] as number) < end || f[i] === WRITE || f[i] === CAS,
   );
   const of = (column: Int32Array): Int32Array => rows.map((i) => column[i] as number);
-  const [operand, newValue] = [of(columns.operand), of(columns.newValue)];
+  const operand = of(columns.operand);
+  const newValue = of(columns.newValue);
   return withColumns(columns, {
     n: rows.length,
     f: Uint8Array.from(rows, (i) => f[i] as number),
@@ -95,7 +96,14 @@ export function prefixColumns(columns: Columns, n: number): Columns {
 export function withColumns(columns: Columns, changes: Partial<Omit<Columns, 'values'>>): Columns {
   const { n, f, operand, newValue, call, ret, row, size } = columns;
   return {
-    ...{ n, f, operand, newValue, call, ret, row, size },
+    n,
+    f,
+    operand,
+    newValue,
+    call,
+    ret,
+    row,
+    size,
     ...changes,
     get values() {
       return columns.values;

@@ -323,7 +323,8 @@ class LinearizabilityCheck {
         const event = (calls[at] as Call).invoke.index;
         onProgress({ done, of: this.#parts.length, key, event, width });
       });
-    const [requestedModel, initial] = [this.#model, this.#initial];
+    const requestedModel = this.#model;
+    const initial = this.#initial;
     if (typeof requestedModel === 'object')
       return {
         calls,

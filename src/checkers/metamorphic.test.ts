@@ -48,7 +48,8 @@ function swapped(
   const copy = [...events];
   for (let k = 0; k < times; k++) {
     const i = r.below(copy.length - 1);
-    const [a, b] = [copy[i] as HistoryEvent, copy[i + 1] as HistoryEvent];
+    const a = copy[i] as HistoryEvent;
+    const b = copy[i + 1] as HistoryEvent;
     if (a.process !== b.process && may(a, b)) [copy[i], copy[i + 1]] = [b, a];
   }
   return copy;

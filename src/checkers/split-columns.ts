@@ -51,7 +51,9 @@ export interface ColumnarKey {
 /** The supported operations. A history with any other needs the general checker. */
 export const REGISTER_OPERATIONS = ['read', 'write', 'cas', 'getset', 'delete'];
 /** Indices into `REGISTER_OPERATIONS`. */
-const [F_READ, F_WRITE, F_CAS] = [0, 1, 2];
+const F_READ = 0;
+const F_WRITE = 1;
+const F_CAS = 2;
 
 /**
  * Splits a history by key, or returns undefined if it has an operation that is not a read, write or known replacement.
@@ -94,7 +96,8 @@ class Splitter {
 
   split(initial: Value, consume: boolean): ColumnarKey[] | undefined {
     const { keys, perKey, values, operationNames } = this.#history;
-    const [event, word] = [this.#event, this.#word];
+    const event = this.#event;
+    const word = this.#word;
     const nameOf = (row: number): string => operationNames[word[row] as number] as string;
     const starts = new Int32Array(perKey.length);
     for (let k = 1; k < starts.length; k++)
@@ -126,7 +129,9 @@ class Splitter {
    * operations before the JIT could optimize anything more structured.
    */
   #distribute(ops: Int32Array, first: number, ends: Int32Array, backs: Int32Array): boolean {
-    const [code, event, word] = [this.#code, this.#event, this.#word];
+    const code = this.#code;
+    const event = this.#event;
+    const word = this.#word;
     const { f, operand, newValue, call, ret, row } = this.#all;
     const any = this.#reading.nilRead === 'any';
     for (let i = first, at = 0; at < ops.length; i++, at += STRIDE) {
@@ -224,7 +229,8 @@ function toCall(ops: Int32Array, at: number, { operationNames, values }: Columna
     ...(type === 'ok' && f !== 'read' && reported !== undefined && { result: reported }),
     ...(type === 'fail' && reported !== undefined && { observed: reported }),
   };
-  const [call, ret] = [ops[at + CALL] as number, ops[at + RET] as number];
+  const call = ops[at + CALL] as number;
+  const ret = ops[at + RET] as number;
   return { invoke, end: (kind & 3) === OPEN ? undefined : end, call, ret };
 }
 
@@ -270,7 +276,9 @@ class DenseIds {
   }
 
   of(value: number): number {
-    const [table, distinct, from] = [this.#table, this.#distinct, this.#from];
+    const table = this.#table;
+    const distinct = this.#distinct;
+    const from = this.#from;
     let slot = Math.imul(value - this.#least, this.#factor) >>> this.#shift;
     for (;;) {
       const known = table[slot] as number;

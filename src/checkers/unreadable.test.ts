@@ -7,7 +7,8 @@ import { parseTestHistory } from './history.case.ts';
 function sequential(text: string): History {
   const lines = text.split(';').flatMap((operation) => {
     const words = operation.trim().split(' ');
-    const [result, argument] = [words.pop(), words.pop()];
+    const result = words.pop();
+    const argument = words.pop();
     return [`0 invoke ${words.join(' ')} ${argument}`, `0 ok ${words.join(' ')} ${result}`];
   });
   return parseTestHistory(lines.join('\n'));

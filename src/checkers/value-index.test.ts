@@ -28,7 +28,8 @@ test('assigns the same IDs as a map keyed by scope and valueId, also after it is
   for (let round = 0; round < 2; round++, index.clear()) {
     const reference = new Map<string, number>();
     for (let i = 0; i < 1500; i++) {
-      const [value, scope] = [randomValue(r), r.below(3)];
+      const value = randomValue(r);
+      const scope = r.below(3);
       const name = `${scope} ${valueId(value)}`;
       const id = reference.get(name) ?? reference.size;
       expect(index.find(value, scope)).toBe(reference.get(name) ?? NONE);
@@ -42,7 +43,8 @@ test('assigns the same IDs as a map keyed by scope and valueId, also after it is
 test('compares values as valueId does', () => {
   const r = random('same-value');
   for (let i = 0; i < 2000; i++) {
-    const [a, b] = [randomValue(r), randomValue(r)];
+    const a = randomValue(r);
+    const b = randomValue(r);
     const isSame = valueId(a) === valueId(b);
     expect([isSameValue(a, b), hasDistinctKeys([a, b], (each) => each)]).toEqual([isSame, !isSame]);
   }

@@ -66,7 +66,8 @@ async function eachStreamedBlock(
 ): Promise<boolean> {
   const allocateBuffer = (): Buffer =>
     Buffer.allocUnsafeSlow(HEADROOM_BYTES + BLOCK_BYTES + PADDING_BYTES);
-  let [current, next] = [allocateBuffer(), allocateBuffer()];
+  let current = allocateBuffer();
+  let next = allocateBuffer();
   let rest: Buffer = EMPTY;
   let pendingRead = readInto(file, current);
   let read = 0;

@@ -1,7 +1,8 @@
 /** Measures the nesting of brackets in JSON or EDN text without parsing it, which needs neither stack nor memory. */
 import { NESTING_MAX } from './limits.ts';
 
-const [QUOTE, BACKSLASH] = [0x22, 0x5c];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 /** The change in depth that each ASCII character causes outside a string. */
 const DEPTH_CHANGE = new Int8Array(128);
 for (const bracket of '[{(') DEPTH_CHANGE[bracket.charCodeAt(0)] = 1;

@@ -13,7 +13,8 @@ export interface Encoding {
 
 /** The number of bytes inspected to detect the encoding. */
 const SNIFF_BYTES = 1 << 14;
-const [NEWLINE, RETURN] = [0x0a, 0x0d];
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
 
 /**
  * Detects the encoding from the start of a file, or returns undefined if no conversion is needed. `legacy` is true if

@@ -84,7 +84,8 @@ export class EventPairer {
         `"${field}" is ${describeValue(json[field])}, but process ${process} invoked ${describeValue(open[field])}.`,
       );
     if (!this.hasHeader) moveCasResult(open, json);
-    const [invoked, completed] = [open.value, json['value'] as Value];
+    const invoked = open.value;
+    const completed = json['value'] as Value;
     const differs = json['type'] === 'ok' && contradicts(open.f, invoked, completed);
     if (differs && !(this.#external && addsVersion(open.f, invoked, completed))) {
       const isLenient = !this.hasHeader;

@@ -124,7 +124,7 @@ export interface ObserverEvent {
 
 /** Returns whether a history has observer events. In any other, `observer` is the name of an ordinary process. */
 export function hasObserver(header: Readonly<Record<string, unknown>> | undefined): boolean {
-  return (header?.['assertions'] ?? header?.['suite']) !== undefined;
+  return header?.['assertions'] !== undefined || header?.['suite'] !== undefined;
 }
 
 export interface History<V = Value> {

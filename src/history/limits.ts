@@ -41,8 +41,11 @@ export interface GapOptions {
 /** Wraps a reader so that it throws a `UserError` once it has been given too much input without finding an event. */
 export function limitingGaps(take: BlockConsumer, options: GapOptions): BlockConsumer {
   const { name, countEvents, isLineBased = () => true } = options;
-  let [events, gapBytes, gapLines] = [0, 0, 0];
-  let [counter, countedBytes] = [new ValueCounter(), UNCOUNTED_BYTES];
+  let events = 0;
+  let gapBytes = 0;
+  let gapLines = 0;
+  let counter = new ValueCounter();
+  let countedBytes = UNCOUNTED_BYTES;
   const reject = (gap: string): never => {
     const position = events === 0 ? 'at the start' : `after ${plural(events, 'event')}`;
     throw gapError(name, `${gap} of input ${position}`);

@@ -5,7 +5,8 @@ import { NameSet } from './name-set.ts';
 test('behaves like a plain set', () => {
   for (let i = 0; i < 50; i++) {
     const r = random(`name-set/${i}`);
-    const [names, reference] = [new NameSet(), new Set<string>()];
+    const names = new NameSet();
+    const reference = new Set<string>();
     for (let step = 0; step < 30; step++) {
       const name = r.pick(['', 'read', 'write', 'cas', 'txn']);
       if (r.chance(1, 4)) for (const set of [names, reference]) set.add(name);

@@ -53,34 +53,30 @@ const SAMPLES: Readonly<Record<string, string>> = {
 
 const FRAGMENTS = [
   ...'[]{}()"\',:;#\\\n -.'.split(''),
-  ...[
-    'null',
-    'nil',
-    'true',
-    '[]',
-    '{}',
-    '[null]',
-    '[[1]]',
-    '{"a":1}',
-    '""',
-    '0',
-    '-1',
-    '1.5',
-    '1e999',
-    '9'.repeat(30),
-  ],
-  ...[
-    '__proto__',
-    'constructor',
-    'toString',
-    '{"toString":1}',
-    'txn',
-    'nemesis',
-    'final',
-    'invoke',
-    'ok',
-    '\u202E',
-  ],
+  'null',
+  'nil',
+  'true',
+  '[]',
+  '{}',
+  '[null]',
+  '[[1]]',
+  '{"a":1}',
+  '""',
+  '0',
+  '-1',
+  '1.5',
+  '1e999',
+  '9'.repeat(30),
+  '__proto__',
+  'constructor',
+  'toString',
+  '{"toString":1}',
+  'txn',
+  'nemesis',
+  'final',
+  'invoke',
+  'ok',
+  '\u202E',
 ];
 
 /** Replaces, inserts, deletes or repeats a few tokens. */
@@ -89,7 +85,8 @@ function mutate(text: string, rng: Random): string {
     ...(text.match(rng.pick([/\w+|[^]/g, /"\w*"|\[[^[\]]*\]|\{[^{}]*\}|\w+|[^]/g])) ?? []),
   ];
   for (let edits = rng.between(1, 3); edits > 0; edits--) {
-    const [at, from] = [rng.below(tokens.length + 1), rng.below(tokens.length + 1)];
+    const at = rng.below(tokens.length + 1);
+    const from = rng.below(tokens.length + 1);
     const inserted = rng.pick([
       [],
       [rng.pick(FRAGMENTS)],

@@ -1,6 +1,9 @@
 /** Estimates how many values a parser would allocate for a text in any format, without parsing it. */
 
-const [OTHER, SPACE, SEPARATOR, OPENING] = [0, 1, 2, 3];
+const OTHER = 0;
+const SPACE = 1;
+const SEPARATOR = 2;
+const OPENING = 3;
 const CLASSES = new Uint8Array(256);
 for (const c of Buffer.from(' \r\n')) CLASSES[c] = SPACE;
 for (const c of Buffer.from(',;|\t')) CLASSES[c] = SEPARATOR;

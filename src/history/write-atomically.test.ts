@@ -38,7 +38,8 @@ test('a pipe is written to, not replaced', async () => {
 });
 
 test('parent directories are created and returned outermost first', () => {
-  const [a, b] = [join(dir, 'a'), join(dir, 'a', 'b')];
+  const a = join(dir, 'a');
+  const b = join(dir, 'a', 'b');
   expect(makeDirectory(b)).toEqual([a, b]);
   expect(makeDirectory(b)).toEqual([]);
   expect(() => makeDirectory(join(dir, 'x.xml', 'c'))).toThrow(/exists/);

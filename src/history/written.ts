@@ -69,7 +69,8 @@ export function valueReturnedByCas(invoked: Value, completed: Value): Value | un
  * `[1 3]` in Jepsen's etcd tests. For a cas, `[nil 3]` is not a version but the expected and the new value.
  */
 export function addsVersion(f: string, invoked: Value, completed: Value): boolean {
-  const [before, after] = [itemsOf(invoked), itemsOf(completed)];
+  const before = itemsOf(invoked);
+  const after = itemsOf(completed);
   const [version = null, value = null] = before;
   const [found = null, completedValue = null] = after;
   if (before.length !== 2 || after.length !== 2) return false;

@@ -38,7 +38,8 @@ export async function drive({
   const began = performance.now();
   const idle = new Set(workers);
   const busy = new Set<Promise<void>>();
-  let [due, made] = [0, 0];
+  let due = 0;
+  let made = 0;
   const limitMs = limitS * 1000;
   const atMs = (): number => performance.now() - began;
 

@@ -232,7 +232,8 @@ test.concurrent('reports a node that is silent, writes garbage or exits, with it
   await expect(test('echo no config >&2; exit 3')).rejects.toThrow(
     /it terminated with exit status 3[^]*no config/,
   );
-  const [node, id] = [program('echo'), '{"src":"n0","dest":"nobody","body":{}}'];
+  const node = program('echo');
+  const id = '{"src":"n0","dest":"nobody","body":{}}';
   const garbage = await test(`echo 'Hello!'; echo '${id}'; exec '${node}'`);
   expect(garbage.valid).toBe(false);
   expect(garbage.problems[0]?.why).toContain('printed Hello!');

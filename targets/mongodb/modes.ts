@@ -73,7 +73,8 @@ export function connectInMode(
     if (isExternal(node))
       externalSessions.set(node.run, [...(externalSessions.get(node.run) ?? []), primary.lsid]);
     // A standalone server supports only local reads, which are linearizable there.
-    const isStandalone = (primary.hello['setName'] ?? primary.hello['msg']) === undefined;
+    const isStandalone =
+      primary.hello['setName'] === undefined && primary.hello['msg'] === undefined;
     const read = mode === 'w1' || isStandalone ? 'local' : (mode as Concerns['read']);
     const concerns = { ...keys, read, write: mode === 'w1' ? 1 : 'majority' } as const;
     return {

@@ -119,7 +119,9 @@ async function open(
   session.serverSession.isDirty = true;
   let txnNumber = 0n;
   return {
-    ...{ closed, hello, times },
+    closed,
+    hello,
+    times,
     lsid: session.serverSession.id,
     close,
     nextTxnNumber: () => ++txnNumber,

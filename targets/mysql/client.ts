@@ -37,14 +37,20 @@ async function open(
     // `mysql2` gives TLS no host if it is an IP address, and Node then checks the certificate against this property.
     const socket = Object.assign(await dial(node, signal), { _host: host });
     const connection = createConnection({
-      ...{ host, port, user, password, database },
+      host,
+      port,
+      user,
+      password,
+      database,
       ...(tls && { ssl: { ...tlsOptions(node, tls), verifyIdentity: tls.verify === 'full' } }),
       stream: socket,
       flags: FLAGS,
       connectTimeout: 0,
       maxPreparedStatements: MAX_PREPARED_STATEMENTS,
       rowsAsArray: true,
-      ...{ dateStrings: true, jsonStrings: true, supportBigNumbers: true },
+      dateStrings: true,
+      jsonStrings: true,
+      supportBigNumbers: true,
       typeCast: (field) => field.string('utf8'),
     });
     const login = new Promise((resolve, reject) => {

@@ -30,7 +30,9 @@ export async function dialTls(
   let socket;
   try {
     socket = connect({
-      ...{ ...tls, socket: plain, host },
+      ...tls,
+      socket: plain,
+      host,
       ...(isIP(host) === 0 && { servername: host }),
       // Nodes often name each other by IP address, while their shared certificate lists only host names.
       checkServerIdentity: (_, certificate) =>

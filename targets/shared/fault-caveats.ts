@@ -6,13 +6,22 @@ export const POWER_LOSSES: readonly string[] = ['power', 'disk:lose-unsynced', '
 /** The faults that restart a node without a clean shutdown. A node is also restarted after a disk error. */
 export const CRASHES: readonly string[] = [
   ...POWER_LOSSES,
-  ...['kill', 'partition:restart', 'corrupt', 'disk:full', 'disk:eio'],
+  'kill',
+  'partition:restart',
+  'corrupt',
+  'disk:full',
+  'disk:eio',
 ];
 
 /** The faults that can cause a failover even if the failure detection timeout is several seconds long. */
 export const OUTAGES: readonly string[] = [
   ...CRASHES,
-  ...['partition', 'pause', 'loss', 'link:rate', 'clock', 'upgrade'],
+  'partition',
+  'pause',
+  'loss',
+  'link:rate',
+  'clock',
+  'upgrade',
 ];
 
 /** Returns the `faultCaveats` of a mode in which the caveat applies under each of the faults. */

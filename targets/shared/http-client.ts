@@ -51,7 +51,8 @@ export class HttpClient {
    * redirect that it does not follow.
    */
   async send(message: HttpRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    let [to, { path }] = [advertisedAddress(this.#node), message];
+    let to = advertisedAddress(this.#node);
+    let { path } = message;
     for (let redirects = 0; ; redirects++) {
       const response = await this.#sendOnce(to, { ...message, path }, signal);
       const follows = message.redirects !== false && redirects < MAX_REDIRECTS;
@@ -75,7 +76,11 @@ export class HttpClient {
     const { method, path, body } = message;
     const length = body !== undefined && { 'content-length': Buffer.byteLength(body) };
     const options: DialOptions = {
-      ...{ ...to, method, path, signal, agent: this.#agent },
+      ...to,
+      method,
+      path,
+      signal,
+      agent: this.#agent,
       headers: { host: new URL(this.#origin(to)).host, ...message.headers, ...length },
       open: () => dialTls(this.#node, this.#tls, signal, to),
     };

@@ -23,12 +23,18 @@ export function generateCertificates(dir: string): Certificates {
     });
     return join(dir, `${name}.pem`);
   };
-  const [ca, otherCa] = [generate('ca'), generate('other-ca')];
+  const ca = generate('ca');
+  const otherCa = generate('other-ca');
   const cert = generate(
     'server',
-    ...['-CA', 'ca.pem', '-CAkey', 'ca.key'],
-    ...['-addext', 'basicConstraints=critical,CA:FALSE'],
-    ...['-addext', 'subjectAltName=IP:127.0.0.1,DNS:localhost,DNS:db1'],
+    '-CA',
+    'ca.pem',
+    '-CAkey',
+    'ca.key',
+    '-addext',
+    'basicConstraints=critical,CA:FALSE',
+    '-addext',
+    'subjectAltName=IP:127.0.0.1,DNS:localhost,DNS:db1',
   );
   const key = join(dir, 'server.key');
   chmodSync(key, 0o600); // PostgreSQL rejects a key that other users can read.

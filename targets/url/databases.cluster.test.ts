@@ -152,13 +152,14 @@ describe.runIf(findServer(mariadb))('mysql', () => {
       context.run('cp', '-r', 'db', 'replica');
       context.spawn(
         findServer(mariadb),
-        ...[...common, `--port=${ports[0]}`, '--bind-address=127.0.0.1', `--socket=${dir}/s`],
-        ...[
-          `--ssl-cert=${cert}`,
-          `--ssl-key=${key}`,
-          '--innodb-flush-log-at-trx-commit=0',
-          '--log-bin',
-        ],
+        ...common,
+        `--port=${ports[0]}`,
+        '--bind-address=127.0.0.1',
+        `--socket=${dir}/s`,
+        `--ssl-cert=${cert}`,
+        `--ssl-key=${key}`,
+        '--innodb-flush-log-at-trx-commit=0',
+        '--log-bin',
       );
       await vi.waitFor(() => query('CREATE DATABASE shop'), STARTUP);
       await query(
@@ -261,9 +262,15 @@ describe.runIf(findServer(mongodb))('mongodb', () => {
       context.run('sh', '-c', `umask 077; cat ${cert} ${key} >both.pem; echo sharedkey >keyfile`);
       context.spawn(
         findServer(mongodb),
-        ...['--replSet=rs', '--keyFile=keyfile', `--dbpath=${dir}`, `--port=${ports[0]}`],
-        ...['--nounixsocket', '--tlsMode=allowTLS', '--tlsCertificateKeyFile=both.pem'],
-        ...[`--tlsCAFile=${ca}`, '--tlsAllowConnectionsWithoutCertificates'],
+        '--replSet=rs',
+        '--keyFile=keyfile',
+        `--dbpath=${dir}`,
+        `--port=${ports[0]}`,
+        '--nounixsocket',
+        '--tlsMode=allowTLS',
+        '--tlsCertificateKeyFile=both.pem',
+        `--tlsCAFile=${ca}`,
+        '--tlsAllowConnectionsWithoutCertificates',
       );
       await vi.waitFor(() => run({ replSetInitiate: {} }, 'admin'), STARTUP);
       const admin = { user: 'admin', password: PASSWORD };

@@ -21,15 +21,22 @@ async function startEtcd(context: ServerContext, ...flags: string[]) {
   const [plain, tls, peer] = context.ports;
   const urls = `http://127.0.0.1:${plain},https://127.0.0.1:${tls}`;
   context.spawn(
-    ...['etcd', `--listen-client-urls=${urls}`, `--advertise-client-urls=${urls}`],
-    ...[`--listen-peer-urls=http://127.0.0.1:${peer}`, '--bcrypt-cost=4'],
-    ...['--heartbeat-interval=10', '--election-timeout=100'],
-    ...[`--cert-file=${context.cert}`, `--key-file=${context.key}`, ...flags],
+    'etcd',
+    `--listen-client-urls=${urls}`,
+    `--advertise-client-urls=${urls}`,
+    `--listen-peer-urls=http://127.0.0.1:${peer}`,
+    '--bcrypt-cost=4',
+    '--heartbeat-interval=10',
+    '--election-timeout=100',
+    `--cert-file=${context.cert}`,
+    `--key-file=${context.key}`,
+    ...flags,
   );
   const send = async (line: string, body?: object, authorization?: string): Promise<unknown> => {
     const [method = '', path] = line.split(' ');
     const response = await fetch(`http://127.0.0.1:${plain}${path}`, {
-      ...{ method, body: body === undefined ? null : JSON.stringify(body) },
+      method,
+      body: body === undefined ? null : JSON.stringify(body),
       headers: { 'content-type': 'application/json', ...(authorization && { authorization }) },
     });
     const text = await response.text();

@@ -47,7 +47,8 @@ async function open(
   hosts: string,
   fields: object = {},
 ): Promise<{ target: Target; node: NodeInfo; invoke: (op: Op) => Promise<Outcome> }> {
-  const [address, file] = [`http://${hosts}`, join(dir, 'kv.json')];
+  const address = `http://${hosts}`;
+  const file = join(dir, 'kv.json');
   writeFileSync(file, JSON.stringify({ ...TEMPLATE, ...fields }));
   const target = await loadUrlTarget({ address, client: file });
   const node = parseAddresses(address, 'run', target)[0] as NodeInfo;

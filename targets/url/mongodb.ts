@@ -43,10 +43,12 @@ const PARAMETERS = {
   retryWrites: ['false'],
 };
 
-const [UNAUTHORIZED, AUTHENTICATION_FAILED, NAMESPACE_NOT_FOUND, NAMESPACE_EXISTS] = [
-  13, 18, 26, 48,
-];
-const [ILLEGAL_OPERATION, ALREADY_SHARDED] = [20, 23];
+const UNAUTHORIZED = 13;
+const AUTHENTICATION_FAILED = 18;
+const NAMESPACE_NOT_FOUND = 26;
+const NAMESPACE_EXISTS = 48;
+const ILLEGAL_OPERATION = 20;
+const ALREADY_SHARDED = 23;
 /** NotWritablePrimary, InterruptedDueToReplStateChange, PrimarySteppedDown and the two errors of a shutdown. */
 const FAILOVER: readonly unknown[] = [10_107, 11_602, 189, 91, 11_600];
 
@@ -69,7 +71,11 @@ function parseSettings({ user, password, path, parameters, tls }: UrlSettings): 
     throw new UserError('tls=false cannot be used with --ca, --cert or --tls-key.');
   if (authMechanism === X509 && tls?.cert === undefined)
     throw new UserError(`authMechanism=${X509} needs --cert and --tls-key.`);
-  if (authMechanism !== X509 && (user ?? authMechanism) !== undefined && !(user && password))
+  if (
+    authMechanism !== X509 &&
+    (user !== undefined || authMechanism !== undefined) &&
+    !(user && password)
+  )
     throw new UserError(
       'the login needs a user and a password.',
       `${CREDENTIALS_HINT} HERMES_PASSWORD.`,
@@ -79,13 +85,14 @@ function parseSettings({ user, password, path, parameters, tls }: UrlSettings): 
   const isInsecure = [given.tlsInsecure, given.tlsAllowInvalidCertificates].includes('true');
   const verify = isInsecure ? 'none' : given.tlsAllowInvalidHostnames === 'true' ? 'ca' : 'full';
   return {
-    ...{ user, replicaSet },
+    user,
+    replicaSet,
     password: authMechanism === X509 ? undefined : password,
     database: path || 'test',
     sharded: given.sharded !== 'false',
     tls: wantsTls === 'true' || tls !== undefined ? { ...tls, verify } : undefined,
     options: {
-      ...((user ?? authMechanism) !== undefined && { authSource }),
+      ...((user !== undefined || authMechanism !== undefined) && { authSource }),
       ...(authMechanism !== undefined && { authMechanism: authMechanism as AuthMechanism }),
       ...(appName !== undefined && { appName }),
     },

@@ -60,8 +60,13 @@ describe.runIf(findProgram({ program: SERVER, package: SERVER }))('redis', () =>
       const limited = `user app on >${PASSWORD} ~hermes_* +@all -@dangerous`;
       startServer(
         primary,
-        ...[...common, limited, 'repl-diskless-sync-delay 0', 'tls-auth-clients no'],
-        ...[`tls-port ${tls}`, `tls-cert-file ${context.cert}`, `tls-key-file ${context.key}`],
+        ...common,
+        limited,
+        'repl-diskless-sync-delay 0',
+        'tls-auth-clients no',
+        `tls-port ${tls}`,
+        `tls-cert-file ${context.cert}`,
+        `tls-key-file ${context.key}`,
       );
       await vi.waitFor(() => send(primary, 'ROLE'), POLL);
       startServer(replica, ...common, limited, `replicaof 127.0.0.1 ${primary}`);

@@ -58,7 +58,9 @@ function resolveSettings({ user, path, parameters, tls }: UrlSettings): BucketSe
     );
   rememberSecrets({ SECRET: secretAccessKey, TOKEN: sessionToken });
   return {
-    ...{ bucket, tls, prefix: prefix && `${prefix.slice(1)}/` },
+    bucket,
+    tls,
+    prefix: prefix && `${prefix.slice(1)}/`,
     region: env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1',
     credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) },
   };
@@ -86,7 +88,8 @@ function s3Client(settings: BucketSettings, operations: readonly string[]): Targ
     setup: (nodes, signal) =>
       retry(signal, (attempt) =>
         withBucket(nodes[attempt % nodes.length] as NodeInfo, async (bucket) => {
-          const [name, timeout] = [`probe/${attempt}`, withProbeTimeout(signal)];
+          const name = `probe/${attempt}`;
+          const timeout = withProbeTimeout(signal);
           await bucket.put(name, '1', timeout);
           if (operations.includes('cas')) await requireConditions(bucket, name, timeout);
         }),

@@ -100,7 +100,12 @@ export function testUrlClient(subject: UrlClientCase): void {
     const store = mkdtempSync(join(context.dir, 'store-'));
     const argv = [
       ...'fuzz --ops 60 --rate max --concurrency 2 --seed 1'.split(' '),
-      ...['--address', tlsUrl(password), '--ca', context.ca, '--store', store],
+      '--address',
+      tlsUrl(password),
+      '--ca',
+      context.ca,
+      '--store',
+      store,
       ...(server.client === undefined ? [] : ['--client', server.client]),
       ...(subject.flags ?? []),
     ];

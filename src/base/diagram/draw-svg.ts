@@ -211,12 +211,14 @@ class SvgCanvas {
   }
 
   #arrow(arrow: Arrow, y: number): { lines: string[]; label: string } {
-    const [from, to] = [this.#at(arrow.from), this.#at(arrow.to)];
+    const from = this.#at(arrow.from);
+    const to = this.#at(arrow.to);
     const startY = arrow.kind === 'message' ? Math.min(y, this.#y[arrow.sentRow] ?? y) : y;
     const arrived = arrow.fate === 'arrived';
     // The arrow of a message that was not delivered stops short of the recipient.
     const lengthFraction = arrived ? 1 : 0.6;
-    const [x, end] = [from + (to - from) * lengthFraction, startY + (y - startY) * lengthFraction];
+    const x = from + (to - from) * lengthFraction;
+    const end = startY + (y - startY) * lengthFraction;
     const kind = arrow.outcome === 'fail' || arrow.outcome === 'info' ? 'fail' : arrow.kind;
     const head = arrow.fate === 'lost' ? '' : ` marker-end="url(#head-${kind})"`;
     const line = `<line class="arrow ${kind} ${arrow.fate}" x1="${from}" y1="${startY}" x2="${x}" y2="${end}"${head}/>`;
@@ -235,7 +237,8 @@ class SvgCanvas {
     const text = escapeXml(arrowLabel(arrow));
     if (arrow.kind !== 'message')
       return `<text class="label" x="${this.#at(CLIENTS) - 30}" y="${y - ABOVE_ARROWHEAD}">${text}</text>`;
-    const [from, to] = [this.#at(arrow.from), this.#at(arrow.to)];
+    const from = this.#at(arrow.from);
+    const to = this.#at(arrow.to);
     const rightward = from < to;
     const slope = (y - startY) / (to - from);
     const clearance = arrow.fate === 'arrived' ? ABOVE_LINE : ABOVE_ARROWHEAD;

@@ -101,7 +101,8 @@ class TextCanvas {
 
   arrow(time: string, arrow: Arrow, mark: Mark | undefined, note: string): string {
     const line = this.#blank(time);
-    const [from, to] = [this.#at(arrow.from), this.#at(arrow.to)];
+    const from = this.#at(arrow.from);
+    const to = this.#at(arrow.to);
     if (from === to) {
       put(line, from, `├╮ ${arrow.labels[0] ?? ''}, to itself`);
       return line.join('');

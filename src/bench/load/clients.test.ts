@@ -24,7 +24,8 @@ interface PausingServer extends Address {
 
 /** Starts a server that responds immediately, except during a pause that begins `atMs` after its first request. */
 async function startPausingServer(atMs: number): Promise<PausingServer> {
-  let [began, silent] = [0, false];
+  let began = 0;
+  let silent = false;
   const address = { host: '127.0.0.1', port: 0, middleMs: 0 };
   const held: (() => void)[] = [];
   const begin = (): void => {
@@ -115,7 +116,8 @@ test('closed loop: only the requests in flight observe the pause', async () => {
 
 /** Returns the fraction of requests that took most of the pause to complete. */
 function slowShare(report: LoadReport): number {
-  let [low, high] = [0, 100];
+  let low = 0;
+  let high = 100;
   for (let i = 0; i < 40; i++) {
     const middle = (low + high) / 2;
     if (percentile(report, middle) < PAUSE_MS * 0.9) low = middle;

@@ -125,7 +125,8 @@ export class EtcdConnection extends Connection {
 
   #frame(): void {
     this.#headerBytes = 0;
-    const [type, flags] = [this.#head[3], this.#head[4] as number];
+    const type = this.#head[3];
+    const flags = this.#head[4] as number;
     const stream = (this.#head.readUInt32BE(5) >> 1) & (STREAMS - 1);
     if (type === FRAME.data) {
       this.#body[stream] = 1;

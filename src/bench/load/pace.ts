@@ -31,7 +31,8 @@ export function steadyPace(rate: number): Pace {
 /** Returns a schedule that repeats the recorded timestamps. */
 export function recordedPace(times: Float64Array): Pace {
   const round = (times.at(-1) ?? 0) + TICK_MS;
-  let [next, rounds] = [0, 0];
+  let next = 0;
+  let rounds = 0;
   return new Pace((ms) => {
     while (rounds * round + (times[next] as number) <= ms)
       if (++next === times.length) [next, rounds] = [0, rounds + 1];

@@ -2,7 +2,12 @@
 import { DueTimes, Connection, type ConnectionOptions } from './connection.ts';
 import { READ, RMW } from './requests.ts';
 
-const [LF, MINUS, DOLLAR, COLON, NINE, ZERO] = [10, 45, 36, 58, 57, 48];
+const LF = 10;
+const MINUS = 45;
+const DOLLAR = 36;
+const COLON = 58;
+const NINE = 57;
+const ZERO = 48;
 const END = Buffer.from('\r\n');
 const VALUE = Buffer.from('\r\n$');
 const GET_WORD = Buffer.from('\r\n$3\r\nGET\r\n');
@@ -93,7 +98,8 @@ export class RespConnection extends Connection {
 
   #endLine(): void {
     const type = this.#type;
-    const [number, negative] = [this.#number, this.#negative];
+    const number = this.#number;
+    const negative = this.#negative;
     this.#type = this.#number = 0;
     this.#negative = false;
     if (type === DOLLAR && !negative) this.#skip = number + 2;

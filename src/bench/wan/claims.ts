@@ -54,7 +54,8 @@ function readTail(rows: readonly WanRow[]): Claim | undefined {
   const tails = TAIL_CONFLICT_PERCENTS.flatMap((percent) => {
     const p99Ms = (store: string): number | undefined =>
       findLatency(rows, { store, varies: 'conflicts', percent, operation: 'read' })?.p99Ms;
-    const [gryff, epaxos] = [p99Ms('gryff'), p99Ms('epaxos')];
+    const gryff = p99Ms('gryff');
+    const epaxos = p99Ms('epaxos');
     return gryff === undefined || epaxos === undefined ? [] : [{ percent, gryff, epaxos }];
   });
   const contended = tails.at(-1);

@@ -13,7 +13,9 @@ interface Generated {
 }
 
 export function arbitraryHistory(r: Random, kind: TxnKind, count: number): HistoryEvent[] {
-  const [keys, mode, initializes] = [1 + r.below(3), r.below(5), r.below(2) === 0];
+  const keys = 1 + r.below(3);
+  const mode = r.below(5);
+  const initializes = r.below(2) === 0;
   const txns: Generated[] = [];
   let values = 0;
   const chooseVisible = (): Set<Generated> => {

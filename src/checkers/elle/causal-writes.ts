@@ -58,10 +58,8 @@ export function causalWrites(
   };
   const report = (reader: number, firstMember: number): void => {
     for (let m = first[reader] as number; m < (end[reader] as number); m++) {
-      const [observedWrite, write] = [
-        observed[m] as number,
-        latestWrite[key[m] as number] as number,
-      ];
+      const observedWrite = observed[m] as number;
+      const write = latestWrite[key[m] as number] as number;
       if (observedWrite === NOTHING || write < 0) continue;
       const member = memberOf[of[write] as number] as number;
       // A write that causally precedes the observed version is already ordered before it.
@@ -104,11 +102,13 @@ function findHorizons(
   { position }: Precedence,
 ): { readonly rank: Int32Array; readonly horizons: Int32Array } {
   const order = sortByKey(indices(n), position);
-  const [rank, horizons] = [new Int32Array(n), minusOnes(n)];
+  const rank = new Int32Array(n);
+  const horizons = minusOnes(n);
   for (let i = 0; i < n; i++) rank[order[i] as number] = i;
   // These arrays hold the highest rank among the readers of each write, and among the readers of each key's versions
   // that the loop below has already passed.
-  const [lastReaderOfWrite, lastReaderOfKey] = [minusOnes(f.length), minusOnes(keyNames.length)];
+  const lastReaderOfWrite = minusOnes(f.length);
+  const lastReaderOfKey = minusOnes(keyNames.length);
   for (let m = 0; m < f.length; m++) {
     const observedWrite = observed[m] as number;
     if (observedWrite === NOTHING) continue;
@@ -138,7 +138,8 @@ function* partitionIntoChains(graph: Precedence, n: number): Generator<readonly 
   const hasPredecessor = new Uint8Array(n);
   for (const kind of [PROCESS, WR])
     for (let e = 0; e < graph.edges; e++) {
-      const [x, y] = [graph.sourceOf(e), graph.targetOf(e)];
+      const x = graph.sourceOf(e);
+      const y = graph.targetOf(e);
       if (graph.kinds.items[e] !== kind || next[x] !== -1 || hasPredecessor[y] === 1) continue;
       next[x] = y;
       hasPredecessor[y] = 1;

@@ -125,7 +125,8 @@ class Search {
     const state = new Map<string, Value>(Object.entries(initials));
     const name = (key: Value | undefined): string =>
       typeof key === 'string' ? key : JSON.stringify(key);
-    const [versions, started] = [new Map<Omission, Value>(), new Set<number>()];
+    const versions = new Map<Omission, Value>();
+    const started = new Set<number>();
     for (const entry of commitOrder ?? []) {
       const index = entry < 0 ? ~entry : entry;
       const list = byEvent.get(index) ?? [];

@@ -117,9 +117,12 @@ export class Choices {
    * first unique implication point).
    */
   #resolve(conflict: Clause): { literals: number[]; antecedents: Clause[] } {
-    const [literals, antecedents]: [number[], Clause[]] = [[], []];
+    const literals: number[] = [];
+    const antecedents: Clause[] = [];
     const seen = new Set<number>();
-    let [clause, at, open] = [conflict, this.trail.length, 0];
+    let clause = conflict;
+    let at = this.trail.length;
+    let open = 0;
     for (;;) {
       antecedents.push(clause);
       this.steps += clause.literals.length;

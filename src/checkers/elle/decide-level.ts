@@ -48,7 +48,8 @@ function commitOrder(
   { txns, committed }: Inference,
   { precedence, startOffset }: LevelGraph,
 ): Int32Array {
-  const [entries, positions] = [new Int32Array(2 * txns.n), new Int32Array(2 * txns.n)];
+  const entries = new Int32Array(2 * txns.n);
+  const positions = new Int32Array(2 * txns.n);
   let count = 0;
   for (let t = 0; t < txns.n; t++) {
     if (committed[t] === 0) continue;

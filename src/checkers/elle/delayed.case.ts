@@ -31,7 +31,9 @@ export function delayedHistory(r: Random, o: DelayedOptions): HistoryEvent[] {
   const events: HistoryEvent[] = [];
   const versions = Array.from({ length: o.keys }, (): { commit: number; value: Value }[] => []);
   const running = new Map<number, Running>();
-  let [started, commits, values] = [0, 0, 0];
+  let started = 0;
+  let commits = 0;
+  let values = 0;
   const emit = (process: number, type: HistoryEvent['type'], { micros }: Running): void => {
     const value = micros.map(([f, key, v]): Value => [
       f,

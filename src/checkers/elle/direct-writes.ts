@@ -27,7 +27,8 @@ export function directlyVisibleWrites(
   /** For each transaction, the most recent transaction that read one of its writes. */
   const lastObserver = minusOnes(n);
   for (let t = 0; t < n; t++) {
-    const [begin, stop] = [first[t] as number, end[t] as number];
+    const begin = first[t] as number;
+    const stop = end[t] as number;
     for (let m = begin; m < stop; m++) lastAccess[key[m] as number] = m;
     for (let m = begin; m < stop; m++) {
       const source = (observed[m] as number) < 0 ? -1 : (of[observed[m] as number] as number);

@@ -49,11 +49,9 @@ export class Edges {
 
   #grow(): void {
     const capacity = 2 * this.n + 1024;
-    const [from, to, kind] = [
-      new Int32Array(capacity),
-      new Int32Array(capacity),
-      new Uint8Array(capacity),
-    ];
+    const from = new Int32Array(capacity);
+    const to = new Int32Array(capacity);
+    const kind = new Uint8Array(capacity);
     from.set(this.from);
     to.set(this.to);
     kind.set(this.kind);
@@ -100,7 +98,8 @@ function partitionSources(
   sources: ArrayLike<number>,
   targets: ArrayLike<number>,
 ): readonly [inside: number[], outside: number[]] {
-  const [targetSources, otherSources]: [number[], number[]] = [[], []];
+  const targetSources: number[] = [];
+  const otherSources: number[] = [];
   for (let e = 0; e < sources.length; e++) {
     const t = sources[e] as number;
     const index = firstWhere(targets.length, (i) => (targets[i] as number) >= t);

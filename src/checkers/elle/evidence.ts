@@ -78,7 +78,8 @@ function explainFinding(
 ): string {
   const describe = (t: number | undefined): string =>
     t === undefined ? 'a transaction' : `the transaction at event ${txns.invoked[t]}`;
-  const [first, last] = [describe(txnIndices[0]), describe(txnIndices.at(-1))];
+  const first = describe(txnIndices[0]);
+  const last = describe(txnIndices.at(-1));
   const isList = txns.kind === 'list-append';
   switch (type) {
     case 'internal':

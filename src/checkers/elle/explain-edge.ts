@@ -96,7 +96,8 @@ function describeEdge(
   a: string,
   b: string,
 ): string {
-  const [seen, nextText] = [text(value), text(next)];
+  const seen = text(value);
+  const nextText = text(next);
   const isList = txns.kind === 'list-append';
   const unobservedClause = `${b} appended ${nextText}, which no read observed, so it follows everything that was read`;
   switch (kindName) {
@@ -176,7 +177,8 @@ function listWrites(inference: Inference, from: number, to: number): Reason | un
   for (const a of micros(txns, from, WRITE))
     for (const b of laterWrites.get(txns.key[a] as number) ?? []) {
       const key = txns.key[a] as number;
-      const [p, q] = [position[a] as number, position[b] as number];
+      const p = position[a] as number;
+      const q = position[b] as number;
       const value = txns.v[a] as number;
       const next = txns.v[b] as number;
       if (p > 0 && q > p && (best === undefined || q - p < best.gap))

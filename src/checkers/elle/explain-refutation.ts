@@ -91,7 +91,8 @@ function explainCase(inference: Inference, steps: readonly Step[], nameOf: NameO
 }
 
 function explainCaseEdge(inference: Inference, step: Step, nameOf: NameOf): CaseEdge {
-  const [a, b] = [nameOf(step.from), nameOf(step.to)];
+  const a = nameOf(step.from);
+  const b = nameOf(step.to);
   if (step.assumes === undefined) return explainStep(inference, step, a, b);
   const { txns } = inference;
   const { invoked, of, v } = txns;

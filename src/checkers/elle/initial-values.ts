@@ -51,7 +51,8 @@ function rewriteRegisterReads(txns: Txns, initials: readonly Value[]): Txns | st
     initial === null ? undefined : valueKey(initial),
   );
   const isInitial = (m: number): boolean => {
-    const [id, at] = [v[m] as number, key[m] as number];
+    const id = v[m] as number;
+    const at = key[m] as number;
     if (id >= 0) return id === initials[at];
     return getOrCreate(names, id, () => valueKey(txns.nameOf(id))) === initialTexts[at];
   };

@@ -86,7 +86,8 @@ export class LevelGraph {
     const { position } = this.precedence;
     const events = completed.reduce((last, event) => Math.max(last, event), invoked[n - 1] ?? 0);
     const at = (fraction: number): number => POSITION_RANGE * (1 + fraction);
-    const [total, done] = [new Int32Array(processes.length), new Int32Array(processes.length)];
+    const total = new Int32Array(processes.length);
+    const done = new Int32Array(processes.length);
     for (let t = 0; t < n; t++) (total[lane[t] as number] as number)++;
     for (let t = 0; t < n; t++) {
       const p = lane[t] as number;
@@ -109,11 +110,9 @@ export class LevelGraph {
     const mask = needsSearch(level) ? WW | WR | RW | HUB : WW | WR;
     const isRealtime = level.order === 'realtime';
     for (let e = 0; e < edges.n; e++) {
-      const [from, to, kind] = [
-        edges.from[e] as number,
-        edges.to[e] as number,
-        edges.kind[e] as number,
-      ];
+      const from = edges.from[e] as number;
+      const to = edges.to[e] as number;
+      const kind = edges.kind[e] as number;
       if ((kind & mask) === 0) continue;
       if (isRealtime && from < n && to < n && this.completedBefore(from, to)) continue;
       const targetOffset = kind === WR ? startOffset : kind === WW ? writeOffset : 0;

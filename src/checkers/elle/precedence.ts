@@ -118,7 +118,9 @@ export class Precedence {
    */
   sort(): readonly number[] | undefined {
     const { position } = this;
-    const [head, next, source] = [this.#in.head, this.#in.next.items, this.#in.target.items];
+    const head = this.#in.head;
+    const next = this.#in.next.items;
+    const source = this.#in.target.items;
     const unplacedSuccessors = this.#scratch.fill(0);
     for (let e = 0; e < this.edges; e++) (unplacedSuccessors[source[e] as number] as number)++;
     const ready = new IntList(position.length);
@@ -176,13 +178,13 @@ export class Precedence {
   ): 'moved' | 'cycle' | 'limit' {
     const { position } = this;
     const lists = direction === 1 ? this.#out : this.#in;
-    const [head, next, target] = [lists.head, lists.next.items, lists.target.items];
-    const [visited, priority, heap, shifted] = [
-      this.#visited,
-      this.#priority,
-      this.#heap,
-      this.#shifted,
-    ];
+    const head = lists.head;
+    const next = lists.next.items;
+    const target = lists.target.items;
+    const visited = this.#visited;
+    const priority = this.#priority;
+    const heap = this.#heap;
+    const shifted = this.#shifted;
     const traversal = ++this.#traversal;
     const end = this.steps + limit;
     heap.size = shifted.length = 0;
@@ -218,7 +220,8 @@ export class Precedence {
    * follows only the edge kinds in `mask` if one is given.
    */
   path(from: number, to: number, bound: number, mask?: number): number[] {
-    const [visited, via] = [this.#visited, this.#scratch];
+    const visited = this.#visited;
+    const via = this.#scratch;
     const traversal = ++this.#traversal;
     const queue: number[] = [];
     const visit = (node: number, edge: number): void => {

@@ -94,7 +94,8 @@ export function mergeConsistency(
   return {
     ...summarizeConsistency(models, {}),
     refuted: models.filter((model) => refuted.includes(canonicalName(model))),
-    ...{ not, alsoNot: refuted.filter((model) => !not.includes(model)) },
+    not,
+    alsoNot: refuted.filter((model) => !not.includes(model)),
     found: Object.fromEntries(found) as Consistency['found'],
   };
 }
@@ -153,10 +154,8 @@ function restate(
       text: `${micros.join(' ')}${assumption}`,
     };
   });
-  const [restatedCycle, restatedCases] = [
-    cycle?.map(restateEdge),
-    cases?.map((each) => ({ ...each, cycle: each.cycle.map(restateEdge) })),
-  ];
+  const restatedCycle = cycle?.map(restateEdge);
+  const restatedCases = cases?.map((each) => ({ ...each, cycle: each.cycle.map(restateEdge) }));
   const why = (cycle ?? []).reduce(
     (text, edge, i) => text.replace(edge.why, () => restatedCycle?.[i]?.why ?? ''),
     anomaly.why,

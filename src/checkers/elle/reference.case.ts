@@ -172,7 +172,8 @@ export function referenceCycles(events: readonly HistoryEvent[], kind: TxnKind):
   const edges = edgesOf(txnsOf(events), kind);
   const found = new Set<string>();
   const walk = (path: Txn[], kinds: Kind[]): void => {
-    const [first, last] = [path[0] as Txn, path.at(-1) as Txn];
+    const first = path[0] as Txn;
+    const last = path.at(-1) as Txn;
     for (const next of txns) {
       const by = edges.get(`${last.index}>${next.index}`);
       if (by === undefined || next.index < first.index) continue;

@@ -60,7 +60,8 @@ export class RegisterOrder {
   findOverlap(): WriteOrder | undefined {
     const { of, key } = this.#txns;
     const { position, moved } = this.graph.precedence;
-    const [slots, pending] = [this.#slots, this.#pending];
+    const slots = this.#slots;
+    const pending = this.#pending;
     while (moved.length > 0) this.#scheduleNode(moved.items[--moved.length] as number);
     while (pending.length > 0) {
       const slot = pending.items[pending.length - 1] as number;
@@ -152,7 +153,8 @@ export class RegisterOrder {
   }
 
   #swap(slot: number): void {
-    const [a, b] = [this.#slots[slot] as number, this.#slots[slot + 1] as number];
+    const a = this.#slots[slot] as number;
+    const b = this.#slots[slot + 1] as number;
     this.#place(b, slot);
     this.#place(a, slot + 1);
     this.#schedule(slot + 1);

@@ -88,7 +88,9 @@ interface KeyUsage {
 
 function measureKeyUsage({ key, keyNames }: Txns): KeyUsage {
   const keys = keyNames.length;
-  const [count, first, last] = [new Int32Array(keys), minusOnes(keys), new Int32Array(keys)];
+  const count = new Int32Array(keys);
+  const first = minusOnes(keys);
+  const last = new Int32Array(keys);
   for (let m = 0; m < key.length; m++) {
     const k = key[m] as number;
     (count[k] as number)++;
@@ -110,7 +112,8 @@ function trialAt(txns: Txns, keyUsage: KeyUsage | undefined, position: number): 
   let microCount = 0;
   while (microCount < TRIAL_SIZE && to < keys) microCount += keyUsage.count[to++] as number;
   while (microCount < TRIAL_SIZE && from > 0) microCount += keyUsage.count[--from] as number;
-  const [first, last] = [keyUsage.first.subarray(from, to), keyUsage.last.subarray(from, to)];
+  const first = keyUsage.first.subarray(from, to);
+  const last = keyUsage.last.subarray(from, to);
   const begin = first.reduce((least, m) => Math.min(least, m), txns.f.length);
   const end = last.reduce((most, m) => Math.max(most, m + 1), 0);
   const projection = projectKeys(txns, from, to, [Math.max(0, begin), end]);

@@ -37,7 +37,8 @@ export function filterMicros(
 ): Txns {
   const { key, of, f, v, seen } = txns;
   const micros = new IntList();
-  let [begin, end] = [txns.n, 0];
+  let begin = txns.n;
+  let end = 0;
   for (let m = within[0]; m < within[1]; m++) {
     if (!keeps(m)) continue;
     micros.push(m);
@@ -46,7 +47,8 @@ export function filterMicros(
   }
   // The remaining transactions are renumbered. `newIndex` maps a dropped transaction to the next one that is kept.
   const count = Math.max(0, end - begin);
-  const [first, last] = [minusOnes(count), new Int32Array(count)];
+  const first = minusOnes(count);
+  const last = new Int32Array(count);
   for (let i = 0; i < micros.length; i++) {
     const t = (of[micros.items[i] as number] as number) - begin;
     if (first[t] === -1) first[t] = i;

@@ -23,7 +23,8 @@ export function edgeHolds(
   step: ExplainedEdge,
   assumptions: readonly string[],
 ): boolean {
-  const [a, b] = [index.at(step.from), index.at(step.to)];
+  const a = index.at(step.from);
+  const b = index.at(step.to);
   if (a === undefined || b === undefined || a === b) return false;
   if (a.end === 'fail' || b.end === 'fail') return false;
   const { kind, key = '', value, next } = step;
@@ -107,7 +108,8 @@ function comesAfter(
   writer: RecordedTxn,
 ): boolean {
   return index.longest(key).some((list) => {
-    const [at, after] = [indexOfValue(list, value), indexOfValue(list, next)];
+    const at = indexOfValue(list, value);
+    const after = indexOfValue(list, next);
     return at >= 0 && (after > at || (after < 0 && isUnobserved(index, key, next, writer)));
   });
 }

@@ -167,7 +167,8 @@ function precedesInList(index: TxnIndex, key: Name, from: Value, to: Value): boo
   if (index.kind === 'rw-register') return false;
   const [list, ...more] = index.longest(key);
   if (list === undefined || more.length > 0) return false;
-  const [at, after] = [indexOfValue(list, from), indexOfValue(list, to)];
+  const at = indexOfValue(list, from);
+  const after = indexOfValue(list, to);
   const isAppended = (): boolean => index.touching(key).some((txn) => wrote(txn, key, to));
   return at >= 0 && (after > at || (after < 0 && isAppended()));
 }

@@ -43,7 +43,8 @@ export function verifyRefutation(
 
 function caseEdgeHolds(index: TxnIndex, edge: CaseEdge): boolean {
   const { kind, key = '', value, next, earlierWriter } = edge;
-  const [a, b] = [index.at(edge.from), index.at(edge.to)];
+  const a = index.at(edge.from);
+  const b = index.at(edge.to);
   if (a === undefined || b === undefined || !isCommitted(index, a) || !isCommitted(index, b))
     return false;
   if (a === b) return missesOwnWrite(index, a, key);

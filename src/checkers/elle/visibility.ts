@@ -79,7 +79,8 @@ class ForcedOrders {
     if (of[write] === of[read]) return;
     if (observedWrite === INITIAL) this.#initialRead ??= [read, write];
     if (observedWrite === INITIAL || of[observedWrite] === of[write]) return;
-    const [earlier, later] = [of[write] as number, of[observedWrite] as number];
+    const earlier = of[write] as number;
+    const later = of[observedWrite] as number;
     if ((precedence.position[earlier] as number) >= (precedence.position[later] as number))
       this.contradictions++;
     this.#graph.assumeForNextEdge(write, observedWrite);
@@ -110,7 +111,8 @@ class ForcedOrders {
   #cycleIfOverwritten(read: number, write: number): Step[] {
     const { of, first, end } = this.#txns;
     const graph = this.#graph;
-    const [reader, writer] = [of[read] as number, of[write] as number];
+    const reader = of[read] as number;
+    const writer = of[write] as number;
     const rwStep: Step = {
       from: reader,
       to: writer,

@@ -14,7 +14,9 @@ type ListFault = (r: Random) => (list: readonly Value[]) => readonly Value[];
 /** Each fault returns a function that is applied to every read, so that the reads may still agree with each other. */
 const FAULTS: Readonly<Record<string, ListFault>> = {
   'applies appends twice': (r) => {
-    const [from, length, gap] = [r.below(4), 1 + r.below(3), r.below(3)];
+    const from = r.below(4);
+    const length = 1 + r.below(3);
+    const gap = r.below(3);
     const at = from + length + gap;
     return (list) =>
       list.length < at

@@ -14,8 +14,11 @@ type Step = Pick<HistoryEvent, 'type' | 'f' | 'value' | 'result' | 'mismatch'>;
 
 /** Runs three clients against a store that sometimes reports or accepts a wrong version. */
 function randomEvents(r: Random, isConsecutive: boolean): HistoryEvent[] {
-  let [value, version, next]: [number | null, number, number] = [null, 0, 1];
-  const [hasDeletes, isUnique] = [r.chance(1, 4), r.chance(3, 4)];
+  let value: number | null = null;
+  let version: number = 0;
+  let next: number = 1;
+  const hasDeletes = r.chance(1, 4);
+  const isUnique = r.chance(3, 4);
   const blurred = (): number => Math.max(0, version + (r.chance(1, 5) ? r.below(3) - 1 : 0));
   const run = (): Step => {
     const f = r.pick([
@@ -26,7 +29,8 @@ function randomEvents(r: Random, isConsecutive: boolean): HistoryEvent[] {
       hasDeletes ? 'delete' : 'read',
     ]);
     if (f === 'read') return { type: 'ok', f, value, result: blurred() };
-    const [expected, written] = [blurred(), isUnique ? next++ : r.below(2)];
+    const expected = blurred();
+    const written = isUnique ? next++ : r.below(2);
     const step = {
       f,
       value: f === 'delete' ? null : f === 'write' ? written : [expected, written],

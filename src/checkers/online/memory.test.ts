@@ -33,7 +33,8 @@ function follow(
   header: { model: string; initial?: Value; checks?: string[] },
 ): { grown: number; follower: OnlineChecker } {
   const checker = new OnlineChecker({ hermes: 1, ...header });
-  let [taken, half] = [0, 0];
+  let taken = 0;
+  let half = 0;
   for (const event of events) {
     checker.take(event);
     if (++taken === total / 2) half = heapInUse();

@@ -74,7 +74,9 @@ export class OnlineSet implements ObjectChecker {
   }
 
   #agrees({ call, ret }: Call, readElements: readonly string[]): boolean {
-    let [settled, hash, latestCall] = [0, 0, call];
+    let settled = 0;
+    let hash = 0;
+    let latestCall = call;
     const unsettled = new Set<string>();
     for (const text of readElements) {
       const element = this.#elements.get(text);

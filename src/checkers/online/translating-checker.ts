@@ -69,7 +69,8 @@ export function asRegister(nullIsZero: boolean): Translate<RegisterOp> {
   return (call) => {
     const op = registerOp(call);
     if (op === undefined || isInapplicable(op)) return op;
-    const [operand, newValue] = [normalize(op.operand), normalize(op.newValue)];
+    const operand = normalize(op.operand);
+    const newValue = normalize(op.newValue);
     if (op.f !== CAS || toValueKey(operand) !== toValueKey(newValue))
       return { f: op.f, operand, newValue };
     // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.

@@ -45,12 +45,14 @@ function longestGap(all: readonly Call[]): number {
   const [first] = all;
   if (first === undefined) return 0;
   const times = new Float64Array(all.length);
-  let [last, succeeded] = [first.invoke.time, 0];
+  let last = first.invoke.time;
+  let succeeded = 0;
   all.forEach(({ invoke, end }) => {
     last = Math.max(last, end?.time ?? invoke.time);
     if (end?.type === 'ok') times[succeeded++] = end.time;
   });
-  let [gap, previous] = [0, first.invoke.time];
+  let gap = 0;
+  let previous = first.invoke.time;
   for (const time of times.subarray(0, succeeded).sort()) {
     gap = Math.max(gap, time - previous);
     previous = time;

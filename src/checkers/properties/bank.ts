@@ -36,7 +36,8 @@ export const bank: Property = {
     const findings = new Findings(calls);
     const first = calls.all.find(isSuccessfulRead);
     const expected = first && expectedAccounts(calls, first);
-    let [reads, transfers] = [0, 0];
+    let reads = 0;
+    let transfers = 0;
     calls.all.forEach((call) => {
       if (call.invoke.f === 'transfer' && !isFailed(call)) transfers++;
       if (expected === undefined || !isChecked(calls.header, call)) return;
@@ -156,7 +157,9 @@ function isSameAmount(a: number, b: number): boolean {
 
 function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): void {
   const entries = entriesOf(read);
-  let [known, sum, isOverdrawn] = [0, 0, false];
+  let known = 0;
+  let sum = 0;
+  let isOverdrawn = false;
   for (let i = 0; i < entries.length; i++) {
     const balance = balanceOf(entries[i] as Value);
     if (expected.index.has(accountOf(entries[i] as Value, i))) known++;

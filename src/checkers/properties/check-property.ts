@@ -101,7 +101,8 @@ function verifyAnomalies(
   const evidence: Evidence[] = [];
   for (const anomaly of anomalies) {
     const ops = anomaly.operations.flatMap((index) => findCall(calls, index) ?? []);
-    const [first, last] = [ops[0], ops.at(-1)];
+    const first = ops[0];
+    const last = ops.at(-1);
     if (first === undefined || last === undefined || ops.length < anomaly.operations.length)
       return `${anomaly.type}: an operation is not in the history`;
     if (property.verify === undefined) return `${anomaly.type}: the property has no verifier`;

@@ -64,10 +64,12 @@ export const counter: Property = {
   },
 
   verify({ calls, last: call }) {
-    const [initial, observed] = [initialCount(calls), observedValue(call)];
+    const initial = initialCount(calls);
+    const observed = observedValue(call);
     if (initial === undefined || observed === undefined)
       return 'the operation did not observe the counter';
-    let [lower, upper] = [initial, initial];
+    let lower = initial;
+    let upper = initial;
     const { keys, deltas, invoked, acknowledged } = listAdds(calls);
     for (let i = 0; i < invoked.length && (invoked[i] as number) < call.ret; i++) {
       if (keys[i] !== call.invoke.key) continue;
@@ -98,7 +100,9 @@ export const counter: Property = {
 /** Lists the adds that may have taken effect as parallel arrays, which the verifier scans once for each anomaly. */
 const listAdds = oncePerHistory(({ all }) => {
   const keys: KeyName[] = [];
-  const [deltas, invoked, acknowledged]: [number[], number[], number[]] = [[], [], []];
+  const deltas: number[] = [];
+  const invoked: number[] = [];
+  const acknowledged: number[] = [];
   all.forEach((call) => {
     if (call.invoke.f !== 'add' || isFailed(call)) return;
     keys.push(call.invoke.key);
@@ -150,7 +154,8 @@ function outOfBoundsAnomaly(
 
 /** Computes the bounds from the adds that returned before an operation began, and those that began before it returned. */
 function computeBounds(calls: readonly Call[], initial: number): Bounds {
-  const [lower, upper] = [calls.map(() => 0), calls.map(() => 0)];
+  const lower = calls.map(() => 0);
+  const upper = calls.map(() => 0);
   const definite = { increments: 0, decrements: 0 };
   const possible = { increments: 0, decrements: 0 };
   // The sum that an add returns always includes its own delta, so that delta counts as definite for the add itself.

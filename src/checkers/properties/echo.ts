@@ -19,7 +19,8 @@ export const echo: Property = {
 
   check(calls) {
     const findings = new Findings(calls);
-    let [observed, answered] = [0, 0];
+    let observed = 0;
+    let answered = 0;
     calls.all.forEach((call) => {
       if (call.end === undefined) return;
       observed++;

@@ -18,11 +18,9 @@ export interface ElementReads {
 
 export function trackElements(set: SetHistory, reads: readonly Call[]): ElementReads {
   const { size } = set.elements;
-  const [firstPresent, lastPresent, lastAbsent] = [
-    allocate(Int32Array, size).fill(NONE),
-    allocate(Int32Array, size).fill(NONE),
-    allocate(Int32Array, size).fill(NONE),
-  ];
+  const firstPresent = allocate(Int32Array, size).fill(NONE);
+  const lastPresent = allocate(Int32Array, size).fill(NONE);
+  const lastAbsent = allocate(Int32Array, size).fill(NONE);
   const surplus: [Call, Value[]][] = [];
   reads.forEach((read, position) => {
     const values = set.scan(read, (element) => {

@@ -57,10 +57,8 @@ export class SetHistory {
     this.elements = new ValueIndex(calls.length);
     this.acknowledgedAt = allocate(Int32Array, calls.length).fill(NEVER);
     this.#nextAdd = allocate(Int32Array, calls.length).fill(NONE);
-    const [firstAdd, lastAdd] = [
-      allocate(Int32Array, calls.length).fill(NONE),
-      allocate(Int32Array, calls.length),
-    ];
+    const firstAdd = allocate(Int32Array, calls.length).fill(NONE);
+    const lastAdd = allocate(Int32Array, calls.length);
     calls.forEach((call, position) => {
       if (isSuccessfulRead(call)) this.reads.push(call);
       if (!isAdd(call) || isFailed(call)) return;

@@ -59,7 +59,8 @@ class RecordScan {
   /** Returns whether the cited records exist and satisfy the definition of the anomaly. */
   shows(type: LogAnomalyType, cited: readonly CitedRecord[]): boolean {
     const { sent, polled } = this.#records;
-    const [first, last] = [cited[0] as CitedRecord, cited.at(-1) as CitedRecord];
+    const first = cited[0] as CitedRecord;
+    const last = cited.at(-1) as CitedRecord;
     const send = sent.find((record) => isCited(record, first));
     const poll = polled.find((record) => isCited(record, last));
     const isDelivered = poll !== undefined && isOk(poll.call);

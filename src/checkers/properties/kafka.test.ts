@@ -119,7 +119,8 @@ function recordsOf(all: readonly Call[], wanted: 'send' | 'poll'): Seen[] {
 
 /** Applies the definitions to all pairs of records. */
 function isWrong(all: readonly Call[]): boolean {
-  const [sent, polled] = [recordsOf(all, 'send'), recordsOf(all, 'poll')];
+  const sent = recordsOf(all, 'send');
+  const polled = recordsOf(all, 'poll');
   const same = (a: Seen, b: Seen): boolean => a.key === b.key && a.message === b.message;
   const delivered = polled.filter(({ call }) => isOk(call));
   const isDelivered = (send: Seen): boolean => delivered.some((poll) => same(poll, send));

@@ -48,7 +48,8 @@ export const kafka: Property = {
     const losses = findLosses(calls, records);
     checkClientOrder(logs, findings);
     checkDependencies(records, findings);
-    const [acknowledged, polled] = [records.countOk(records.sent), records.countOk(records.polled)];
+    const acknowledged = records.countOk(records.sent);
+    const polled = records.countOk(records.polled);
     return {
       observed: acknowledged + polled,
       keys: logs.size,

@@ -63,7 +63,8 @@ export const longFork: Property = {
   },
 
   verify({ calls, anomaly, first, last }) {
-    const [a, b] = [multiKeyReads(first), multiKeyReads(last)];
+    const a = multiKeyReads(first);
+    const b = multiKeyReads(last);
     if (a === undefined || b === undefined) return 'the anomaly does not refer to a read';
     if (anomaly.type === 'unexpected') {
       const hasUnwritten = a.some(

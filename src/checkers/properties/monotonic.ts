@@ -62,7 +62,8 @@ export const monotonic: Property = {
     for (const update of versions.lostUpdates) reportLostUpdate(update, findings);
     const cycle = buildGraph(all, versions).findCycle();
     const { increments } = versions;
-    const [observations, keys] = [versions.observed.length, versions.keys.size];
+    const observations = versions.observed.length;
+    const keys = versions.keys.size;
     return {
       // The first observation of a key has nothing to contradict, and without increments no value changes.
       observed: all.some(isIncrement) ? observations - keys : 0,
@@ -142,8 +143,10 @@ function observationsOf({ end }: Call): readonly Observation[] {
 
 /** Parses a history once for `findUnreadable` and the checker. */
 const collectVersions = oncePerHistory(({ all }): Versions => {
-  const [keys, index] = [new ValueIndex(), new ValueIndex(all.length)];
-  const [observed, ends] = [new IntList(3 * all.length), new Int32Array(all.length)];
+  const keys = new ValueIndex();
+  const index = new ValueIndex(all.length);
+  const observed = new IntList(3 * all.length);
+  const ends = new Int32Array(all.length);
   const lastIncrement = new IntList(all.length);
   let increments = 0;
   const lostUpdates: LostUpdate[] = [];

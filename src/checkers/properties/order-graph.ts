@@ -121,7 +121,8 @@ export class OrderGraph {
     const calls = this.#calls;
     // For each node that the search has reached, this is the next operation on the path from it to `start`.
     const successor = minusOnes(this.#state.length);
-    const [queue, stack]: [number[], number[]] = [[start], []];
+    const queue: number[] = [start];
+    const stack: number[] = [];
     const reach = (node: number, operation: number): void => {
       if (node === NONE || successor[node] !== NONE || this.#state[node] === FINISHED) return;
       successor[node] = operation;

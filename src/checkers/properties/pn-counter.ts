@@ -67,7 +67,8 @@ export const pnCounter: Property = {
   /** Projects the history onto the key of its last final read, and folds its later successful adds into `initial`. */
   sample(calls, size) {
     const key = calls.all.findLast(isFinal)?.invoke.key;
-    let [initial, kept] = [initialCount(calls), 0];
+    let initial = initialCount(calls);
+    let kept = 0;
     const all = calls.all.filter((call) => {
       if (call.invoke.key !== key || isFailed(call)) return false;
       if (call.invoke.f !== 'add') return isFinal(call);
@@ -126,7 +127,9 @@ class PossibleSums {
   constructor(calls: readonly Call[], initial: number) {
     // These are the numbers of indeterminate adds by absolute value.
     const steps = new Map<number, number>();
-    let [adds, lower, upper] = [0, initial, initial];
+    let adds = 0;
+    let lower = initial;
+    let upper = initial;
     calls.forEach((call) => {
       if (call.invoke.f !== 'add') return;
       adds++;

@@ -196,7 +196,9 @@ describe('watch', () => {
     0 info put 3 key=4
     1 invoke watch 11
     1 ok watch 11 result=[${changes.join()}]`;
-  const [one, two, three] = ['[11,4,1]', '[12,5,2]', '[14,4,3]'];
+  const one = '[11,4,1]';
+  const two = '[12,5,2]';
+  const three = '[14,4,3]';
 
   test('requires every change once and in order, but allows indeterminate ones to be missing', () => {
     expect(check('watch', events(one, two, three))).toMatchObject({
@@ -239,7 +241,8 @@ describe('watch: a change that is repeated within one revision', () => {
     1 ok watch 11 result=[${first.join()}]
     2 invoke watch 11
     2 ok watch 11 result=[${second.join()}]`;
-  const [one, two] = ['[11,4,1]', '[11,5,2]'];
+  const one = '[11,4,1]';
+  const two = '[11,5,2]';
 
   test.each([
     ['immediately', [one, one, two]],

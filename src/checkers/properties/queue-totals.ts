@@ -76,7 +76,8 @@ export class QueueTotals {
     const isLossy = this.#header['lossyDequeues'] === true;
     const onlyDrains = hasFinalReads({ header: this.#header });
     const indeterminate = this.#indeterminateDequeues;
-    const [unmatched, failed] = [this.#unmatched, this.#failedDequeues];
+    const unmatched = this.#unmatched;
+    const failed = this.#failedDequeues;
     const countMissing = ({ call }: Call): number =>
       firstWhere(unmatched.length, (i) => (unmatched[i] as Call).ret > call);
     const countExplained = ({ ret }: Call): number =>
@@ -87,7 +88,8 @@ export class QueueTotals {
       explained,
       indeterminate,
     });
-    const [drain, dequeues] = [this.#lastDrain, onlyDrains ? [] : this.#emptyDequeues];
+    const drain = this.#lastDrain;
+    const dequeues = onlyDrains ? [] : this.#emptyDequeues;
     const dequeue =
       dequeues.findLast((each) => countMissing(each) > countExplained(each)) ?? dequeues.at(-1);
     return [

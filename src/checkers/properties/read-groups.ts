@@ -57,7 +57,8 @@ export class ReadGroups {
    * the first observed a write that the second did not. Returns the number of pairs that were compared.
    */
   findForks(onFork: (a: number, b: number) => void): number {
-    const [group, position] = [this.#group.view(), this.#position.items];
+    const group = this.#group.view();
+    const position = this.#position.items;
     const sorted = sortByKey(sortByKey(indices(this.reads), this.#observed.view()), group);
     let pairs = 0;
     for (let i = 1; i < sorted.length; i++) {

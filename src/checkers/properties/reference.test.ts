@@ -284,7 +284,8 @@ function outOfOrder(calls: Calls, first: (a: Call, b: Call) => readonly Value[])
       first(a, b).some((e) =>
         some(calls, (_, read) => {
           if (!readOf(read) || read.invoke.key !== b.invoke.key) return false;
-          const [x, y] = [list(read).indexOf(e), list(read).indexOf(b.invoke.value)];
+          const x = list(read).indexOf(e);
+          const y = list(read).indexOf(b.invoke.value);
           return y >= 0 && (x < 0 || x > y);
         }),
       ),
@@ -440,7 +441,8 @@ function outOfBounds({ all }: Calls): boolean {
       (n, a) => n + (a.invoke.value as number),
       call.invoke.f === 'add' ? (call.invoke.value as number) : 0,
     );
-    let [low, high] = [start, start];
+    let low = start;
+    let high = start;
     for (let chosen = 0; chosen < 2 ** may.length; chosen++) {
       const sum = may.reduce((n, delta, i) => n + ((chosen >> i) & 1) * delta, start);
       [low, high] = [Math.min(low, sum), Math.max(high, sum)];

@@ -77,7 +77,8 @@ interface Links {
 function buildLinks(steps: readonly SessionStep[]): Links {
   // These columns hold positions in `steps`, and are indexed by the invocation rank of an operation.
   const ranks = 1 + steps.reduce((highest, { call }) => Math.max(highest, call.call), 0);
-  const [previous, read] = [minusOnes(ranks), minusOnes(ranks)];
+  const previous = minusOnes(ranks);
+  const read = minusOnes(ranks);
   const last: number[] = [];
   steps.forEach((step, position) => {
     const before = last[step.session] ?? NONE;

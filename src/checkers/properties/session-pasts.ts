@@ -76,7 +76,9 @@ export class Pasts {
   }
 
   #joinInner(a: readonly Past[], b: readonly Past[], level: number): Past {
-    let [all, equalsA, equalsB] = [undefined as Past[] | undefined, true, true];
+    let all = undefined as Past[] | undefined;
+    let equalsA = true;
+    let equalsB = true;
     for (let i = 0; i < WIDTH; i++) {
       const x = a[i];
       const y = b[i];

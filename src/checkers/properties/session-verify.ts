@@ -113,7 +113,8 @@ function verifyOutOfOrder(first: Call, second: Call, read: Call): string | undef
     return 'the read is not a list from this key';
   const position = (call: Call): number =>
     list.findIndex((e) => text(e as Value) === writtenValue(call));
-  const [a, b] = [position(first), position(second)];
+  const a = position(first);
+  const b = position(second);
   return b >= 0 && (a < 0 || a > b)
     ? undefined
     : 'the list has the two elements in the correct order';

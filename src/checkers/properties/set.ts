@@ -42,7 +42,8 @@ export const setProperty: Property = {
   check(calls) {
     const findings = new Findings(calls);
     const count = { elements: 0, acknowledged: 0, lost: 0, unexpected: 0, recovered: 0 };
-    let [observed, keys] = [0, 0];
+    let observed = 0;
+    let keys = 0;
     let unread: string | undefined;
     for (const set of readSets(calls)) {
       const { acknowledged, recovered } = checkFinalReads(calls, set, findings);
@@ -114,7 +115,8 @@ function checkFinalReads(
 ): { readonly acknowledged: number; readonly recovered: number } {
   const finals = finalReads(set);
   const { lastPresent, lastAbsent, surplus } = trackElements(set, finals);
-  let [acknowledged, recovered] = [0, 0];
+  let acknowledged = 0;
+  let recovered = 0;
   for (let element = 0; element < set.elements.size; element++) {
     if (set.acknowledgedAt[element] !== NEVER) acknowledged++;
     else if (lastPresent[element] !== NONE) recovered++;

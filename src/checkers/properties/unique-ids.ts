@@ -25,10 +25,12 @@ export const uniqueIds: Property = {
   check(calls) {
     const { all } = calls;
     const findings = new Findings(calls);
-    const [keys, ids] = [new ValueIndex(), new ValueIndex(all.length)];
+    const keys = new ValueIndex();
+    const ids = new ValueIndex(all.length);
     // This is the position of the first operation that returned each entry of `ids`.
     const issuer = new Int32Array(all.length);
-    let [attempted, acknowledged] = [0, 0];
+    let attempted = 0;
+    let acknowledged = 0;
     all.forEach((call, position) => {
       if (call.invoke.f !== 'read') attempted++;
       const id = returnedId(call);
@@ -53,7 +55,8 @@ export const uniqueIds: Property = {
 
   verify({ first: a, last: b }) {
     if (a === b) return 'the anomaly does not refer to two operations';
-    const [entry, other] = [returnedId(a), returnedId(b)];
+    const entry = returnedId(a);
+    const other = returnedId(b);
     const same = JSON.stringify(entry) === JSON.stringify(other) && a.invoke.key === b.invoke.key;
     return entry !== undefined && same ? undefined : 'the operations returned different IDs';
   },

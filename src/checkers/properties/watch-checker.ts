@@ -38,7 +38,8 @@ export class WatchChecker {
     }
     this.#watch++;
     const { received, index } = revisions;
-    let [complete, isWrong] = [0, false];
+    let complete = 0;
+    let isWrong = false;
     for (let i = from; i < to; i++) {
       const id = received.revision.items[i] as number;
       const write = received.write.items[i] as number;

@@ -166,7 +166,9 @@ function recordWatch(watchers: Map<Id, Watcher>, call: Call): void {
 
 /** Returns the number of leading values that a watcher has in common with the longest log. */
 function commonPrefix({ deliveries }: Watcher, longest: Watcher): number {
-  let [position, delivery, offset] = [0, 0, 0];
+  let position = 0;
+  let delivery = 0;
+  let offset = 0;
   for (let i = 0; i < deliveries.length; i++)
     for (const value of (deliveries[i] as Delivery).log) {
       const other = (longest.deliveries[delivery] as Delivery).log;
@@ -194,7 +196,8 @@ function valueAt(
 function compareWatchers(watcher: Watcher, longest: Watcher): Anomaly | undefined {
   const { last, revision } = watcher;
   const position = commonPrefix(watcher, longest);
-  const [own, other] = [valueAt(watcher, position), valueAt(longest, position)];
+  const own = valueAt(watcher, position);
+  const other = valueAt(longest, position);
   if (other === undefined || (own === undefined && revision < longest.revision)) return undefined;
   const place = position === 0 ? 'first' : `after ${valueAt(watcher, position - 1)?.value}`;
   const expected = `${nameOperation(other.watch)} received ${other.value} ${place}`;

@@ -137,7 +137,8 @@ export class Revisions {
       revision.push(this.#addRevision(event[0]));
       write.push(this.#addWrite(event[1], event[2]));
     }
-    const [first, last] = [startRevision(call), lastRevision(call)];
+    const first = startRevision(call);
+    const last = lastRevision(call);
     this.watches.push({
       call,
       position,

@@ -67,7 +67,8 @@ export const watch: Property = {
       return ownChanges.every(isWritten) ? 'every change was written' : undefined;
     }
     const otherChanges = changesOf(other);
-    const [own, others] = [ValueIndex.of(ownChanges), ValueIndex.of(otherChanges)];
+    const own = ValueIndex.of(ownChanges);
+    const others = ValueIndex.of(otherChanges);
     const otherRevisions = new Set(otherChanges.map(([revision]) => revision));
     const isViolated =
       anomaly.type === 'lost-event'

@@ -137,7 +137,8 @@ export class MapSystem implements System {
   #take(): { at: number; fn: () => void } | undefined {
     let best = 0;
     for (let i = 1; i < this.#queue.length; i++) {
-      const [a, b] = [this.#queue[i], this.#queue[best]];
+      const a = this.#queue[i];
+      const b = this.#queue[best];
       if (
         a !== undefined &&
         b !== undefined &&

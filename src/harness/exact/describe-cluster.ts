@@ -42,7 +42,13 @@ export async function describeCluster(plan: Plan, setup: TestSetup): Promise<Des
   const { protocol, bugs, system, runtime, nodes, options, timing, build, args, client } = plan;
   const { name, module, isTest } = plan.workload;
   const settings = {
-    ...{ protocol, bugs, system, runtime, nodes, options, timing },
+    protocol,
+    bugs,
+    system,
+    runtime,
+    nodes,
+    options,
+    timing,
     ...given({ target: plan.target, build, args, client, regions: plan.regions }),
     ...(mode && { mode: { name: mode.name, promises: mode.promises } }),
     ...(!setup.isolatesRuns && { workload: given({ name, module, isTest }) }),

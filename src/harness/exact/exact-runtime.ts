@@ -46,7 +46,9 @@ export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<
   const disks =
     /\b(?:power|disk|corrupt|all)\b|\.[cm]?[jt]s\b/.test(`${request.nemesis}`) || SLOW_DISKS;
   const guest = createRuntime({ name: 'netns' }, async () => ({
-    ...{ driver: '', options: {}, location: 'in a guest' },
+    driver: '',
+    options: {},
+    location: 'in a guest',
     packets: fromKeys(PACKET_FEATURES, () => true),
     machine: { mount: disks, files: disks, clock: true },
   }));

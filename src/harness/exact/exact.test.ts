@@ -30,19 +30,15 @@ test("collects the imports and variables of a user's code, but not the files bes
   symlinkSync(join(dir, 'store/b'), join(dir, 'app/node_modules/@scope/b'));
   const { paths, variables } = collectUserFiles([join(dir, 'app/target.ts')], '/hermes');
   expect(paths.map((path) => relative(dir, path)).toSorted()).toEqual([
-    ...[
-      'app/lib/a.ts',
-      'app/node_modules/@scope/b/package.json',
-      'app/package.json',
-      'app/target.ts',
-    ],
-    ...[
-      'store/b',
-      'store/b/deep.js',
-      'store/b/package.json',
-      'store/node_modules/c',
-      'store/node_modules/c/package.json',
-    ],
+    'app/lib/a.ts',
+    'app/node_modules/@scope/b/package.json',
+    'app/package.json',
+    'app/target.ts',
+    'store/b',
+    'store/b/deep.js',
+    'store/b/package.json',
+    'store/node_modules/c',
+    'store/node_modules/c/package.json',
   ]);
   expect(variables).toEqual(['MODE', 'LEVEL']);
 });

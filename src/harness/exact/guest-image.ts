@@ -124,7 +124,8 @@ function isNative(path: string): boolean {
 /** Returns the entries of a file, and of every symbolic link on the way to it. */
 function copyPath(path: string): TarEntry[] {
   if (!existsSync(path)) return [];
-  const [file, stats] = [realpathSync(path), statSync(path)];
+  const file = realpathSync(path);
+  const stats = statSync(path);
   const content = stats.isFile() ? { file, size: stats.size } : ({ directory: true } as const);
   const entries: TarEntry[] = [
     { path: file.slice(1), content, mode: stats.mode & 0o100 ? 0o755 : 0o644 },
@@ -143,7 +144,8 @@ function* formatCpio(entries: readonly TarEntry[]): Generator<Uint8Array> {
   const pad = (length: number): Buffer => Buffer.alloc(-length & 3);
   const hex = (field: number): string => field.toString(16).padStart(8, '0');
   for (const entry of [...entries, textEntry('TRAILER!!!', '')]) {
-    const [[mode, data], name] = [readEntry(entry), `${entry.path}\0`];
+    const [mode, data] = readEntry(entry);
+    const name = `${entry.path}\0`;
     const fields = [0, mode, 0, 0, 1, 0, data.length, 0, 0, 0, 0, Buffer.byteLength(name), 0];
     const header = Buffer.from(`070701${fields.map(hex).join('')}${name}`);
     yield* [header, pad(header.length), data, pad(data.length)];

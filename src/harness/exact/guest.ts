@@ -150,7 +150,8 @@ export class Guest implements AsyncDisposable {
     // Counting polls instead of time keeps a suspended host from looking like a guest that hangs.
     for (let idlePolls = 0; ; idlePolls++) {
       signal.throwIfAborted();
-      const [isPaused, exit] = [this.#isPaused, this.#exit];
+      const isPaused = this.#isPaused;
+      const exit = this.#exit;
       const { buffer, bytesRead } = await file.read(this.#buffer, { position: this.#offset });
       this.#offset += bytesRead;
       pending = Buffer.concat([pending, buffer.subarray(0, bytesRead)]);
@@ -179,7 +180,8 @@ export class Guest implements AsyncDisposable {
   async serializeThreads(): Promise<void> {
     const [cpu] = (await this.#call('query-cpus-fast')) as [{ 'thread-id': number }];
     const stat = readFileSync(`/proc/${cpu['thread-id']}/stat`, 'utf8');
-    const [pid, core = ''] = [`${this.#child.pid}`, stat.split(') ')[1]?.split(' ')[36]];
+    const pid = `${this.#child.pid}`;
+    const core = stat.split(') ')[1]?.split(' ')[36] ?? '';
     await runTool(['chrt', '--all-tasks', '--batch', '--pid', '0', pid]);
     await runTool(['taskset', '--all-tasks', '--cpu-list', '--pid', core, pid]);
   }

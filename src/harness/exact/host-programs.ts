@@ -29,17 +29,21 @@ const IMAGE_TOOLS = {
 
 /** The modules for the output port, the netns runtime and its faults. `libcrc32c` needs the first without saying so. */
 const MODULES = [
-  ...['crc32c_generic', 'virtio_pci', 'virtio_console', 'veth', 'bridge', 'fuse', 'tcp_diag'],
-  ...[
-    'xt_statistic',
-    'xt_owner',
-    'xt_TEE',
-    'sch_netem',
-    'sch_htb',
-    'sch_tbf',
-    'sch_prio',
-    'cls_u32',
-  ],
+  'crc32c_generic',
+  'virtio_pci',
+  'virtio_console',
+  'veth',
+  'bridge',
+  'fuse',
+  'tcp_diag',
+  'xt_statistic',
+  'xt_owner',
+  'xt_TEE',
+  'sch_netem',
+  'sch_htb',
+  'sch_tbf',
+  'sch_prio',
+  'cls_u32',
 ];
 const DECOMPRESSORS: Record<string, string> = { '.xz': 'xz', '.zst': 'zstd', '.gz': 'gzip' };
 
@@ -131,7 +135,8 @@ export function readModules({ moduleDir, version }: Kernel, iptables = iptablesM
     if (file === undefined && name === MODULES[0]) return [];
     if (file === undefined)
       throw new UserError(`the kernel ${version} lacks the module ${name}.`, KERNEL_FIX);
-    const [path, decompressor] = [join(moduleDir, file), DECOMPRESSORS[extname(file)]];
+    const path = join(moduleDir, file);
+    const decompressor = DECOMPRESSORS[extname(file)];
     const bytes = decompressor
       ? execFileSync(decompressor, ['-dc', path], { maxBuffer: Infinity })
       : readFileSync(path);

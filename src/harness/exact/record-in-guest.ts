@@ -70,7 +70,9 @@ export async function recordInGuest(run: RunToRecord): Promise<Recording> {
     if (frame.violation && !follower.last?.violation) observer.onViolation?.(frame.violation);
     follower.last = frame;
   };
-  let [snapshot, sha256, ending]: [Snapshot?, string?, Partial<RunRecord>?] = [];
+  let snapshot: Snapshot | undefined;
+  let sha256: string | undefined;
+  let ending: Partial<RunRecord> | undefined;
   try {
     onPhase("the guest's files");
     const recipe = await planSnapshot(plan, setup);
@@ -89,7 +91,8 @@ export async function recordInGuest(run: RunToRecord): Promise<Recording> {
           `${error.message}.`,
           `If the guest lacks a file of this machine, add it with --guest-file PATH. Its console is in ${directory.dir}/console.log.`,
         );
-      const [text, log] = [error.message, consoleLines(error.console).slice(-CONSOLE_LINES)];
+      const text = error.message;
+      const log = consoleLines(error.console).slice(-CONSOLE_LINES);
       const hint = `Its console is in ${directory.dir}/console.log.`;
       ending = { gone: { type: 'gone', text, log, hint, timeNs: follower.progress.timeNs } };
     } else if (error === options.interrupt.reason && follower.last) ending = { interrupted: true };

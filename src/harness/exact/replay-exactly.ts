@@ -35,7 +35,8 @@ export async function replayExactly(
 ): Promise<Divergence | undefined> {
   // The first line is the header, so the event with index i is in line i + 1.
   const recorded = (await readFile(directory.history, 'utf8')).split('\n').slice(0, -1);
-  const [{ shellAt }, last] = [options, recorded.length - 2];
+  const { shellAt } = options;
+  const last = recorded.length - 2;
   if (shellAt !== undefined && shellAt > last)
     throw new UserError(`Invalid --shell-at ${shellAt}: the run's last event is ${last}.`);
   const finished = new AbortController();
@@ -54,7 +55,9 @@ export async function replayExactly(
     options.onPhase('replaying the run from its snapshot');
     const sha256 = await runGuest({
       ...options,
-      ...{ snapshotDir, memoryMb: record.snapshot.memoryMb, message: record.message },
+      snapshotDir,
+      memoryMb: record.snapshot.memoryMb,
+      message: record.message,
       signal: AbortSignal.any([options.signal, finished.signal]),
       onHistory: (text) => text.split('\n').slice(0, -1).forEach(compare),
     });

@@ -236,8 +236,13 @@ test('restores a replaced node and removes its replacement on heal', () => {
   expect(at.dead.has('n2')).toBe(true);
   expect(undo(1)).toMatchObject({ counters: { killed: 1, returned: 1, dismissed: 1 } });
   expect(at.log.filter((what) => !/view|has/.test(what))).toEqual([
-    ...['kill n2', 'add', 'n4 comes'],
-    ...['start n2', 'n2 comes', 'n4 goes', 'remove n4'],
+    'kill n2',
+    'add',
+    'n4 comes',
+    'start n2',
+    'n2 comes',
+    'n4 goes',
+    'remove n4',
   ]);
 });
 

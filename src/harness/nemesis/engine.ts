@@ -46,7 +46,12 @@ export class FaultEngine implements FaultCoordinator {
     const requestedNodes = fault.nodes as readonly NodeName[];
     const counters: Record<string, number> = {};
     const active: TrackedFault = {
-      ...{ fault, nodes: [], down: [], counters, busy: true, waiting: [] },
+      fault,
+      nodes: [],
+      down: [],
+      counters,
+      busy: true,
+      waiting: [],
       undo: () => fromSync(() => {}),
     };
     this.#active.set(fault.id, active);

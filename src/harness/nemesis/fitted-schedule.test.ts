@@ -85,7 +85,11 @@ function simulatedSchedules(nemesis: string, options: Partial<FittedOptions> = {
   const messageTypes = { requests: ['PUT'], recovery: ['VOTE'] };
   return Array.from({ length: cases(100) }, (_, seed) =>
     buildFittedSchedule(random(seed), parseNemesis([nemesis]), ['n1', 'n2', 'n3'], {
-      ...{ ...OPTIONS, durable: false, external: false, real: false, messageTypes },
+      ...OPTIONS,
+      durable: false,
+      external: false,
+      real: false,
+      messageTypes,
       ...options,
     }),
   );

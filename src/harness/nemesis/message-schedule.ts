@@ -56,7 +56,8 @@ export function drawChain(
   const lengthNs = Math.round(failoverNs * random.pick([1.2, 1.6]));
   const meanDelayNs = failoverNs * random.pick([0.05, 0.2, 0.5]);
   const select = (shape: Shape): Selection => getSelector(shape)?.(random, nodes) as Selection;
-  const [chain, kills]: [Fault[], Fault[]] = [[], []];
+  const chain: Fault[] = [];
+  const kills: Fault[] = [];
   for (
     let atNs = Math.round(Math.min(failoverNs / 2, durationNs / 4));
     atNs < durationNs;

@@ -30,16 +30,14 @@ export function addUpgradeSteps(
     ...(leaderLast && nodes.length > 1 && { leaderLast: 1 }),
   };
   const steps = nodes.map((node): Fault => ({
-    ...{
-      id: 0,
-      kind: 'upgrade',
-      shape: '',
-      atNs: 0,
-      forNs: DOWN_NS,
-      nodes: [node],
-      links: [],
-      params,
-    },
+    id: 0,
+    kind: 'upgrade',
+    shape: '',
+    atNs: 0,
+    forNs: DOWN_NS,
+    nodes: [node],
+    links: [],
+    params,
     recoveryNs: RECOVERY_NS,
   }));
   // One fault follows the last step, if there are enough.

@@ -102,7 +102,8 @@ function requestedRuntime(request: PlanRequest): string {
 export function isSimulated(request: PlanRequest): boolean {
   return (
     !request.exact &&
-    (request.cluster ?? request.address) === undefined &&
+    request.cluster === undefined &&
+    request.address === undefined &&
     requestedRuntime(request) === 'sim'
   );
 }

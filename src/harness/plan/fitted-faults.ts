@@ -32,7 +32,7 @@ export function selectFittedFaults(
 ): FittedFaults {
   // With --expect, the user names the guarantee. What a Compose project promises depends on its configuration.
   const mode =
-    (request.expect ?? context.services) === undefined
+    request.expect === undefined && context.services === undefined
       ? findMode(request.mode, context)
       : undefined;
   const skipped: Schedule['skipped'][number][] = [];

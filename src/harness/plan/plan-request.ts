@@ -21,12 +21,21 @@ export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
 }
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {
-  return (kubernetes ?? context ?? namespace ?? selector) !== undefined;
+  return (
+    kubernetes !== undefined ||
+    context !== undefined ||
+    namespace !== undefined ||
+    selector !== undefined
+  );
 }
 
 /** Returns whether the system exists before the run and outlives it. */
 export function isAlreadyRunning({ address, cluster, compose, kubernetes }: PlanRequest): boolean {
-  return (address ?? cluster) !== undefined && (compose ?? kubernetes) === undefined;
+  return (
+    (address !== undefined || cluster !== undefined) &&
+    compose === undefined &&
+    kubernetes === undefined
+  );
 }
 
 /** Masks the secrets in a request, and registers them so that `redact` also masks them in free text. */

@@ -42,7 +42,9 @@ export const SUITE_TARGET: Target = {
 export function findSuiteMode(request: PlanRequest): SuiteMode | undefined {
   const { suite, assertions, address, test, loadedTest } = request;
   if (suite !== true) return assertions === true ? 'assertions' : undefined;
-  return (address ?? test ?? loadedTest) === undefined ? 'commands' : 'combined';
+  return address === undefined && test === undefined && loadedTest === undefined
+    ? 'commands'
+    : 'combined';
 }
 
 /** Throws a `UserError` if the options of a suite conflict with others. */

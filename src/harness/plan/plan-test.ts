@@ -19,7 +19,8 @@ export function planTestNemesis(
   random: Random,
 ): { readonly words: readonly string[]; readonly schedule: Schedule } | undefined {
   const { test, services, capabilities } = context;
-  if (test === undefined || (request.nemesis ?? request.upgradeTo) !== undefined) return undefined;
+  if (test === undefined || request.nemesis !== undefined || request.upgradeTo !== undefined)
+    return undefined;
   const { timeLimitS, ops, rate, failoverS, nemesisIntervalS } = request;
   const seconds = timeLimitS ?? (ops && ops / (Number(rate) || TEST_OPS_PER_SECOND));
   const schedule = planTestFaults(test.value, {

@@ -23,16 +23,22 @@ export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   if (system !== undefined && !BUILT_IN_STORE.includes(system))
     return wrapTarget(await loadTarget(system, request.objects), request);
   rejectServerFlags(request);
-  if (isUrl(address) && (system ?? protocol) === undefined) {
+  if (isUrl(address) && system === undefined && protocol === undefined) {
     const value = await loadUrlTarget({ ...request, address });
     return wrapTarget({ value, module: undefined }, request);
   }
   // With only --client and --address, the nodes may be any system.
-  if (client !== undefined && address !== undefined && (system ?? protocol) === undefined)
+  if (
+    client !== undefined &&
+    address !== undefined &&
+    system === undefined &&
+    protocol === undefined
+  )
     return wrapTarget({ value: UNKNOWN_SYSTEM, module: undefined }, request);
   if (
     (request.compose !== undefined || isOnKubernetes(request)) &&
-    (system ?? protocol) === undefined
+    system === undefined &&
+    protocol === undefined
   )
     throw new UserError(
       `${request.compose ? '--compose' : 'a test on Kubernetes'} needs a URL in --address, whose scheme selects the client.`,

@@ -73,13 +73,13 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
   const deployment = await resolveDeployment(request, subject, workload.value);
   if (
     deployment.services === undefined &&
-    (request.aim ?? request.spare ?? request.groups) !== undefined
+    (request.aim !== undefined || request.spare !== undefined || request.groups !== undefined)
   )
     throw new UserError(
       '--aim, --spare and --group select services, so they need a Compose project or Kubernetes.',
       'Add --compose FILE or --kubernetes FILE, or remove them.',
     );
-  const isRunning = (request.cluster ?? request.address) !== undefined;
+  const isRunning = request.cluster !== undefined || request.address !== undefined;
   const { starter } = deployment;
   const program = isRunning ? undefined : starter && (await subject.findBuild?.(starter));
   const client =
@@ -248,7 +248,7 @@ async function resolveUpgrade(
   starter: Runtime | undefined,
 ): Promise<Upgrade | undefined> {
   if (upgradeTo === undefined) return undefined;
-  if (starter === undefined || (compose ?? subject.findBuild) === undefined)
+  if (starter === undefined || (compose === undefined && subject.findBuild === undefined))
     throw new UserError(
       '--upgrade-to needs a third-party system whose nodes hermes starts.',
       'Add --compose FILE, or --target NAME without --address.',

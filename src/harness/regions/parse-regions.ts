@@ -199,7 +199,8 @@ function toRegions(table: Table, separator: string, reject: Reject): Regions {
   }
   const roundTripMs = names.map((from, i) =>
     names.map((to, j) => {
-      const [cell, mirror] = [cells[i]?.[j], cells[j]?.[i]];
+      const cell = cells[i]?.[j];
+      const mirror = cells[j]?.[i];
       if (cell && mirror && cell.ms > MAX_ASYMMETRY * mirror.ms + 1)
         reject(
           cell.line,

@@ -31,7 +31,10 @@ test.each([
 ])('regrouping %s', (_, groups, links, expected) => {
   const describe = (name: string) =>
     gatherEvidence({
-      ...{ name, isBuilt: false, settings: '', references: [] },
+      name,
+      isBuilt: false,
+      settings: '',
+      references: [],
       image: name === 'z' ? 'other' : 'db',
       command: 'xy'.includes(name) ? ['--replSet', name] : [],
     });

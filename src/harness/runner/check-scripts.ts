@@ -13,7 +13,9 @@ export interface Step extends Op {
  * The values that the initial check writes. They differ from every list length and counter sum, so that a client that
  * returns its argument is detected.
  */
-const [A, B, C] = [101, 102, 103];
+const A = 101;
+const B = 102;
+const C = 103;
 
 /**
  * Returns the steps that check one operation on a fresh key, or none if the operation has no script. `lists` is true if

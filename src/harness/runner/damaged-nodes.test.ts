@@ -4,7 +4,10 @@ import { beyondPromise, excuseDamagedNodes } from './damaged-nodes.ts';
 import type { RunRecord } from './run-record.ts';
 
 const INVALID: Verdict = {
-  ...{ valid: false, checker: 'zones', operations: 10, keys: 2 },
+  valid: false,
+  checker: 'zones',
+  operations: 10,
+  keys: 2,
   anomalies: [{ type: 'nonlinearizable', key: 1, why: 'No order.', operations: [1, 2] }],
 };
 

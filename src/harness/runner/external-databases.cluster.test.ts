@@ -59,7 +59,8 @@ test.each(installed)('%s: concurrent runs remove their own data and nothing else
 
     const external = (run: string): NodeInfo =>
       parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
-    const [a, b] = [external('fuzz-a-1'), external('fuzz-b-1')];
+    const a = external('fuzz-a-1');
+    const b = external('fuzz-b-1');
     const key = 1_000_000_000;
     await Promise.all([a, b].map(async (node) => target.setup?.([node], signal)));
     await invoke(a, { f: 'write', key, value: 5 });

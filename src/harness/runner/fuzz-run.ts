@@ -128,7 +128,8 @@ export async function fuzzRun(
   const startupSignal = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
   // A simulated node writes the virtual time into each line itself, and a guest watches its own logs.
-  const logWatcher = (plan.sim ?? plan.exact) === undefined ? new LogWatcher(directory) : undefined;
+  const logWatcher =
+    plan.sim === undefined && plan.exact === undefined ? new LogWatcher(directory) : undefined;
   const started = { name: run, setup, plan, warnings, directory, options, observer, logWatcher };
   if (plan.exact !== undefined) {
     const { recordInGuest } = await import('../exact/record-in-guest.ts');

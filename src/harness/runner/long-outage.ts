@@ -18,7 +18,9 @@ export function findLongOutage(
   const silencing = faults.filter(
     ({ fault }) => (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true,
   );
-  let [longest, invoked, servedNs] = [{ fromNs: 0, lengthNs: 0 }, 0, 0];
+  let longest = { fromNs: 0, lengthNs: 0 };
+  let invoked = 0;
+  let servedNs = 0;
   let waitingSinceNs: number | undefined;
   for (const [i, event] of events.entries()) {
     const { type, time } = event;

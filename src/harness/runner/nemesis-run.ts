@@ -254,7 +254,7 @@ export class NemesisRun {
     const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
     this.#at(dueNs, () => {
       if (entry.fault.params['leaderLast'] === 1) return void this.#upgradeFollower(entry);
-      if ((after ?? onMessage) === undefined) return this.#begin(entry);
+      if (after === undefined && onMessage === undefined) return this.#begin(entry);
       entry.waits = 'trigger';
       const cancel =
         onMessage &&
@@ -331,7 +331,8 @@ export class NemesisRun {
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
       const { after, sequence, atNs, forNs } = entry.fault;
-      const fromNs = (after ?? sequence) === undefined && !entry.postponed ? atNs : startNs;
+      const fromNs =
+        after === undefined && sequence === undefined && !entry.postponed ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
       else this.#at(fromNs + forNs, () => this.#end(entry));
       this.#reactions?.watch(entry.fault, entry.nodes, (reactionNs) => {

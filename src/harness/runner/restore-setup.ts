@@ -50,7 +50,13 @@ export async function restoreSetup(
     hasClient ||
     plan.workload?.isTest === true ||
     (plan.client !== undefined && plan.system === UNKNOWN_SYSTEM.name);
-  if (plan.protocol === '' && !needsNoTarget && (system ?? plan.target ?? builtIn) === undefined)
+  if (
+    plan.protocol === '' &&
+    !needsNoTarget &&
+    system === undefined &&
+    plan.target === undefined &&
+    builtIn === undefined
+  )
     throw new UserError(
       `that run tested ${plan.system}, but its plan does not record the path of the target.`,
       'Give the path, for example --target ./target.ts.',

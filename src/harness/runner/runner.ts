@@ -134,7 +134,7 @@ export class Runner {
   constructor(options: RunnerOptions) {
     const { plan, system, recorder } = options;
     const workload =
-      (plan.workload.module ?? plan.workload.isTest) === undefined
+      plan.workload.module === undefined && plan.workload.isTest === undefined
         ? withCommands(options.workload, system.suite?.next)
         : guardWorkload(options.workload, (error) => this.#abort(error));
     this.#options = { ...options, workload };

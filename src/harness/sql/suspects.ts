@@ -81,7 +81,8 @@ export function* interleave(
   for (const [session, left] of steps.entries()) {
     if (session === previous) continue;
     for (let count = 1; count <= left; count++) {
-      const [turn, rest] = [Array<number>(count).fill(session), steps.with(session, left - count)];
+      const turn = Array<number>(count).fill(session);
+      const rest = steps.with(session, left - count);
       if (switches > 0)
         for (const order of interleave(rest, switches - 1, session)) yield [...turn, ...order];
       else if (rest.every((each) => each === 0)) yield turn;

@@ -18,7 +18,7 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
   const { files, before, beside, notAsRoot, ...rest } = program;
   const argv = [program.command, ...program.args];
   const baseCommand = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
-  if ((files ?? before ?? beside) === undefined) return baseCommand;
+  if (files === undefined && before === undefined && beside === undefined) return baseCommand;
   const steps = [
     // Remove whatever an interrupted set-up left behind.
     'rm -rf ./*',

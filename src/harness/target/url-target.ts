@@ -54,7 +54,9 @@ export async function loadUrlTarget(flags: UrlFlags): Promise<Target> {
     );
   const settings = {
     ...resolveCredentials(url),
-    ...{ path, parameters, template },
+    path,
+    parameters,
+    template,
     tls: await readCertificates(flags, scheme.tls === true),
   };
   const file = `../../../targets/url/${scheme.client}${extname(import.meta.url)}`;
@@ -109,7 +111,7 @@ export async function readCertificates(
     readPem('cert', flags.cert),
     readPem('tls-key', flags.key),
   ]);
-  return isTls || (ca ?? cert) !== undefined ? given({ ca, cert, key }) : undefined;
+  return isTls || ca !== undefined || cert !== undefined ? given({ ca, cert, key }) : undefined;
 }
 
 async function readPem(flag: string, path: string | undefined): Promise<string | undefined> {

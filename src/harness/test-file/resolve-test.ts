@@ -49,7 +49,7 @@ export async function resolveTestWorkload(
 
 async function resolveSystem(request: PlanRequest, { name, value }: LoadedTest): Promise<Subject> {
   const { system, protocol, address, cluster, compose } = request;
-  if ((system ?? protocol) !== undefined) return resolveSubject(request);
+  if (system !== undefined || protocol !== undefined) return resolveSubject(request);
   if (typeof value.target === 'object')
     return wrapTarget(
       withoutFrames(validateObject<Target>(value.target, name, 'target', TARGET_MEMBERS)),

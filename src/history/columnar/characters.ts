@@ -35,7 +35,9 @@ export function stringEnd(b: Buffer, from: number): number {
  * The classes of characters in an unquoted identifier such as `k12`. The letter e counts as punctuation, because
  * numbers such as `1e5` contain it.
  */
-const [PUNCTUATION, DIGIT, LETTER] = [1, 2, 4];
+const PUNCTUATION = 1;
+const DIGIT = 2;
+const LETTER = 4;
 const LABEL_CHARACTER_CLASS = Uint8Array.from({ length: 256 }, (_, code) => {
   const c = String.fromCharCode(code);
   return /[-_:/.e]/i.test(c) ? PUNCTUATION : /\d/.test(c) ? DIGIT : /[a-z]/i.test(c) ? LETTER : 0;
@@ -46,7 +48,8 @@ const LABEL_CHARACTER_CLASS = Uint8Array.from({ length: 256 }, (_, code) => {
  * none. A label has both letters and digits, so it is neither a number nor a reserved word.
  */
 export function labelEnd(b: Buffer, from: number): number {
-  let [p, classes] = [from, PUNCTUATION];
+  let p = from;
+  let classes = PUNCTUATION;
   for (; p < b.length && LABEL_CHARACTER_CLASS[b[p] as number] !== 0; p++)
     classes |= LABEL_CHARACTER_CLASS[b[p] as number] as number;
   return classes === (PUNCTUATION | DIGIT | LETTER) && b[from] !== COLON ? p : 0;

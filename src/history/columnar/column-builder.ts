@@ -46,7 +46,8 @@ const OPERATION_NAMES_MAX = 256;
 const EVENT_INDEX_MAX = 0x7fff_ffff;
 
 /** Each key has two adjacent counters, one for its events and one for its operations, at these offsets. */
-const [EVENTS, OPERATIONS] = [0, 1];
+const EVENTS = 0;
+const OPERATIONS = 1;
 const COUNTERS_PER_KEY = 2;
 
 export interface ColumnBuilderOptions {

@@ -10,7 +10,9 @@ import type { TxnBuilder } from './txn-builder.ts';
 import { READ, WRITE } from './txns.ts';
 import { NIL, PLAIN_MAX } from './values.ts';
 
-const [ZERO, SPACE, LETTER_R] = [0x30, 0x20, 0x72];
+const ZERO = 0x30;
+const SPACE = 0x20;
+const LETTER_R = 0x72;
 
 export class MicroReader {
   /** The micro-operations of the most recently read transaction. */
@@ -122,7 +124,8 @@ export class MicroReader {
   /** Reads the small integers of a list into the item buffer. Returns their count, or −1 if the list has other items. */
   #numbers(start: number): number {
     const b = this.#bytes;
-    let [p, n] = [start, 0];
+    let p = start;
+    let n = 0;
     while (b[p] !== CLOSE_LIST) {
       if (n > 0 && b[p] !== this.#separator) return -1;
       const from = n > 0 ? afterSeparator(b, p) : p;

@@ -82,8 +82,12 @@ function tableOf(
   { separator = ',', since = 0n } = {},
 ): string[] {
   const rows = events.map(({ process, type, f, key, value, time }) => [
-    ...[process, type, f, key ?? ''],
-    ...[value === null ? '' : JSON.stringify(value), String(since + BigInt(time))],
+    process,
+    type,
+    f,
+    key ?? '',
+    value === null ? '' : JSON.stringify(value),
+    String(since + BigInt(time)),
   ]);
   return [names, ...rows].map((row) => row.map((cell) => quoted(String(cell))).join(separator));
 }
@@ -106,7 +110,8 @@ function registers(r: Random): History {
 /** Decodes the columns of a key into plain values. */
 function plain({ n, f, operand, newValue, values, ...ranks }: Columns): unknown {
   // Only the general reader's columns have already been compacted.
-  const [call, ret] = [ranks.call.slice(), ranks.ret.slice()];
+  const call = ranks.call.slice();
+  const ret = ranks.ret.slice();
   compactRanks(call, ret);
   const rows = Array.from({ length: n }, (_, i) => [
     f[i],
@@ -223,7 +228,8 @@ function damage(r: Random, whole: string): string {
   for (let times = 1 + r.below(2); times > 0; times--) {
     const at = r.below(damaged.length);
     const length = r.below(12);
-    const [before, behind] = [damaged.slice(0, at), damaged.slice(at + length)];
+    const before = damaged.slice(0, at);
+    const behind = damaged.slice(at + length);
     const piece = r.below(3) === 0 ? damaged.slice(at, at + 2 * length) : '';
     const other = r.pick([
       '',

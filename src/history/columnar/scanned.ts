@@ -45,9 +45,20 @@ export interface ScannedEvent {
 
 export function emptyEvent(): ScannedEvent {
   return {
-    ...{ process: -1, type: -1, f: -1, key: -1 },
-    ...{ value: NONE, second: NONE, third: NONE, result: NONE, observed: NONE },
-    ...{ index: -1, time: Number.NaN, ends: Number.NaN, timedOut: false, micros: -1 },
+    process: -1,
+    type: -1,
+    f: -1,
+    key: -1,
+    value: NONE,
+    second: NONE,
+    third: NONE,
+    result: NONE,
+    observed: NONE,
+    index: -1,
+    time: Number.NaN,
+    ends: Number.NaN,
+    timedOut: false,
+    micros: -1,
   };
 }
 

@@ -30,20 +30,33 @@ export const FILLED = [
 /** The possible destinations of a variable part of a template. `nowhere` means that its contents are ignored. */
 const FIELDS = [...FILLED, ...(['micros', 'error', 'nowhere'] as const)];
 export type Field = (typeof FIELDS)[number];
-const [PROCESS, INDEX, TIME, KEY, VALUE, SECOND] = [0, 1, 2, 3, 4, 5];
-const [THIRD, RESULT, OBSERVED, ENDS, ERROR, NOWHERE] = [6, 7, 8, 9, 11, 12];
+const PROCESS = 0;
+const INDEX = 1;
+const TIME = 2;
+const KEY = 3;
+const VALUE = 4;
+const SECOND = 5;
+const THIRD = 6;
+const RESULT = 7;
+const OBSERVED = 8;
+const ENDS = 9;
+const ERROR = 11;
+const NOWHERE = 12;
 
 /**
  * Each step of template matching is encoded as one integer. A non-negative step matches four bytes at once, the last of
  * which is below 128. A negative step matches one byte (`BYTE` − byte), reads a variable part (`HOLE` − 16 × kind −
  * field), or ends the template (`END`).
  */
-const [BYTE, HOLE, END] = [-1, -257, -1000];
+const BYTE = -1;
+const HOLE = -257;
+const END = -1000;
 /** The number of padding bytes that must follow the input, because the matcher loads four bytes at a time. */
 export const SLACK = 4;
 /** An integer with more than this many digits may lose precision in a double. */
 const DIGITS_MAX = 15;
-const [ZERO, NINE] = [0x30, 0x39];
+const ZERO = 0x30;
+const NINE = 0x39;
 /** The maximum number of matching steps in all templates together. No more templates are learned beyond this limit. */
 const STEPS_MAX = 1 << 18;
 
@@ -99,12 +112,10 @@ export class TemplateMatcher {
 
   /** Reads the event at `from` into `event`. Returns the offset after it, or −1 if no template matches. */
   match(from: number, event: ScannedEvent): number {
-    const [code, alternatives, view, bytes] = [
-      this.#code,
-      this.#alternatives,
-      this.#view,
-      this.#bytes,
-    ];
+    const code = this.#code;
+    const alternatives = this.#alternatives;
+    const view = this.#view;
+    const bytes = this.#bytes;
     let p = from;
     let step = 1;
     event.time = event.ends = Number.NaN;

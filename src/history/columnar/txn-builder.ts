@@ -108,7 +108,9 @@ export class TxnBuilder {
   #applyResults(t: number, { n, f, key, v, items, length }: Micros, isKnown: boolean): boolean {
     const first = this.#first.items[t] as number;
     if ((this.#end.items[t] as number) - first !== n) return false;
-    const [fs, keys, vs] = [this.#f.items, this.#key.items, this.#v.items];
+    const fs = this.#f.items;
+    const keys = this.#key.items;
+    const vs = this.#v.items;
     for (let i = 0, m = first; i < n; i++, m++) {
       if (fs[m] !== f[i] || keys[m] !== key[i]) return false;
       const value = v[i] as number;
@@ -140,7 +142,9 @@ export class TxnBuilder {
   }
 
   finish(): Txns {
-    const [f, key, v] = [this.#f.view(), this.#key.view(), this.#v.view()];
+    const f = this.#f.view();
+    const key = this.#key.view();
+    const v = this.#v.view();
     this.#lists.relist((m) => f[m] === READ && v[m] !== UNKNOWN, key, v);
     const values = this.#values;
     return {

@@ -28,7 +28,8 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   const { f, value } = event;
   if (typeof value !== 'object' || value === null || !mayBeCas(f)) return event;
   const [key, inner] = Array.isArray(value) && value.length === 2 ? (value as unknown[]) : [];
-  const [pairWithoutKey, pairAfterKey] = [casPair(value), casPair(inner)];
+  const pairWithoutKey = casPair(value);
+  const pairAfterKey = casPair(inner);
   const pair = pairWithoutKey ?? (pairAfterKey && [key, pairAfterKey]);
   return pair === undefined ? event : { ...event, value: pair };
 }
@@ -54,7 +55,8 @@ export function casPair(x: unknown): readonly [unknown, unknown] | undefined {
   const entries = (Array.isArray(x) ? x : Object.entries(x)) as [unknown, unknown][];
   const findEntry = (names: RegExp): [unknown, unknown] | undefined =>
     entries.find((entry) => Array.isArray(entry) && names.test(String(entry[0])));
-  const [before, after] = [findEntry(EXPECTED_VALUE_FIELD), findEntry(NEW_VALUE_FIELD)];
+  const before = findEntry(EXPECTED_VALUE_FIELD);
+  const after = findEntry(NEW_VALUE_FIELD);
   return entries.length === 2 && before && after ? [before[1], after[1]] : undefined;
 }
 

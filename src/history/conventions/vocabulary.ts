@@ -42,9 +42,29 @@ export function parseEventType(word: unknown): EventType | undefined {
 
 /** The standard operation names, which mean the same in every model. */
 const STANDARD_OPERATIONS = new Set([
-  ...['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', 'remove', 'contains'],
-  ...['enqueue', 'dequeue', 'drain', 'push', 'pop', 'acquire', 'release', 'get', 'put'],
-  ...['transfer', 'generate', 'broadcast', 'getappend'],
+  'read',
+  'write',
+  'cas',
+  'add',
+  'getset',
+  'append',
+  'delete',
+  'txn',
+  'remove',
+  'contains',
+  'enqueue',
+  'dequeue',
+  'drain',
+  'push',
+  'pop',
+  'acquire',
+  'release',
+  'get',
+  'put',
+  'transfer',
+  'generate',
+  'broadcast',
+  'getappend',
 ]);
 
 /** Returns whether the word is a standard operation name. */
@@ -64,23 +84,58 @@ export function normalizeOperationName(word: string): string {
  * separators.
  */
 const SYNONYMS: Readonly<Record<string, string>> = {
-  ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
-  ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
-  ...{ lookup: 'read', getdata: 'read', setdata: 'write', upsert: 'write' },
-  ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
-  ...{ trylock: 'acquire', tryacquire: 'acquire' },
-  ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
-  ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
-  ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
+  r: 'read',
+  get: 'read',
+  load: 'read',
+  fetch: 'read',
+  select: 'read',
+  w: 'write',
+  set: 'write',
+  put: 'write',
+  post: 'write',
+  update: 'write',
+  store: 'write',
+  lookup: 'read',
+  getdata: 'read',
+  setdata: 'write',
+  upsert: 'write',
+  del: 'delete',
+  lock: 'acquire',
+  unlock: 'release',
+  trylock: 'acquire',
+  tryacquire: 'acquire',
+  compareandset: 'cas',
+  compareandswap: 'cas',
+  compareexchange: 'cas',
+  getandset: 'getset',
+  swap: 'getset',
+  exchange: 'getset',
+  offer: 'enqueue',
+  enq: 'enqueue',
+  poll: 'dequeue',
+  deq: 'dequeue',
 };
 /** Matches the prefix of an enum member, such as Python's `Op.WRITE`. */
 const ENUM_PREFIX = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
 
 /** The default increment of each counter operation. */
 export const INCREMENTS: Readonly<Record<string, number>> = {
-  ...{ inc: 1, incr: 1, incrby: 1, increment: 1, incrementandget: 1, addandget: 1 },
-  ...{ dec: -1, decr: -1, decrby: -1, decrement: -1, decrementandget: -1 },
-  ...{ getandincrement: 1, getandadd: 1, fetchadd: 1, getanddecrement: -1, fetchsub: -1 },
+  inc: 1,
+  incr: 1,
+  incrby: 1,
+  increment: 1,
+  incrementandget: 1,
+  addandget: 1,
+  dec: -1,
+  decr: -1,
+  decrby: -1,
+  decrement: -1,
+  decrementandget: -1,
+  getandincrement: 1,
+  getandadd: 1,
+  fetchadd: 1,
+  getanddecrement: -1,
+  fetchsub: -1,
 };
 
 export function bareName(f: string): string {

@@ -15,7 +15,8 @@ export function splitRow(row: string, separator: string): string[] | undefined {
   if (!row.includes('"')) return row.split(separator);
   const cells: string[] = [];
   // Text is appended in runs from the offset `from`, because appending each character takes 32 bytes of memory.
-  let [cell, from] = ['', 0];
+  let cell = '';
+  let from = 0;
   let quoted = false;
   for (let i = 0; i < row.length; i++) {
     const c = row[i] as string;

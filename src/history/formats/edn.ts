@@ -141,7 +141,9 @@ export class EdnReader {
   #atom(): Edn {
     const text = this.#text;
     const start = this.at;
-    let [end, number, hash] = [start, 0, 0];
+    let end = start;
+    let number = 0;
+    let hash = 0;
     for (; end < text.length; end++) {
       const c = text.charCodeAt(end);
       if (c < 128 && DELIMITER[c] === 1) break;

@@ -5,7 +5,14 @@
 
 /** The fields that an event stores directly. The position of a name is its code. */
 const CORE_FIELDS = ['process', 'type', 'f', 'value', 'time', 'index', 'key', 'result'];
-export const [PROCESS, TYPE, F, VALUE, TIME, INDEX, KEY, RESULT] = [0, 1, 2, 3, 4, 5, 6, 7];
+export const PROCESS = 0;
+export const TYPE = 1;
+export const F = 2;
+export const VALUE = 3;
+export const TIME = 4;
+export const INDEX = 5;
+export const KEY = 6;
+export const RESULT = 7;
 
 export function fieldCode(name: string): number {
   return CORE_FIELDS.indexOf(name);

@@ -3,7 +3,8 @@ import type { HistoryParser } from '../history-parser.ts';
 import { byLine, type FormatReader } from './format-reader.ts';
 import { PlainJson } from './plain-json.ts';
 
-const [NEWLINE, RETURN] = [0x0a, 0x0d];
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
 
 export function createJsonLinesReader(parser: HistoryParser): FormatReader {
   const plain = new PlainJson();

@@ -22,12 +22,19 @@ import {
   fieldCode,
 } from './field-names.ts';
 
-const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
-  0x20, 0x0a, 0x2c, 0x3a, 0x22, 0x23, 0x5c,
-];
-const [OPEN_VECTOR, CLOSE_VECTOR, OPEN_MAP, CLOSE_MAP, ZERO, NINE] = [
-  0x5b, 0x5d, 0x7b, 0x7d, 0x30, 0x39,
-];
+const SPACE = 0x20;
+const NEWLINE = 0x0a;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const QUOTE = 0x22;
+const HASH = 0x23;
+const BACKSLASH = 0x5c;
+const OPEN_VECTOR = 0x5b;
+const CLOSE_VECTOR = 0x5d;
+const OPEN_MAP = 0x7b;
+const CLOSE_MAP = 0x7d;
+const ZERO = 0x30;
+const NINE = 0x39;
 /** Replaces every character outside ASCII in the bytes, so that they have the same offsets as the text. */
 const NON_ASCII = 0x7f;
 const DEPTH_MAX = 8;

@@ -9,8 +9,22 @@ import { PlainJson } from './plain-json.ts';
 
 const ATOMS = ['0', '7', '-3', '-0', '4294967297', 'null', '""', '"Aa"', '"BB"', '"]"'];
 const RARE_ATOMS = [
-  ...['007', '1.5', '1e3', '-', '--1', '9007199254740993', 'true', 'nil', 'nul', 'nulls'],
-  ...['{}', '":ok"', '"a\\"b"', '"\\u0041"', '"\t"', '[[[[[[[[[1]]]]]]]]]'],
+  '007',
+  '1.5',
+  '1e3',
+  '-',
+  '--1',
+  '9007199254740993',
+  'true',
+  'nil',
+  'nul',
+  'nulls',
+  '{}',
+  '":ok"',
+  '"a\\"b"',
+  '"\\u0041"',
+  '"\t"',
+  '[[[[[[[[[1]]]]]]]]]',
 ];
 const NAMES = ['type', 'f', 'value', 'time', 'index', 'key', 'result', 'node', 'proXess', ''];
 const RARE_NAMES = ['__proto__', 'toString', 'hermes', 'process', 'a name of many characters'];
@@ -67,9 +81,19 @@ const RARE_FIELDS = [
   ...[3, '1', 'é', ['2', 1], [['read', 1, null]], true, undefined].map((each) => ({ value: each })),
   ...[70_000, -1, 'nemesis'].map((process) => ({ process })),
   ...[1, [1], null, '1'].map((key) => ({ key })),
-  ...[{ index: 3 }, { index: null }, { time: 2 }, { time: '9' }, { time: null }],
-  ...[{ result: 4 }, { result: '2' }, { observed: '2' }, { node: 'n1' }, { final: 'true' }],
-  ...[{ 'final?': 'true' }, { type: 'fail', error: 'timeout' }, { hermes: 1, type: undefined }],
+  { index: 3 },
+  { index: null },
+  { time: 2 },
+  { time: '9' },
+  { time: null },
+  { result: 4 },
+  { result: '2' },
+  { observed: '2' },
+  { node: 'n1' },
+  { final: 'true' },
+  { 'final?': 'true' },
+  { type: 'fail', error: 'timeout' },
+  { hermes: 1, type: undefined },
 ];
 
 /** Generates the lines of a history in which few events need normalization or are malformed. */
@@ -129,9 +153,15 @@ test.each([
 test('keeps the order of recorded fields, and line numbers across ASCII and other chunks', () => {
   const lines = Array.from({ length: 6000 }, (_, index) =>
     JSON.stringify({
-      ...{ index, process: 0, type: index % 2 === 0 ? 'invoke' : 'ok', f: 'getset' },
-      ...{ key: index >> 1 === 1500 ? 'é' : 'k', value: index >> 1, time: index },
-      ...{ ...(index % 2 === 1 && { result: null }), node: 'n1' },
+      index,
+      process: 0,
+      type: index % 2 === 0 ? 'invoke' : 'ok',
+      f: 'getset',
+      key: index >> 1 === 1500 ? 'é' : 'k',
+      value: index >> 1,
+      time: index,
+      ...(index % 2 === 1 && { result: null }),
+      node: 'n1',
     }),
   );
   const text = `{"hermes":1}\n${lines.join('\n')}\n\n`;

@@ -21,12 +21,21 @@ import { recordLiteral } from './long-lived.ts';
 import { PaddedBytes } from './padded-bytes.ts';
 import { RecentValues, mix } from './recent-values.ts';
 
-const [SPACE, TAB, NEWLINE, RETURN, COMMA, COLON, QUOTE, BACKSLASH, MINUS] = [
-  0x20, 0x09, 0x0a, 0x0d, 0x2c, 0x3a, 0x22, 0x5c, 0x2d,
-];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT, ZERO, NINE] = [
-  0x5b, 0x5d, 0x7b, 0x7d, 0x30, 0x39,
-];
+const SPACE = 0x20;
+const TAB = 0x09;
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const MINUS = 0x2d;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+const ZERO = 0x30;
+const NINE = 0x39;
 const NULL_WORD = Buffer.from('null').readInt32LE();
 const DEPTH_MAX = 8;
 

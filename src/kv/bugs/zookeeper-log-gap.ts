@@ -32,7 +32,8 @@ export default {
 } satisfies Nemesis;
 
 function round(startNs: number, nodes: readonly NodeName[]): readonly Fault[] {
-  const [first, second] = [nodes.slice(0, 1), nodes.slice(1, 2)];
+  const first = nodes.slice(0, 1);
+  const second = nodes.slice(1, 2);
   const pair = { nodes: [...first, ...second], links: cut(first, second) };
   const step = { id: 0, links: [], params: {}, forNs: STEP };
   const pause = { ...step, kind: 'pause', shape: 'one' } as const;

@@ -229,7 +229,8 @@ class Recorder implements ScriptWatcher {
 
   dropped({ from, to, message, id }: InFlightMessage): void {
     const description = describeMessage(this.#protocol, message);
-    const [node, receiver] = [nodeName(from.id), nodeName(to)];
+    const node = nodeName(from.id);
+    const receiver = nodeName(to);
     this.events.push({ type: 'drop', at: ++this.#at, node, to: receiver, id, ...description });
   }
 

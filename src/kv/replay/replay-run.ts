@@ -58,10 +58,8 @@ export async function replayRun(
   const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');
   const result = await fuzzRun(setup, plan.seed, { ...options, store, plan, trace }, observer);
   // An exact run gets here only with another target, whose history is expected to differ.
-  const [recorded, replayedHash] = [
-    plan.exact ? undefined : results?.traceHash,
-    result.results.traceHash,
-  ];
+  const recorded = plan.exact ? undefined : results?.traceHash;
+  const replayedHash = result.results.traceHash;
   const { version, commit } = await buildInfo();
   const otherVersion = plan.version !== version || plan.commit !== commit;
   return {

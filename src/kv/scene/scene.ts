@@ -154,7 +154,8 @@ function parseInteger(name: string, text: string, min: number, max: number): num
 
 function parseIntervention(text: string): Intervention {
   const [at = '', verb = '', first = '', second = ''] = text.split('.');
-  const [node, other] = [nodeId(first), nodeId(second)];
+  const node = nodeId(first);
+  const other = nodeId(second);
   const stepField = { at: Number(at) };
   if (/^\d+$/.test(at))
     switch (verb) {

@@ -25,7 +25,8 @@ test('reports a premature response at its step, with the steps involved', () => 
 test("records interventions in the scene's text and leaves earlier frames unchanged", () => {
   const text = `${SCENE}&do=4.kill.n1,9.restart.n1,12.cut.n1.n2,15.write.n3,20.heal.n2.n1`;
   expect(formatScene(parseScene(text))).toBe(text);
-  const [calm, disturbed] = [played(SCENE, 40), played(text, 40)];
+  const calm = played(SCENE, 40);
+  const disturbed = played(text, 40);
   expect(describeFrames(disturbed).slice(0, 5)).toEqual(describeFrames(calm).slice(0, 5));
   expect(describeFrames(disturbed)[5]).toBe('n1 crashes');
   expect(describeFrames(disturbed)).toEqual(describeFrames(played(text, 40)));

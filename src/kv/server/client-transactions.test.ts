@@ -72,8 +72,20 @@ describe.each([
 
 test('DISCARD and RESET end a rejected transaction, a second MULTI does not, and WATCH suggests an alternative', async () => {
   const replies = await sendLines([
-    ...['MULTI', 'SET a 1', 'MULTI', 'SET b 1', 'DISCARD', 'SET c 1'],
-    ...['multi', 'SET d 1', 'RESET', 'SET e 1', 'EXEC', 'DISCARD', 'WATCH k', 'UNWATCH'],
+    'MULTI',
+    'SET a 1',
+    'MULTI',
+    'SET b 1',
+    'DISCARD',
+    'SET c 1',
+    'multi',
+    'SET d 1',
+    'RESET',
+    'SET e 1',
+    'EXEC',
+    'DISCARD',
+    'WATCH k',
+    'UNWATCH',
   ]);
   expect(written).toEqual(['c', 'e']);
   expect(replies.slice(-4)).toEqual([

@@ -260,19 +260,17 @@ describe.skipIf(!hasTools)('redis-tools', () => {
     ];
     for (const shape of shapes) {
       const { stdout } = await run('redis-benchmark', [
-        ...[
-          '-h',
-          '127.0.0.1',
-          '-p',
-          String(n2.port),
-          '-t',
-          'set,get,incr,mset,ping',
-          '-n',
-          '2000',
-          '-c',
-          '20',
-          '--csv',
-        ],
+        '-h',
+        '127.0.0.1',
+        '-p',
+        String(n2.port),
+        '-t',
+        'set,get,incr,mset,ping',
+        '-n',
+        '2000',
+        '-c',
+        '20',
+        '--csv',
         ...shape,
       ]);
       expect(stdout.split('\n').filter((line) => /^"(SET|GET|INCR|MSET)/.test(line))).toHaveLength(

@@ -28,7 +28,8 @@ test('assigns increasing ids and skips the slot of a long-running request', () =
 
 test('returns nothing for a request that has already been removed', () => {
   const inFlight = new InFlightRequests();
-  const [first, second] = [request(), request()];
+  const first = request();
+  const second = request();
   inFlight.add(first);
   inFlight.add(second);
   expect(inFlight.take(first.id)).toBe(first);

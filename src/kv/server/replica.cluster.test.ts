@@ -115,9 +115,7 @@ describe('starting and stopping', () => {
   test('tells a second process which process has locked the data directory', async () => {
     await using cluster = await startReplicas(1);
     const [n1] = three(cluster);
-    const { code, stderr } = await runToEnd([
-      ...['--id', '1', '--data', n1.data, '--listen', 'none'],
-    ]);
+    const { code, stderr } = await runToEnd(['--id', '1', '--data', n1.data, '--listen', 'none']);
     expect({ code, stderr }).toEqual({
       code: 254,
       stderr: expect.stringContaining(`in use by process ${n1.pid}`) as string,

@@ -74,15 +74,22 @@ export async function startReplicas(
   const nodes = Array.from({ length: count }, (_, i) => {
     const peers = Array.from({ length: count }, (_x, j) => j).filter((j) => j !== i);
     const args = [
-      ...['--id', String(i + 1), '--data', join(dir, `n${i + 1}`)],
-      ...['--listen', `127.0.0.1:${ports[i]}`, '--socket', join(dir, `n${i + 1}.sock`)],
-      ...['--peer-listen', `127.0.0.1:${ports[count + i]}`],
-      ...[
-        '--peers',
-        peers.map((j) => `${j + 1}=127.0.0.1:${via(i, j, ports[count + j] as number)}`).join(','),
-      ],
+      '--id',
+      String(i + 1),
+      '--data',
+      join(dir, `n${i + 1}`),
+      '--listen',
+      `127.0.0.1:${ports[i]}`,
+      '--socket',
+      join(dir, `n${i + 1}.sock`),
+      '--peer-listen',
+      `127.0.0.1:${ports[count + i]}`,
+      '--peers',
+      peers.map((j) => `${j + 1}=127.0.0.1:${via(i, j, ports[count + j] as number)}`).join(','),
       // A busy machine responds slowly, which must not fail these tests.
-      ...['--op-timeout-ms', '10000', ...flags],
+      '--op-timeout-ms',
+      '10000',
+      ...flags,
     ];
     return replica(i, dir, ports[i] as number, ports[count + i] as number, args);
   });
@@ -97,9 +104,19 @@ export async function startReplicas(
     const id = all.length + 1;
     const peers = all.map((node, i) => `${i + 1}=127.0.0.1:${node.peerPort}`).join(',');
     const node = replica(id - 1, dir, port, peerPort, [
-      ...['--id', String(id), '--data', join(dir, `n${id}`), '--peers', peers],
-      ...['--listen', `127.0.0.1:${port}`, '--peer-listen', `127.0.0.1:${peerPort}`],
-      ...['--acceptors', nodes.map((_, i) => i + 1).join(','), ...flags],
+      '--id',
+      String(id),
+      '--data',
+      join(dir, `n${id}`),
+      '--peers',
+      peers,
+      '--listen',
+      `127.0.0.1:${port}`,
+      '--peer-listen',
+      `127.0.0.1:${peerPort}`,
+      '--acceptors',
+      nodes.map((_, i) => i + 1).join(','),
+      ...flags,
     ]);
     all.push(node);
     await node.restart();

@@ -269,7 +269,8 @@ export class FaultyNetwork implements NetworkModel {
       if (deliveredUs === undefined) return undefined;
       atUs = deliveredUs;
     }
-    const [from, to] = [Math.floor(link / STRIDE), link % STRIDE];
+    const from = Math.floor(link / STRIDE);
+    const to = link % STRIDE;
     const earliestUs =
       Math.max(atUs, this.#resendUntil.get(link) ?? 0) + this.#regionDelayUs(from, to);
     return inOrder

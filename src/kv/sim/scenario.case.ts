@@ -215,7 +215,8 @@ function drawCut(random: Random, nodes: number): (readonly [NodeId, NodeId])[] {
   const shape = random.pick(['halves', 'one-way', 'link'] as const);
   if (shape === 'link') return [[ids[0] as NodeId, ids[1] as NodeId]];
   const size = random.between(1, nodes - 1);
-  const [one, other] = [ids.slice(0, size), ids.slice(size)];
+  const one = ids.slice(0, size);
+  const other = ids.slice(size);
   const forth = one.flatMap((a) => other.map((b) => [a, b] as const));
   return shape === 'one-way' ? forth : [...forth, ...forth.map(([a, b]) => [b, a] as const)];
 }

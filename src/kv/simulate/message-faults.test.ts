@@ -15,12 +15,25 @@ import { simulatePlan } from './simulate-plan.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const LOSE: Fault = {
-  ...{ id: 1, kind: 'messages', shape: 'lose', atNs: 0, forNs: 2e9 },
-  ...{ nodes: [], links: allLinks(NODES), params: { percent: 100 } },
+  id: 1,
+  kind: 'messages',
+  shape: 'lose',
+  atNs: 0,
+  forNs: 2e9,
+  nodes: [],
+  links: allLinks(NODES),
+  params: { percent: 100 },
 };
 const ISOLATE: Fault = {
-  ...{ id: 1, kind: 'partition', shape: 'one', atNs: 1e8, forNs: 2e9, sequence: 1 },
-  ...{ nodes: ['n1'], links: cut(['n1'], ['n2', 'n3']), params: {} },
+  id: 1,
+  kind: 'partition',
+  shape: 'one',
+  atNs: 1e8,
+  forNs: 2e9,
+  sequence: 1,
+  nodes: ['n1'],
+  links: cut(['n1'], ['n2', 'n3']),
+  params: {},
 };
 
 async function plan(request: PlanRequest, faults: readonly Fault[], seed = 1): Promise<Plan> {

@@ -39,7 +39,9 @@ describe('determinism', () => {
       const { traceHash, history } = await run(seed, REQUEST, { trace });
       return { traceHash, history, text: lines.join('\n') };
     };
-    const [first, replayed, other] = [await traced(3), await traced(3), await traced(4)];
+    const first = await traced(3);
+    const replayed = await traced(3);
+    const other = await traced(4);
     expect(first.text.length).toBeGreaterThan(10_000);
     expect(replayed.text === first.text, 'the same bytes').toBe(true);
     expect(replayed).toEqual(first);
@@ -74,8 +76,15 @@ describe('determinism', () => {
       const stdout = execFileSync(
         process.execPath,
         [
-          ...['--no-opt', '--random-seed=99', '--stack-size=900', dev, 'fuzz'],
-          ...[...flags.split(' '), '--store', store, '--unknown-ok'],
+          '--no-opt',
+          '--random-seed=99',
+          '--stack-size=900',
+          dev,
+          'fuzz',
+          ...flags.split(' '),
+          '--store',
+          store,
+          '--unknown-ok',
         ],
         { stdio: 'pipe' },
       );
@@ -182,9 +191,18 @@ describe('the runs of a hunt raise no false alarm', () => {
 
   test('when a replica that may serve stale reads lags at the end', async () => {
     const { verdict } = await run(1_155_916_656, {
-      ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 4, nemesis: ['none'] },
-      ...{ workload: 'set', mix: 'append=70', keys: 4, opsPerKey: 10 },
-      ...{ concurrency: '2n', ops: 500, timeLimitS: 5 },
+      protocol: 'craq',
+      mode: 'local',
+      runtime: 'sim',
+      nodes: 4,
+      nemesis: ['none'],
+      workload: 'set',
+      mix: 'append=70',
+      keys: 4,
+      opsPerKey: 10,
+      concurrency: '2n',
+      ops: 500,
+      timeLimitS: 5,
     });
     expect(verdict.valid).toBe(true);
   });

@@ -40,7 +40,8 @@ function framedMessageCodec({ messages }: Protocol): Codec<unknown> {
       w.bytes(payload.view());
     },
     read(r) {
-      const [frame, payload] = [r.u8(), r.bytes()];
+      const frame = r.u8();
+      const payload = r.bytes();
       const message: unknown = messages.decode(frame, new Reader(payload));
       if (message === undefined) r.failed = true;
       return message;

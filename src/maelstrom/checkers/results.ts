@@ -76,7 +76,9 @@ function summarizeExceptions(clients: readonly TestEvent[]): Section {
 
 function countOutcomes(events: readonly TestEvent[]): Section {
   const of = (type: TestEvent['type']): number => events.filter((e) => e.type === type).length;
-  const [ok, fail, info] = [of('ok'), of('fail'), of('info')];
+  const ok = of('ok');
+  const fail = of('fail');
+  const info = of('info');
   return {
     'valid?': ok > 0,
     count: ok + fail + info,

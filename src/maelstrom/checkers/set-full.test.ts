@@ -63,7 +63,8 @@ function referenceCheck(history: readonly TestEvent[]): { lost: number[]; never:
     );
     const began = (some: readonly TestEvent[]): number =>
       Math.max(-1, ...some.map(({ of }) => of as number));
-    const [seen, missed] = [began(reads.filter(has)), began(reads.filter((e) => !has(e)))];
+    const seen = began(reads.filter(has));
+    const missed = began(reads.filter((e) => !has(e)));
     const outcome =
       seen > missed
         ? 'stable'

@@ -46,11 +46,9 @@ export function checkSet(
   const results = elements.map(classifyElement);
   const withOutcome = (outcome: ElementOutcome): ElementResult[] =>
     results.filter((each) => each.outcome === outcome);
-  const [stable, lost, never] = [
-    withOutcome('stable'),
-    withOutcome('lost'),
-    withOutcome('never-read'),
-  ];
+  const stable = withOutcome('stable');
+  const lost = withOutcome('lost');
+  const never = withOutcome('never-read');
   const stale = stable.filter(({ latency = 0 }) => latency > 0);
   const worst = stale.toSorted((a, b) => (b.latency ?? 0) - (a.latency ?? 0)).slice(0, 8);
   const latencies = (group: readonly ElementResult[]): Map<number, number> | undefined =>
@@ -113,7 +111,8 @@ function trackElements(
 
 function classifyElement(element: Element): ElementResult {
   const { known, present, absent } = element;
-  const [seen, missed] = [present?.index ?? -1, absent?.index ?? -1];
+  const seen = present?.index ?? -1;
+  const missed = absent?.index ?? -1;
   const since = (last: TestEvent | undefined): number =>
     Math.floor(Math.max(0, last === undefined ? 0 : last.time + 1 - (known?.time ?? 0)) / 1e6);
   if (present !== undefined && missed < seen)

@@ -153,7 +153,8 @@ class LastWriteWins implements Service {
   }
 
   handle(_: string, request: Body): Body {
-    const [from, to] = [this.#random.pick(this.#copies), this.#random.pick(this.#copies)];
+    const from = this.#random.pick(this.#copies);
+    const to = this.#random.pick(this.#copies);
     to.clock = Math.max(to.clock, from.clock);
     for (const [key, entry] of from.state)
       if ((to.state.get(key)?.at ?? -1) < entry.at) to.state.set(key, entry);

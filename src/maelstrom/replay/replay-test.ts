@@ -133,7 +133,8 @@ function splitAtRestarts(
 ): Segment[] {
   const starts = history.filter(({ process, f }) => process === 'nemesis' && f === 'start');
   const parts: Segment[] = [];
-  let [from, restarted]: [number, readonly string[]] = [0, []];
+  let from: number = 0;
+  let restarted: readonly string[] = [];
   for (const { time, value } of starts) {
     const found = record.findIndex(({ at }, i) => i >= from && at * 1000 >= time);
     const to = found < 0 ? record.length : found;

@@ -156,7 +156,8 @@ class Search {
    */
   async #failsReliably(plan: TestPlan): Promise<TestResult | undefined> {
     const majority = Math.floor(this.#options.tries / 2) + 1;
-    let [failed, passed] = [0, 0];
+    let failed = 0;
+    let passed = 0;
     let failing: TestResult | undefined;
     while (failed < majority && passed <= this.#options.tries - majority) {
       if (this.#isFinished) return undefined;
@@ -211,7 +212,8 @@ function planForProblem(
   clients: number,
 ): TestPlan {
   // The k-th request of a client in the plan is its k-th invocation in the history.
-  const [invoked, planned] = [requestNumberer(), requestNumberer()];
+  const invoked = requestNumberer();
+  const planned = requestNumberer();
   const wanted = new Set<string>();
   for (const { index, type, process, final } of history) {
     if (type !== 'invoke' || process === 'nemesis' || final === true) continue;
@@ -240,7 +242,8 @@ function compressWaits({ requests, faults }: TestPlan, latencyMs: number): TestP
     ...faults.flatMap(({ at, until }) => [at, until]),
   ];
   const moved = new Map<number, number>();
-  let [before, now] = [0, 0];
+  let before = 0;
+  let now = 0;
   for (const at of [...new Set(times)].sort((a, b) => a - b)) {
     now += Math.min(MAX_GAP_MS + 4 * latencyMs, at - before);
     before = at;

@@ -58,7 +58,8 @@ export const uniqueIds: MaelstromWorkload = {
 
 /** Compares integers of any size numerically, and other values by their JSON text. */
 function isLess(a: unknown, b: unknown): boolean {
-  const [x, y] = [jsonKey(a), jsonKey(b)];
+  const x = jsonKey(a);
+  const y = jsonKey(b);
   if (/^-?\d+$/.test(x) && /^-?\d+$/.test(y)) return BigInt(x) < BigInt(y);
   return x < y;
 }

@@ -236,7 +236,8 @@ test('shows the progress of an active run and does not remove it', async () => {
 });
 
 test('compares exactly two runs', async () => {
-  const [a, b] = ['run=rmw%2F20261201T120000Z-1', 'run=rmw%2F20261202T120000Z-2'];
+  const a = 'run=rmw%2F20261201T120000Z-1';
+  const b = 'run=rmw%2F20261202T120000Z-2';
   expect((await send(`/compare?${a}&${b}`)).status).toBe(200);
   expect((await send(`/compare?${a}`)).status).toBe(400);
 });
@@ -279,7 +280,8 @@ test('reads a thousand runs once and rereads only those that changed', SLOW, asy
 test('fails if the requested port is in use, and otherwise finds the next free port', async () => {
   const served = { store, checkerPage: async () => '', onError: () => undefined };
   await expect(listen(served, port)).rejects.toThrow(`Port ${port} is in use`);
-  const [a, b] = [await listen(served, undefined), await listen(served, undefined)];
+  const a = await listen(served, undefined);
+  const b = await listen(served, undefined);
   expect(a.url).not.toBe(b.url);
   a.server.close();
   b.server.close();

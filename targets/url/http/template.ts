@@ -166,7 +166,11 @@ class TemplateParser {
       this.#fail(`${name}.equals`, 'must be text, a number or a boolean');
     const absent = [fields['absent'] ?? []].flat();
     const entry = {
-      ...{ method: method.toUpperCase(), path, headers, body, isVersioned },
+      method: method.toUpperCase(),
+      path,
+      headers,
+      body,
+      isVersioned,
       value: this.#valuePath(`${name}.value`, value),
       isBase64: encoding !== undefined,
       version: this.#version(`${name}.version`, fields['version']),

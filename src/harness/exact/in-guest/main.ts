@@ -95,7 +95,12 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     report();
   };
   const { runRecord } = await recordRun(system, {
-    ...{ ...recording, setup, plan, directory, logWatcher, observer: { onPhase, onRunning } },
+    ...recording,
+    setup,
+    plan,
+    directory,
+    logWatcher,
+    observer: { onPhase, onRunning },
     options: { ...options, stopOnViolation },
     beforeEvent: (index, history) => index === header[1] && stop(cluster, history),
   });

@@ -24,7 +24,8 @@ export function runShell(
   });
   const inCluster = ['--target', `${driverPid}`, '--mount', '--net', '--pid'];
   writeFileSync(`/proc/${driverPid}/root/run/shell`, `cd ${directory.dir}\n`);
-  let [text, prompt] = [rows.join(''), directory.dir];
+  let text = rows.join('');
+  let prompt = directory.dir;
   for (;;) {
     send({ type: 'output', text, prompt });
     pause();

@@ -30,7 +30,8 @@ export function* killOthers(
 ): Work<void> {
   const { links, forNs, params } = active.fault;
   const healLinks = active.undo;
-  let [healed, busy] = [false, false];
+  let healed = false;
+  let busy = false;
   let onKilled = (): void => {};
   const isCut = (a: NodeName, b: NodeName): boolean => links.some(([x, y]) => x === a && y === b);
   // In a cluster with several groups, the fault names the members of one.

@@ -13,7 +13,14 @@ import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from '../../columnar/sc
 import { NIL, NONE } from '../../columnar/values.ts';
 
 /** Each buffered operation is a run of integers, with its fields at these offsets. */
-const [PROCESS, LANE, KIND, KEY, VALUE, SECOND, RESULT, CLIENT] = [0, 1, 2, 3, 4, 5, 6, 7];
+const PROCESS = 0;
+const LANE = 1;
+const KIND = 2;
+const KEY = 3;
+const VALUE = 4;
+const SECOND = 5;
+const RESULT = 6;
+const CLIENT = 7;
 const STRIDE = 8;
 
 /** Thrown if a row starts before events that were already emitted. All rows must then be sorted together. */
@@ -138,7 +145,8 @@ export class OperationRows {
 
   /** Emits all events before the time `until` in order. Returns false if an event needs the general reader. */
   #emitUntil(until: number): boolean {
-    const [begins, ends] = [this.#begins.subarray(0, this.#n), this.#ends.subarray(0, this.#n)];
+    const begins = this.#begins.subarray(0, this.#n);
+    const ends = this.#ends.subarray(0, this.#n);
     const fields = this.#fields.items;
     this.#names = [...this.#processes.keys()];
     const process = new Int32Array(this.#n);

@@ -21,7 +21,8 @@ export function* asConcurrentEvents(
     hasClients ? `${clientOf(record) ?? 'unnamed'}/${i + 1}` : i;
   for (const [i, { record, text, line }] of completions.entries()) {
     const { f, key, txn } = record;
-    const [process, client] = [processOf(record, i), clientOf(record)];
+    const process = processOf(record, i);
+    const client = clientOf(record);
     const invocation: Json = { process, type: 'invoke', f, ...given({ key, txn }) };
     invocation['untimedClient'] = client ?? process;
     if (client === undefined) invocation['unknownClient'] = true;

@@ -321,7 +321,8 @@ function headerlessColumns(cells: readonly string[], map: ColumnMap): FieldColum
     ...(outcome !== undefined && { [others.type === undefined ? 'type' : 'outcome']: outcome }),
   };
   const { process, f, type = -1, start, result } = columns;
-  if ((process ?? start) === undefined || cells[f ?? result ?? -1] === undefined) return undefined;
+  if ((process === undefined && start === undefined) || cells[f ?? result ?? -1] === undefined)
+    return undefined;
   const firstRowMatches =
     start === undefined
       ? parseOutcome(cells[type]) !== undefined

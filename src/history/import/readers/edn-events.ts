@@ -182,7 +182,8 @@ export function ednRecord(form: Edn): Record<string, unknown> | undefined {
   const record: Record<string, unknown> = {};
   const { items } = form;
   for (let i = 0; i < items.length; i += 2) {
-    const [key, value] = [items[i] as Edn, items[i + 1] as Edn];
+    const key = items[i] as Edn;
+    const value = items[i + 1] as Edn;
     if (typeof key === 'string') record[key] = key === 'error' ? errorText(value) : ednValue(value);
   }
   const nemesisValue = form.get('value');

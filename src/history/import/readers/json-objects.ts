@@ -15,8 +15,14 @@ import { parseEventType } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;
 
-const [QUOTE, APOSTROPHE, BACKSLASH] = [0x22, 0x27, 0x5c];
-const [OPEN, CLOSE, NEWLINE, SPACE, COMMA] = [0x7b, 0x7d, 0x0a, 0x20, 0x2c];
+const QUOTE = 0x22;
+const APOSTROPHE = 0x27;
+const BACKSLASH = 0x5c;
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
+const NEWLINE = 0x0a;
+const SPACE = 0x20;
+const COMMA = 0x2c;
 /** The opening and closing brackets of printed data classes, such as `Op(client=1)` and `Op[client=1]`. */
 const DATA_CLASS_BRACKETS: Readonly<Record<string, readonly [number, number]>> = {
   '(': [0x28, 0x29],

@@ -152,7 +152,8 @@ function findCall(
   values: readonly unknown[],
   names: readonly string[],
 ): ParsedCall | undefined {
-  const [name, args] = [values[f], values[value]];
+  const name = values[f];
+  const args = values[value];
   if (f === -1 && isMicros(args)) return { f: 'txn', value: args };
   const hasArgumentList = Array.isArray(args) && /^(?:args|arguments)$/i.test(names[value] ?? '');
   return hasArgumentList && typeof name === 'string' ? fromArguments(name, args) : undefined;

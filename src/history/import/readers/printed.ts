@@ -9,8 +9,15 @@ import { exactNumber } from '../../exact-numbers.ts';
 import { NESTING_MAX, TOO_DEEP } from '../../limits.ts';
 
 const LITERALS: Readonly<Record<string, unknown>> = {
-  ...{ None: null, nil: null, null: null, undefined: null, '<nil>': null },
-  ...{ True: true, False: false, true: true, false: false },
+  None: null,
+  nil: null,
+  null: null,
+  undefined: null,
+  '<nil>': null,
+  True: true,
+  False: false,
+  true: true,
+  false: false,
 };
 
 /** Matches the start of a printed object, such as `{'a': 1}` or `{ a: 1 }`, with an optional type name before it. */

@@ -19,7 +19,9 @@ export function hasSnippet(prefix: string): boolean {
 
 /** Extracts the Jepsen events from a complete text and ignores everything between them. */
 export function readSnippets(text: string, fields: NamedFields): void {
-  let [line, countedUpTo, events] = [1, 0, 0];
+  let line = 1;
+  let countedUpTo = 0;
+  let events = 0;
   const eventStart = new RegExp(`\\{|${EVENT_VECTOR.source}`, 'g');
   for (let match = eventStart.exec(text); match !== null; match = eventStart.exec(text)) {
     const at = match.index;

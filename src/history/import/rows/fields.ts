@@ -221,10 +221,16 @@ function findMissingField(
   // Operations with start and end times need no process, and statements of transactions need no times either.
   const needsNoProcess =
     txn !== undefined ||
-    (start !== undefined && (end ?? duration) !== undefined && (value ?? result) !== undefined);
+    (start !== undefined &&
+      (end !== undefined || duration !== undefined) &&
+      (value !== undefined || result !== undefined));
   const lacksOperation = columns.f === undefined && !mayOmitOperation;
   const lacksProcess = columns.process === undefined && !needsNoProcess;
-  if (!lacksOperation && !lacksProcess && (columns.type ?? start ?? txn) !== undefined)
+  if (
+    !lacksOperation &&
+    !lacksProcess &&
+    (columns.type !== undefined || start !== undefined || txn !== undefined)
+  )
     return undefined;
   // `--map` needs one spare column for a missing operation name and another for any other missing fields, because a
   // column of transaction IDs replaces both the process and the event type.
@@ -310,7 +316,7 @@ function guessFields(
   // A date column serves as the timestamp if the table has no separate time column.
   if (columnsByField.date?.[0] === columnsByField.time?.[0])
     delete columnsByField[
-      (columnsByField.start ?? columnsByField.end) === undefined ? 'date' : 'time'
+      columnsByField.start === undefined && columnsByField.end === undefined ? 'date' : 'time'
     ];
   // A path or URL is the key only if the row also has an HTTP method. Otherwise, the URL may name the operation.
   const urlColumn = normalizedNames.findIndex((name) => /^(?:path|uri|url)$/.test(name));
@@ -320,7 +326,9 @@ function guessFields(
   );
   if (
     !timeColumns.includes(-1) &&
-    (columnsByField.start ?? columnsByField.end ?? columnsByField.type) === undefined
+    columnsByField.start === undefined &&
+    columnsByField.end === undefined &&
+    columnsByField.type === undefined
   )
     for (const [i, [field]] of REQUEST_RESPONSE_TIMES.entries())
       columnsByField[field] = [timeColumns[i] as number];
@@ -331,7 +339,8 @@ function guessFields(
     columnsByField.end ??= [second];
     delete columnsByField.time;
   }
-  const isWholeOperation = (columnsByField.start ?? columnsByField.duration) !== undefined;
+  const isWholeOperation =
+    columnsByField.start !== undefined || columnsByField.duration !== undefined;
   for (const [field, recognize] of [
     ['type', parseEventType],
     ['f', operationIn],

@@ -66,7 +66,10 @@ export interface EventOrder {
  * clock tick may complete an operation and invoke its next one in between. `EARLY_END` applies to sequential ties.
  */
 const EARLY_END = -1;
-const [BEGIN, PREVIOUS_END, NEXT_BEGIN, END] = [0, 1, 2, 3];
+const BEGIN = 0;
+const PREVIOUS_END = 1;
+const NEXT_BEGIN = 2;
+const END = 3;
 
 export function orderByTime(times: OperationTimes): EventOrder {
   const { begins, ends } = times;
@@ -87,7 +90,8 @@ export function orderByTime(times: OperationTimes): EventOrder {
     ((event & 1) === 0 ? begins : ends)[event >> 1] as number;
   const presentEvents = events.subarray(0, n);
   sortNearlySorted(presentEvents, (a, b) => {
-    const [timeA, timeB] = [timeOf(a), timeOf(b)];
+    const timeA = timeOf(a);
+    const timeB = timeOf(b);
     if (timeA !== timeB) return timeA < timeB;
     return tickOrder[a] === tickOrder[b]
       ? a < b
@@ -113,7 +117,8 @@ function assignLanes(
    * never completes.
    */
   const blockedLanes: number[] = [];
-  let [overlappingCount, tiedCount] = [0, 0];
+  let overlappingCount = 0;
+  let tiedCount = 0;
   /** The most recent time at which a process both completed one operation and invoked its next. */
   let lastSameTickTime = Number.NaN;
   const hasEnded = (i: number, time: number): boolean =>

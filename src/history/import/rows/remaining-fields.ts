@@ -16,8 +16,14 @@ type Json = Record<string, unknown>;
 /** The names under which the check finds a column whose own name does not show its role. */
 const ROLE_NAMES: Readonly<Partial<Record<Field | 'rest', string>>> = {
   rest: 'input.arguments',
-  ...{ version: 'output.version', ifversion: 'input.version', unknown: 'output.unknown' },
-  ...{ old: 'expected', found: 'found', error: 'error', type: 'status', outcome: 'status' },
+  version: 'output.version',
+  ifversion: 'input.version',
+  unknown: 'output.unknown',
+  old: 'expected',
+  found: 'found',
+  error: 'error',
+  type: 'status',
+  outcome: 'status',
 };
 
 /** A column whose cells may have to be attached, with the event field that it holds, if any. */

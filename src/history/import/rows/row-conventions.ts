@@ -203,7 +203,8 @@ export class RowConventions {
     const notes = deriveKeysFromUrls(this.#withUncertainKey);
     const keysOf = (ofReads: boolean): Set<unknown> =>
       new Set(this.#withUncertainKey.flatMap(({ f, key }) => (isRead(f) === ofReads ? [key] : [])));
-    const [writtenKeys, readKeys] = [keysOf(false), keysOf(true)];
+    const writtenKeys = keysOf(false);
+    const readKeys = keysOf(true);
     const hasSharedKey =
       writtenKeys.size === 0 ||
       readKeys.size === 0 ||

@@ -77,13 +77,11 @@ export function outcomeInResult(result: unknown, f: string): string | undefined 
 
 /** Builds an event record with the fields that a row's invocation and completion have in common. */
 export function baseEvent(cellOf: Cells, type: string | undefined): Json {
-  const [f, key, node, error, txn] = [
-    cellOf('f'),
-    cellOf('key'),
-    cellOf('node'),
-    cellOf('error'),
-    cellOf('txn'),
-  ];
+  const f = cellOf('f');
+  const key = cellOf('key');
+  const node = cellOf('node');
+  const error = cellOf('error');
+  const txn = cellOf('txn');
   const name = typeof f === 'string' ? f.trim().toLowerCase() : f;
   const record: Json = { process: cellOf('process'), type, f: name, value: null };
   if (key !== null) record['key'] = typeof key === 'object' ? JSON.stringify(key) : key;
@@ -98,7 +96,8 @@ export function baseEvent(cellOf: Cells, type: string | undefined): Json {
  * pair `[expected, new]`.
  */
 export function rowArgument({ cellOf, columns }: ParsedRow): unknown {
-  const [old, value] = [cellOf('old'), cellOf('value')];
+  const old = cellOf('old');
+  const value = cellOf('value');
   const hasExpected = old !== null || (columns.old !== undefined && value !== null);
   const hasSeparateExpected =
     hasExpected && !Array.isArray(value) && /^(cas|compare)/i.test(String(cellOf('f')));

@@ -106,7 +106,9 @@ export class RowTimes {
     const cell = row.cellOf('duration');
     // A duration without digits, such as a dash or `n/a`, means that the operation never completed.
     if (cell === null || !/\d/.test(cellText(cell))) return undefined;
-    const [nanoseconds, number, tick] = [parseDuration(cell), Number(cell), this.tick(begins)];
+    const nanoseconds = parseDuration(cell);
+    const number = Number(cell);
+    const tick = this.tick(begins);
     if (!(Math.abs(nanoseconds ?? number) < 2 ** 64))
       this.#reject(
         row,

@@ -146,7 +146,8 @@ export function addTime({ whole, rest }: Timestamp, offset: number): Timestamp {
 
 /** Returns the time elapsed between two timestamps, in their own unit. */
 export function elapsedBetween(from: Timestamp, to: Timestamp): number {
-  const [a, b] = [from.whole, to.whole];
+  const a = from.whole;
+  const b = to.whole;
   const whole =
     typeof a === 'number' && typeof b === 'number' ? b - a : Number(BigInt(b) - BigInt(a));
   return whole + to.rest;
@@ -158,8 +159,14 @@ export function sinceFirst({ whole, rest }: Timestamp, first: Timestamp): number
 }
 
 const NANOSECONDS_PER_UNIT: Readonly<Record<string, number>> = {
-  ...{ us: 1e3, µs: 1e3, micros: 1e3, ms: 1e6, millis: 1e6 },
-  ...{ s: 1e9, sec: 1e9, seconds: 1e9 },
+  us: 1e3,
+  µs: 1e3,
+  micros: 1e3,
+  ms: 1e6,
+  millis: 1e6,
+  s: 1e9,
+  sec: 1e9,
+  seconds: 1e9,
 };
 
 /**

@@ -50,7 +50,8 @@ export interface EtcdRequest {
 /** Parses one record of `operations.json`. Throws `UnsupportedRequest`. */
 export function parseRequest(record: unknown): EtcdRequest {
   const json = asObject(record, 'the operation');
-  const [input, output] = [asObject(json['Input'], 'Input'), asObject(json['Output'], 'Output')];
+  const input = asObject(json['Input'], 'Input');
+  const output = asObject(json['Output'], 'Output');
   // A request that failed may still have been persisted, at any later time.
   const succeeded = [output['Error'], output['ClientError'], output['Persisted']].every((x) => !x);
   const start = asInteger(json['Call'], 'Call');
@@ -146,7 +147,8 @@ function parseRange(range: Json, response: Json): RangeStep {
     value: range['KeysOnly'] === true ? undefined : parseValue(entry),
     modRevision: asInteger(entry['ModRevision'], 'ModRevision'),
   }));
-  const [start, end] = [asString(range['Start'], 'Start'), asString(range['End'], 'End')];
+  const start = asString(range['Start'], 'Start');
+  const end = asString(range['End'], 'End');
   const limit = asInteger(range['Limit'] ?? 0, 'Limit');
   return { type: 'range', start, end, entries, isPartial: limit > 0 && entries.length >= limit };
 }

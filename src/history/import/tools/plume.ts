@@ -28,7 +28,8 @@ export class PlumeReader {
   }
 
   line(raw: string): void {
-    const [text, line] = [raw.trim(), ++this.#line];
+    const text = raw.trim();
+    const line = ++this.#line;
     if (text === '') return;
     // A truncated last line is rejected too, because the lost operations may include writes that others have read.
     const [, f, ...numbers] =

@@ -70,7 +70,9 @@ const hasCodec = (stamp: Codec<Ts>): Codec<Has> => ({
     w.maybeBytes(value);
   },
   read(r) {
-    const [life, id, ts] = [r.uint(), r.uint(), stamp.read(r)];
+    const life = r.uint();
+    const id = r.uint();
+    const ts = stamp.read(r);
     return { kind: 'HAS', life, id, ts, value: r.maybeCopiedBytes() };
   },
 });
@@ -84,7 +86,10 @@ const setCodec = (stamp: Codec<Ts>): Codec<Set> => ({
     w.maybeBytes(value);
   },
   read(r) {
-    const [life, id, key, ts] = [r.uint(), r.uint(), r.latin1(), stamp.read(r)];
+    const life = r.uint();
+    const id = r.uint();
+    const key = r.latin1();
+    const ts = stamp.read(r);
     return { kind: 'SET', life, id, key, ts, value: r.maybeCopiedBytes() };
   },
 });

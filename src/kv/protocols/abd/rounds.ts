@@ -196,7 +196,7 @@ export function onTick(s: AbdState): void {
 /** AB-10: a write in the propagation phase is indeterminate, because a later read may still write it back. */
 function expire({ rounds, out }: AbdState, { id, write: pendingWrite, result, step }: Round): void {
   rounds.delete(id);
-  const isPropagating = (pendingWrite ?? result) !== undefined && step === 'set';
+  const isPropagating = (pendingWrite !== undefined || result !== undefined) && step === 'set';
   const code = isPropagating ? 'UNKNOWN' : 'EXPIRED';
   out.reply(id, failure(code, 'no majority answered in time'), 0);
 }

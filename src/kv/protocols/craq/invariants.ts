@@ -25,7 +25,8 @@ export const CRAQ_GHOST = plainGhost<CraqGhost>(
   (ghost, node, event) => {
     CLEAN_GHOST.on(ghost.clean, node, event);
     if (event.type !== 'query') return;
-    const [version, newest] = [event.detail as Version, ghost.clean.get(event.key as Key)];
+    const version = event.detail as Version;
+    const newest = ghost.clean.get(event.key as Key);
     if (newest !== undefined && compareVersions(version, newest) < 0)
       ghost.staleQuery ??= `${nodeName(node)} reports ${event.key} ${formatKeyVersion(version)} although ${formatKeyVersion(newest)} was clean`;
   },
@@ -90,10 +91,8 @@ function checkChainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): s
         chain?.view.epoch === s.chain.view.epoch,
     );
     if (predecessor === undefined) continue;
-    const [ownVersion, predecessorVersion] = [
-      newestVersion(s, key).version,
-      newestVersion(predecessor, key).version,
-    ];
+    const ownVersion = newestVersion(s, key).version;
+    const predecessorVersion = newestVersion(predecessor, key).version;
     if (compareVersions(ownVersion, predecessorVersion) > 0)
       return `${nodeName(s.self.id)} has ${key} ${formatKeyVersion(ownVersion)}, but its predecessor ${nodeName(predecessor.self.id)} has only ${formatKeyVersion(predecessorVersion)}`;
   }

@@ -146,7 +146,10 @@ const FORWARD: Codec<Forward> = {
     writeCommand(w, command);
   },
   read(r) {
-    const [epoch, nth, floor, command] = [r.uint(), r.uint(), r.uint(), readCommand(r)];
+    const epoch = r.uint();
+    const nth = r.uint();
+    const floor = r.uint();
+    const command = readCommand(r);
     if (command.f === 'get') r.failed = true;
     return { kind: 'FORWARD', epoch, nth, floor, command: command as UpdateCommand };
   },

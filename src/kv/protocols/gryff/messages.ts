@@ -42,7 +42,8 @@ const GET: Codec<Get> = {
     KNOWN.write(w, m.known);
   },
   read(r) {
-    const [query, known] = [ABD.GET.read(r), KNOWN.read(r)];
+    const query = ABD.GET.read(r);
+    const known = KNOWN.read(r);
     return known === undefined ? query : { ...query, known };
   },
 };

@@ -186,7 +186,10 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
 }
 
 function readAck(r: Reader): Ack {
-  const [key, epoch, ts, flags] = [r.latin1(), r.uint(), TS.read(r), r.u8()];
+  const key = r.latin1();
+  const epoch = r.uint();
+  const ts = TS.read(r);
+  const flags = r.u8();
   if (flags > (SUPERSEDED | CLAIMED)) r.failed = true;
   const ack: Ack = { kind: 'ACK', key, epoch, ts, sup: (flags & SUPERSEDED) !== 0 };
   return (flags & CLAIMED) === 0 ? ack : { ...ack, claim: TS.read(r) };
@@ -213,9 +216,13 @@ const ITEM: Codec<ChunkItem> = {
     REF.write(w, lastWriter);
   },
   read(r) {
-    const [key, ts, value, flags] = [r.latin1(), TS.read(r), r.maybeCopiedBytes(), r.u8()];
+    const key = r.latin1();
+    const ts = TS.read(r);
+    const value = r.maybeCopiedBytes();
+    const flags = r.u8();
     if (flags > (RMW | VALID)) r.failed = true;
-    const [rmw, valid] = [(flags & RMW) !== 0, (flags & VALID) !== 0];
+    const rmw = (flags & RMW) !== 0;
+    const valid = (flags & VALID) !== 0;
     return { key, ts, value, rmw, valid, lastWriter: REF.read(r) };
   },
 };

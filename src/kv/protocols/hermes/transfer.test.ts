@@ -157,7 +157,8 @@ describe('state transfer', () => {
   });
 
   test('resumes from the next source after a timeout', () => {
-    const [s, t] = [source(one, two), other(one, two)];
+    const s = source(one, two);
+    const t = other(one, two);
     for (let i = 0; i < 600; i++) for (const n of [s, t]) n.hold(`k${1000 + i}`, 2);
     const x = joiner();
     expect(x.sent).toMatchObject([{ to: 0, message: { cursor: null } }]);

@@ -93,7 +93,8 @@ describe('acceptor', () => {
 
   test('drops no member after a restart until forgotten grants have expired (N5)', () => {
     const n = new IsolatedNode({}, 2, [record()]);
-    const [, hold] = [n.sync(), n.get(ref(1), acceptWithout(2))];
+    n.sync();
+    const hold = n.get(ref(1), acceptWithout(2));
     expect(hold[0]?.message).toMatchObject({ kind: 'HOLD', leftUs: holdUs(leaseUs) });
     n.fire(HOLD_TIMER, holdUs(leaseUs));
     expect(n.last('ACCEPTED')).toBeDefined();

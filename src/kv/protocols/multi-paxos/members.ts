@@ -64,7 +64,8 @@ export function activeQuorumValue(s: PaxosState, progress: (id: NodeId) => numbe
 export function acceptedTo(s: PaxosState, progress: (id: NodeId) => number): number {
   const newConfigValue = quorumValue(s.members, progress);
   if (!isReconfiguring(s)) return newConfigValue;
-  const [before, lastOldSlot] = [quorumValue(s.before, progress), lastOldConfigSlot(s)];
+  const before = quorumValue(s.before, progress);
+  const lastOldSlot = lastOldConfigSlot(s);
   return before < lastOldSlot ? before : Math.max(lastOldSlot, newConfigValue);
 }
 

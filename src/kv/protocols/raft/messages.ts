@@ -123,7 +123,10 @@ function appendEntriesCodec(kind: AppendEntries['kind']): Codec<AppendEntries> {
       ENTRIES.write(w, m.entries);
     },
     read(r) {
-      const [term, before, commit, round] = [r.uint(), POSITION.read(r), r.uint(), r.uint()];
+      const term = r.uint();
+      const before = POSITION.read(r);
+      const commit = r.uint();
+      const round = r.uint();
       return { kind, term, before, commit, round, entries: ENTRIES.read(r) };
     },
   };

@@ -106,7 +106,8 @@ function checkExclusiveLease<S extends ReplicatedLog>(
   { leads, leaseUntilUs }: LogRules<S>,
 ): string | undefined {
   for (const s of world.nodes) {
-    const [term, untilUs] = [leads(s), leaseUntilUs?.(s) ?? 0];
+    const term = leads(s);
+    const untilUs = leaseUntilUs?.(s) ?? 0;
     const { self } = s.config;
     if (term === undefined || untilUs === 0 || world.trueUs(self, untilUs) <= world.atUs) continue;
     for (const [later, successor] of world.ghost.leaders)

@@ -172,7 +172,9 @@ function ackCodec(kind: Ack['kind']): Codec<Ack> {
       writeAppendResult(w, m);
     },
     read(r) {
-      const [incarnation, number, epoch] = [r.uint(), r.uint(), r.uint()];
+      const incarnation = r.uint();
+      const number = r.uint();
+      const epoch = r.uint();
       return { kind, incarnation, number, epoch, ok: r.bool(), index: r.uint(), round: r.uint() };
     },
   };

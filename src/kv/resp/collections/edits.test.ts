@@ -107,7 +107,8 @@ test('never mistakes a string for a collection', () => {
   expect(
     new FastPathReader().read(encodeRequest(['SET', 'k', list]), 0, new ReusableCommand()),
   ).toBe(-1);
-  const [get, w] = [send('get', 'k'), new Writer()];
+  const get = send('get', 'k');
+  const w = new Writer();
   if (get.kind === 'one') get.write(w, { type: 'value', value: list.subarray(0, 15) }, 2);
   expect(utf8Text(w.view())).toMatch(/^\$15\r\n/);
 });

@@ -48,7 +48,9 @@ export function packEdit(name: string, args: readonly Bytes[], context: CommandC
 
 function readEdit(r: Reader): Edit {
   const command = COLLECTION_COMMANDS.get(r.latin1()) as CollectionCommand;
-  const [version, nowMs, random] = [r.uint() as 2 | 3, r.uint(), r.uint()];
+  const version = r.uint() as 2 | 3;
+  const nowMs = r.uint();
+  const random = r.uint();
   const args = Array.from({ length: r.uint() }, () => r.bytes());
   return { command, args, version, nowMs, chance: random };
 }
@@ -62,7 +64,9 @@ export function applyEdits(
   value: Bytes | null,
   maxBytes: number,
 ): { next: Bytes | null | undefined; replies: Bytes } {
-  const [r, replies, reply] = [new Reader(batch), new Writer(256), new Writer(64)];
+  const r = new Reader(batch);
+  const replies = new Writer(256);
+  const reply = new Writer(64);
   let entries: Entries | undefined;
   let changedEntries: Entries | undefined;
   let steps = 0;

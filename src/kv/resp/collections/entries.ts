@@ -85,7 +85,8 @@ export class Entries {
     const spareBytes =
       bytesBefore < bytesAfter ? this.#start - HEAD_BYTES : this.#bytes.length - this.#end;
     if (!this.changed || growth > spareBytes) this.#copy(Math.max(0, growth));
-    const [start, end] = [this.#start, this.#end];
+    const start = this.#start;
+    const end = this.#end;
     if (bytesBefore < bytesAfter)
       this.#bytes.copyWithin((this.#start -= growth), start, start + bytesBefore);
     else this.#bytes.copyWithin((this.#end += growth) - bytesAfter, end - bytesAfter, end);

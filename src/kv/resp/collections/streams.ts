@@ -44,10 +44,8 @@ export const STREAMS: Actions = {
     does: 'reads',
     summary: 'Returns the items of a stream within a range of IDs, up to COUNT.',
     run(stream, [start, end, ...options]) {
-      const [low, high] = [
-        parseBound(lowerCaseArg(start), 0),
-        parseBound(lowerCaseArg(end), Infinity),
-      ];
+      const low = parseBound(lowerCaseArg(start), 0);
+      const high = parseBound(lowerCaseArg(end), Infinity);
       const limit = parseCountOption(options);
       if (limit <= 0 && stream.count > 0) return NIL;
       const id = (index: number): Id => readId(stream.at(index));

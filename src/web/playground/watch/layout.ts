@@ -40,14 +40,16 @@ export function messagePosition(
   { nodes, radius }: Layout,
   position: number,
 ): Point {
-  const [from, to] = [nodes.get(flight.from), nodes.get(flight.to)];
+  const from = nodes.get(flight.from);
+  const to = nodes.get(flight.to);
   if (from === undefined || to === undefined) return { x: 0, y: 0 };
   const ends = flight.ended ?? flight.sent + ASSUMED_STEPS;
   const part = Math.max(
     0,
     Math.min(0.96, (position - flight.sent) / Math.max(1, ends - flight.sent)),
   );
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const length = Math.hypot(dx, dy) || 1;
   const distance = radius + part * (length - 2 * radius);
   const offset = 9;

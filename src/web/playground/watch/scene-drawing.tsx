@@ -73,10 +73,12 @@ function Links({ layout, names, frame, play }: LinksProps) {
   return (
     <g aria-hidden="true">
       {pairs.map(([a, b]) => {
-        const [from, to] = [layout.nodes.get(a) as Point, layout.nodes.get(b) as Point];
+        const from = layout.nodes.get(a) as Point;
+        const to = layout.nodes.get(b) as Point;
         const line = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
         const isCut = frame.cuts.has(`${a} ${b}`);
-        const [node, other] = [names.indexOf(a), names.indexOf(b)];
+        const node = names.indexOf(a);
+        const other = names.indexOf(b);
         return (
           <g
             key={`${a} ${b}`}
