@@ -27,7 +27,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
-import { mapConcurrently } from '../src/base/in-order.ts';
+import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import type { RecipeReport } from '../src/harness/diagnosis/diagnosis-result.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
 import { readDocument } from '../src/harness/runner/read-run.ts';

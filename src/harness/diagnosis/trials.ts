@@ -1,6 +1,6 @@
 /** Runs batches of trials for the diagnosis of one failure. */
 import { setMaxListeners } from 'node:events';
-import { mapConcurrently } from '../../base/in-order.ts';
+import { mapConcurrently } from '../../base/map-concurrently.ts';
 import type { Random } from '../../base/random.ts';
 import type { Counts } from './diagnosis-result.ts';
 import type { Recipe } from './recipe.ts';
