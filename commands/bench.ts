@@ -10,7 +10,8 @@ export default class BenchCommand extends HermesCommand {
     'Starts a cluster for each store, applies the same load to each in turn, and destroys the clusters. Each metric is the median over the rounds, shown with its spread.';
   static override examples = [
     '<%= config.bin %> bench --quick',
-    '<%= config.bin %> bench --protocol hermes,raft --writes 5,50 --quick',
+    '<%= config.bin %> bench --protocol hermes,raft --nodes 3 --keys 1000 --quick',
+    '<%= config.bin %> bench --protocol hermes,craq,zab:local --writes 5,50',
     '<%= config.bin %> bench --ycsb a --nodes 3,5',
     '<%= config.bin %> bench --protocol hermes --target redis,etcd,zookeeper',
     '<%= config.bin %> bench --protocol hermes,raft --crash leader',

@@ -8,13 +8,13 @@ export default class ExploreCommand extends HermesCommand {
     'Runs an explicit-state model checker on the real state machines. It checks all invariants in every state, and linearizability on every path. Exits with 0 if every state is correct, 1 with a shortest counterexample, and 2 if a limit was reached.';
   static override examples = [
     '<%= config.bin %> explore --nodes 3 --writes 1,1,0',
-    '<%= config.bin %> explore --config 3-w110-r001',
     '<%= config.bin %> explore --nodes 2 --writes 1,1 --rmws 1,0 --bug M9 --invariant linearizable',
+    '<%= config.bin %> explore --config 3-w110-r001',
     '<%= config.bin %> explore --config tla-3x1-rmw',
     '<%= config.bin %> explore --nodes 2 --writes 1,1 --step --path 1,2',
   ];
   static override overview = {
-    examples: 3,
+    examples: 2,
     flags: [
       'config',
       'protocol',

@@ -9,7 +9,7 @@ export default class HuntCommand extends HermesCommand {
     'Each run is a hermes fuzz command whose workload, mode, server settings and faults are drawn from a seed. The flags that you give stay fixed. Failures are grouped by signature and shrunk, and passing runs are discarded. Ctrl-C prints the results so far.';
   static override examples = [
     '<%= config.bin %> hunt --runtime sim --protocol raft --for 1m',
-    '<%= config.bin %> new test orders && <%= config.bin %> hunt orders.hermes.ts --for 2m',
+    '<%= config.bin %> new test tickets && <%= config.bin %> hunt tickets.hermes.ts --for 3m',
     '<%= config.bin %> hunt --target etcd --for 10m',
     "<%= config.bin %> hunt --compose compose.yaml --address 'postgres://app@db*:5432/shop' --for 8h",
     "<%= config.bin %> hunt --kubernetes db.yaml --context dev --address 'etcd://db-*' --for 1h",

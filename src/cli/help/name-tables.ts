@@ -124,12 +124,14 @@ function listConsistencyModels(): NameRow[] {
   const sorted = [...weaker].toSorted(([, a], [, b]) => a.length - b.length);
   return sorted.map(([name, implied]) => {
     const inherited = elle.forbiddenBy(implied);
+    // An anomaly such as not-prefix only repeats the name of its model.
+    const isNew = (anomaly: string): boolean => !inherited.has(anomaly) && !anomaly.startsWith('not-');
     const aliases = (byName.get(name) ?? []).filter((alias) => alias !== name);
     const clauses = Object.entries({
       implies: implied.filter(
         (model) => !implied.some((other) => weaker.get(other)?.includes(model)),
       ),
-      forbids: [...elle.forbiddenBy([name])].filter((anomaly) => !inherited.has(anomaly)),
+      forbids: [...elle.forbiddenBy([name])].filter(isNew),
       'also called': aliases,
     }).flatMap(([verb, names]) => (names.length === 0 ? [] : `${verb} ${names.join(', ')}`));
     return { name, description: clauses.join('; '), aliases };
