@@ -7,11 +7,11 @@ export default class ReplayCommand extends HermesCommand {
     'RUN is a run directory, a file in it, or a seed; the default is the latest run. A recipe from hermes hunt or hermes shrink is repeated with new seeds on the current source, until it fails. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
   static override examples = [
     '<%= config.bin %> replay',
+    '<%= config.bin %> replay G3 --rules published',
+    "<%= config.bin %> replay 'protocol=abd&nodes=3&seed=5&bug=one-too-few'",
     '<%= config.bin %> replay histories/rmw/latest --verify-trace',
     '<%= config.bin %> replay histories/latest --shell-at 812',
     '<%= config.bin %> replay histories/latest/recipe-1 --tries 10 --against ./fixed-server',
-    '<%= config.bin %> replay G3 --rules published',
-    "<%= config.bin %> replay 'protocol=abd&nodes=3&seed=5&bug=one-too-few'",
     '<%= config.bin %> replay scenario.json --protocol raft --runtime process',
   ];
   static override args = {

@@ -125,7 +125,8 @@ function listConsistencyModels(): NameRow[] {
   return sorted.map(([name, implied]) => {
     const inherited = elle.forbiddenBy(implied);
     // An anomaly such as not-prefix only repeats the name of its model.
-    const isNew = (anomaly: string): boolean => !inherited.has(anomaly) && !anomaly.startsWith('not-');
+    const isNew = (anomaly: string): boolean =>
+      !inherited.has(anomaly) && !anomaly.startsWith('not-');
     const aliases = (byName.get(name) ?? []).filter((alias) => alias !== name);
     const clauses = Object.entries({
       implies: implied.filter(
