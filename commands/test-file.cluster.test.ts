@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Definite, defineTest, explain, fuzz, type Test } from '../src/api.ts';
+import { Definite, defineTest, explain, fuzz, type HttpResponse, type Test } from '../src/api.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
@@ -38,7 +38,7 @@ async function handle(request: IncomingMessage): Promise<[number, unknown]> {
 
 const server = createServer(async (request, response) => {
   const [status, body] = await handle(request).catch(() => [500, null] as const);
-  response.writeHead(status).end(JSON.stringify(body));
+  response.writeHead(status, { 'X-Method': request.method }).end(JSON.stringify(body));
 });
 let address = '';
 beforeAll(async () => {
@@ -186,6 +186,20 @@ describe.concurrent('the library', () => {
     expect(explain(verdict)).toMatch(/^ {2}id \d+, append: ok\n(?:.*\n)* {2}state of \S+: \[\d/m);
     const { again } = JSON.parse(readFileSync(join(dir, 'results.json'), 'utf8'));
     expect(again).toBe(`hermes fuzz ${file} --keys 3 --time-limit 1 --seed 1`);
+  });
+
+  test('gives the status and headers of a response and of an error', async () => {
+    const seen = new Set<string>();
+    const describeResponse = ({ status, headers }: HttpResponse) =>
+      `${status} ${headers['x-method']}`;
+    const subject = appendTo('safe', {
+      async prepare({ http }) {
+        seen.add(describeResponse(await http.request('head', '/echo')));
+        seen.add(await http.post('/conflict').catch(describeResponse));
+      },
+    });
+    await fuzz(subject, SHORT);
+    expect([...seen]).toEqual(['200 HEAD', '409 POST']);
   });
 
   test('counts an HTTP error as a failure only if the action did nothing else', async () => {

@@ -22,6 +22,7 @@ export type {
   FaultContext,
   Generator,
   HttpError,
+  HttpResponse,
   Observation,
   Operation,
   Test,

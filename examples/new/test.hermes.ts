@@ -20,6 +20,7 @@ export default defineTest({
 
   // Concurrent clients call these about ten times for each `key`, a new name that here identifies an event. An action
   // that returns is `ok`. A 4xx response makes it `failed`, and a timeout or a 5xx response makes it `indeterminate`.
+  // `http.get`, `post` and the others resolve with the body. `http.request('GET', path)` also gives the status and headers.
   actions: {
     buy: ({ http, key, id }) => http.post(`/events/${key}/tickets`, { buyer: id }),
   },

@@ -206,6 +206,11 @@ The record of a run, with one event for the invocation of each operation and one
 {"index":0,"process":3,"type":"invoke","f":"read","key":1,"value":null,"time":81032,"node":"n1"}
 {"index":1,"process":3,"type":"ok","f":"read","key":1,"value":1,"time":90211,"node":"n1"}
 
+http
+The HTTP client in the actions of a test file. Its methods get, post, put, patch and delete take a path, a body and headers, and resolve with the body of a 2xx response. The method request also gives the status and headers. Any other status throws.
+const { headers, body } = await http.request('GET', '/pages/' + key)
+await http.put('/pages/' + key, body, { 'If-Match': headers.etag })
+
 incarnation
 A number that increases each time a node starts. A node's identity consists of its ID and its incarnation, so peers can drop messages from before a restart. This keeps a restarted replica, which has lost its memory, from being treated as an up-to-date member.
 n2 is (2, 1) before a restart and (2, 1732175000000) after it

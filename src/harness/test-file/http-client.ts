@@ -8,6 +8,7 @@ import { getOrCreate } from '../../base/get-or-create.ts';
 import { Definite } from '../../base/operation.ts';
 import type { TlsSettings } from '../target/url-target.ts';
 import type { Network } from './network.ts';
+import type { HttpResponse } from './test.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -40,14 +41,15 @@ export class HttpClient {
   }
 
   /** Throws `Definite` if no connection could be opened, and for a 4xx status other than 408. */
-  async send(call: HttpRequest): Promise<unknown> {
+  async send(call: HttpRequest): Promise<HttpResponse> {
     try {
       const response = await this.#exchange(call);
       const body = await readBody(response);
-      const { statusCode: status = 0 } = response;
-      if (status >= 200 && status < 300) return body;
+      const { statusCode: status = 0, headers } = response;
+      const whole = { status, headers, body };
+      if (status >= 200 && status < 300) return whole;
       const isRejection = status >= 400 && status < 500 && status !== 408;
-      throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), { status, body });
+      throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
     } catch (error) {
       if (error instanceof Error) ownErrors.add(error);
       throw error;

@@ -20,15 +20,27 @@ type Request = <T = Untyped>(
   headers?: Readonly<Record<string, string>>,
 ) => Promise<T>;
 
-/** The error for a response whose status is not 2xx. Its message is `HTTP` and the status. */
-export interface HttpError extends Error {
+export interface HttpResponse<T = Untyped> {
   readonly status: number;
-  readonly body: Untyped;
+  /** The names are in lower case. Each value is a string, except for the list in `set-cookie`. */
+  readonly headers: Readonly<Record<string, Untyped>>;
+  readonly body: T;
+}
+
+/** The error for a response whose status is not 2xx. Its message is `HTTP` and the status. */
+export interface HttpError extends Error, HttpResponse {}
+
+interface Http extends Readonly<Record<'get' | 'post' | 'put' | 'patch' | 'delete', Request>> {
+  /** Sends a request with any method, and resolves with the whole response instead of its body. */
+  readonly request: <T = Untyped>(
+    method: string,
+    ...rest: Parameters<Request>
+  ) => Promise<HttpResponse<T>>;
 }
 
 export interface Access {
   /** Sends JSON to this client's service, or to the service that a full URL names. It never retries. */
-  readonly http: Readonly<Record<'get' | 'post' | 'put' | 'patch' | 'delete', Request>>;
+  readonly http: Http;
   /** Replaces the service and port in a URL with a loopback address that leads to them. */
   readonly url: (url: string) => Promise<string>;
   /** The service that this client was assigned to. */

@@ -1,4 +1,5 @@
 /** One simulated user of a test: the client that its `connect` returned, and the context of each of its calls. */
+import { fromKeys } from '../../base/from-keys.ts';
 import { isObject } from '../../base/modules/members.ts';
 import { Definite } from '../../base/operation.ts';
 import type { NodeInfo } from '../target/node-info.ts';
@@ -6,7 +7,7 @@ import type { TlsSettings } from '../target/url-target.ts';
 import type { Credentials } from './credentials.ts';
 import { HttpClient, isHttpFailure, resolveUrl } from './http-client.ts';
 import type { Network } from './network.ts';
-import type { Access, Context, Test } from './test.ts';
+import type { Access, Context, HttpError, HttpResponse, Test } from './test.ts';
 import { callUserCode } from './user-code.ts';
 
 /** How the clients of each node send HTTP requests. */
@@ -37,7 +38,7 @@ export interface CallOptions<Extra> {
 
 /** What a call may have changed, which decides whether an HTTP error proves that it had no effect. */
 interface Effects {
-  /** The requests other than GET that have not definitely failed, and any use of a client that hermes cannot see. */
+  /** The requests other than GET and HEAD that have not definitely failed, and any use of a client that hermes cannot see. */
   count: number;
 }
 
@@ -119,25 +120,30 @@ export class UserClient {
     { allowsMissing, pickNode }: Pick<CallOptions<unknown>, 'allowsMissing' | 'pickNode'>,
   ): Access {
     const { network, credentials, locate } = this.#environment;
-    const send = async (
-      method: string,
+    const request = async (
+      name: string,
       path: string,
       body?: unknown,
       headers: Readonly<Record<string, string>> = {},
-    ): Promise<unknown> => {
+    ): Promise<HttpResponse> => {
+      const method = name.toUpperCase();
       const url = resolveUrl(path, locate(pickNode?.() ?? this.#node));
       credentials.collect(url, headers, this.#node.run);
-      const writes = method === 'GET' ? 0 : 1;
+      const writes = method === 'GET' || method === 'HEAD' ? 0 : 1;
       effects.count += writes;
       return this.#http.send({ method, url, body, headers, signal }).catch((error: unknown) => {
         if (error instanceof Definite) effects.count -= writes;
-        if (allowsMissing && (error as { readonly status?: number }).status === 404) return null;
+        const { status, headers: received } = error as HttpError;
+        if (allowsMissing && status === 404) return { status, headers: received, body: null };
         throw error;
       });
     };
-    const http = METHODS.map((name) => [name, send.bind(undefined, name.toUpperCase())]);
+    const bindMethod =
+      (method: string): Access['http']['get'] =>
+      async (...rest) =>
+        (await request(method, ...rest)).body;
     return {
-      http: Object.fromEntries(http) as Access['http'],
+      http: { ...fromKeys(METHODS, bindMethod), request },
       url: (url) => {
         effects.count += 1;
         return network.translate(url);
