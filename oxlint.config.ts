@@ -104,6 +104,7 @@ function restrictPart(part: string): OxlintOverride[] {
 
 export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest', 'react'],
+  jsPlugins: ['./scripts/lint-rules.ts'],
   options: { typeAware: true, denyWarnings: true },
   categories: { correctness: 'error' },
   rules: {
@@ -112,6 +113,9 @@ export default defineConfig({
     'prefer-const': 'error',
     'no-fallthrough': 'error',
     'no-console': 'error',
+    'hermes/no-literal-spread': 'error',
+    'hermes/no-nullish-or': 'error',
+    'hermes/no-tuple-declaration': 'error',
     'import/no-cycle': ['error', { ignoreTypes: false }],
     'import/no-self-import': 'error',
     'typescript/consistent-type-imports': 'error',
