@@ -17,7 +17,14 @@ test('examines this machine and leaves nothing behind', async () => {
   expect(found.runtimes).toContain('process');
   expect(found.findings.map(({ name }) => name)).toEqual(
     expect.arrayContaining([
-      ...['system', 'node', 'disk', 'sockets', 'process', 'netns', 'redis-cli', 'docker'],
+      'system',
+      'node',
+      'disk',
+      'sockets',
+      'process',
+      'netns',
+      'redis-cli',
+      'docker',
     ]),
   );
   for (const finding of found.findings) {

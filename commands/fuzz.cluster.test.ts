@@ -42,8 +42,17 @@ async function untilRunning(seed: number): Promise<void> {
  * appears, which takes a few hundred operations, so that no test depends on the timing of a short run.
  */
 const UNTIL_VIOLATION = [
-  ...['--nodes', '3', '--keys', '1', '--nemesis', 'messages:delay', '--nemesis-interval', '1'],
-  ...['--ops', '40000', '--stop-on-violation'],
+  '--nodes',
+  '3',
+  '--keys',
+  '1',
+  '--nemesis',
+  'messages:delay',
+  '--nemesis-interval',
+  '1',
+  '--ops',
+  '40000',
+  '--stop-on-violation',
 ];
 
 /** Slower timers keep replicas from being suspected on a busy machine. */
@@ -103,8 +112,16 @@ describe('a run', () => {
 
   test('loses no acknowledged write when a replica is killed and restarted', async () => {
     const run = await results(
-      ...['--nodes', '3', '--nemesis', 'kill:one', '--ops', '1500', '--time-limit', '9'],
-      ...['--seed', '5'],
+      '--nodes',
+      '3',
+      '--nemesis',
+      'kill:one',
+      '--ops',
+      '1500',
+      '--time-limit',
+      '9',
+      '--seed',
+      '5',
     );
     expect(run).toMatchObject({ code: 0, valid: true, notes: [] });
     const [kills] = run.faultKinds;
@@ -143,8 +160,18 @@ describe('a run', () => {
 
   test('never serves empty data after all replicas have lost their memory', async () => {
     const run = await results(
-      ...['--nodes', '3', '--nemesis', 'kill:all', '--ops', '400', '--time-limit', '4'],
-      ...['--seed', '6', '--no-figure', '--no-report'],
+      '--nodes',
+      '3',
+      '--nemesis',
+      'kill:all',
+      '--ops',
+      '400',
+      '--time-limit',
+      '4',
+      '--seed',
+      '6',
+      '--no-figure',
+      '--no-report',
     );
     expect(run).toMatchObject({ code: 2, valid: 'unknown', reason: 'lost', anomalies: [] });
     expect(run.why).toMatch(/^n1, n2 and n3 report that the data is lost/);

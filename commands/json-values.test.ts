@@ -59,7 +59,8 @@ const { json } = fc.letrec<{ json: Json }>((tie) => ({
 /** The slow reference for equality by content. */
 function isEqual(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
-  const [left, right] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
+  const left = new Map(Object.entries(a));
+  const right = new Map(Object.entries(b));
   return (
     Array.isArray(a) === Array.isArray(b) &&
     left.size === right.size &&

@@ -17,9 +17,28 @@ const hermes = (...argv: string[]): Promise<Ended> => start(argv, env).ended;
 /** Records a traced run in which a node is killed and restarted. */
 async function trace(): Promise<void> {
   const { stdout, stderr } = await hermes(
-    ...['fuzz', '--runtime', 'process', '--trace', '--store', real, '--seed', '7', '--json'],
-    ...['--nodes', '3', '--keys', '3', '--ops', '300', '--time-limit', '6'],
-    ...['--nemesis', 'kill:one,partition', '--nemesis-interval', '2', '--no-report'],
+    'fuzz',
+    '--runtime',
+    'process',
+    '--trace',
+    '--store',
+    real,
+    '--seed',
+    '7',
+    '--json',
+    '--nodes',
+    '3',
+    '--keys',
+    '3',
+    '--ops',
+    '300',
+    '--time-limit',
+    '6',
+    '--nemesis',
+    'kill:one,partition',
+    '--nemesis-interval',
+    '2',
+    '--no-report',
   );
   expect(stdout, stderr).toContain('"faults"');
 }
@@ -66,10 +85,23 @@ test('draws one write as a sequence diagram', async () => {
 
 test('repeats a simulated run exactly and shrinks it to a few steps', async () => {
   await hermes(
-    ...['fuzz', '--runtime', 'sim', '--bug', 'read-while-invalid', '--seed', '1', '--json'],
-    ...['--ops', '300', '--keys', '3', '--store', simulated, '--no-report'],
+    'fuzz',
+    '--runtime',
+    'sim',
+    '--bug',
+    'read-while-invalid',
+    '--seed',
+    '1',
+    '--json',
+    '--ops',
+    '300',
+    '--keys',
+    '3',
+    '--store',
+    simulated,
+    '--no-report',
   );
-  const [run] = [join(simulated, 'latest')];
+  const run = join(simulated, 'latest');
   const { code, stdout } = await hermes('shrink', run, '--store', simulated, '--json');
   expect(code).toBe(0);
   const shrunk = JSON.parse(stdout) as ShrinkResult;

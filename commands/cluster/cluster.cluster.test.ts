@@ -108,8 +108,15 @@ describe('hermes cluster, faults', () => {
     await serve(kind, ['n1', 'n2', 'n3']);
 
     const lost = await runOk(
-      ...['fault', 'messages:repeat', 'n1', '--set', 'percent=100', '--for', '0.2'],
-      ...['--name', kind],
+      'fault',
+      'messages:repeat',
+      'n1',
+      '--set',
+      'percent=100',
+      '--for',
+      '0.2',
+      '--name',
+      kind,
     );
     expect(lost).toMatch(/^#\d+ messages repeat 100 % .*\n#\d+ healed: /);
 

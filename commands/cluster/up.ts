@@ -101,20 +101,22 @@ export default class ClusterUpCommand extends ChangeCommand {
       image,
     };
     const compose = flags.compose && {
-      ...{
-        compose: flags.compose,
-        address: flags.address,
-        profiles: flags.profile,
-        setup: flags.setup,
-      },
-      ...{ allowOutbound: flags['allow-outbound'], dockerHost: placement.dockerHost },
+      compose: flags.compose,
+      address: flags.address,
+      profiles: flags.profile,
+      setup: flags.setup,
+      allowOutbound: flags['allow-outbound'],
+      dockerHost: placement.dockerHost,
     };
     const chosen = await chooseRuntime(runtime, placement, compose);
     const bugs = flags.bug?.split(',') ?? [];
     const target = await resolveClusterTarget({
       ...flags,
       key: flags['tls-key'],
-      ...{ runtime: chosen.runtime, bugs, args: flags.arg, timeScale: flags['time-scale'] },
+      runtime: chosen.runtime,
+      bugs,
+      args: flags.arg,
+      timeScale: flags['time-scale'],
     });
     const nodes = flags.nodes ?? target.usualNodes ?? 3;
     const basePort = flags['base-port'];

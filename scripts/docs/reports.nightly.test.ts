@@ -65,7 +65,8 @@ test.skipIf(nats === undefined)(
   'a deposed NATS leader rejects a committed write',
   { timeout: 600_000 },
   async () => {
-    let [control, deposed] = ['', ''];
+    let control = '';
+    let deposed = '';
     for (let attempt = 0; attempt < 8 && !deposed.includes('wrong last sequence'); attempt++) {
       const output = await runScript('nats-rejected-write.sh', nats, 'bash');
       [control = '', deposed = ''] = output.join('\n').split('\ndeposed');

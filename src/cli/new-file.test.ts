@@ -14,8 +14,13 @@ test('a generated workload runs unchanged, and all its operations can be checked
   expect(uses).toEqual([`hermes fuzz --workload ${file}`]);
   expect(readFileSync(file, 'utf8')).toContain("import type { Workload } from 'hermes';");
   const { verdict } = await fuzz({
-    ...{ workload: file, runtime: 'sim', nodes: 3, ops: 300, nemesis: ['none'] },
-    ...{ seed: 1, store: dir },
+    workload: file,
+    runtime: 'sim',
+    nodes: 3,
+    ops: 300,
+    nemesis: ['none'],
+    seed: 1,
+    store: dir,
   });
   expect(verdict).toMatchObject({ valid: true });
 });
@@ -26,8 +31,13 @@ test('a generated target runs unchanged', async () => {
     "import type { NodeInfo, NodePlace, Responses, Target } from 'hermes';",
   );
   const { verdict } = await fuzz({
-    ...{ system: file, runtime: 'process', workload: 'register', ops: 200, nemesis: ['pause:all'] },
-    ...{ seed: 1, store: dir },
+    system: file,
+    runtime: 'process',
+    workload: 'register',
+    ops: 200,
+    nemesis: ['pause:all'],
+    seed: 1,
+    store: dir,
   });
   expect(verdict).toMatchObject({ valid: true });
 });

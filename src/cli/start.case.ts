@@ -21,7 +21,8 @@ export function start(
 ): { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<Ended> } {
   const options = { cwd: root, env: { ...process.env, ...env } };
   const child = spawn(process.execPath, [script, ...argv], options);
-  let [stdout, stderr] = ['', ''];
+  let stdout = '';
+  let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
   const ended = new Promise<Ended>((resolve) => {

@@ -18,7 +18,8 @@ export function checkProgress(
 ): (progress: CheckProgress) => void {
   /** The start time of the current stage, which is either a pass over the file or the check. */
   let stageStart = now();
-  let [printedAt, updatedAt] = [stageStart, stageStart];
+  let printedAt = stageStart;
+  let updatedAt = stageStart;
   let previousRead = 0;
   return ({ read, done, of }) => {
     const currentTime = now();

@@ -31,7 +31,8 @@ export function faultsNear(
 ): string[] {
   // Without timestamps, the distance between a fault and an operation is unknown.
   if (times.every((time) => time === 0)) return [];
-  const [firstNs, lastNs] = [Math.min(...times), Math.max(...times)];
+  const firstNs = Math.min(...times);
+  const lastNs = Math.max(...times);
   const { time = lastNs, node = '' } = response ?? {};
   const factor = ({ value: { nodes, links } }: Span): number =>
     (nodes.length > 0 ? nodes : links.flat()).includes(node) ? SAME_NODE_FACTOR : 1;

@@ -59,7 +59,8 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
     const alreadyListed = new Set(refuted.map(canonicalName));
     const withoutListed = (names: readonly string[]): string[] =>
       names.filter((name) => !alreadyListed.has(name));
-    const [weakest, otherRefuted] = [withoutListed(not), withoutListed(alsoNot)];
+    const weakest = withoutListed(not);
+    const otherRefuted = withoutListed(alsoNot);
     if (weakest.length > 0) lines.push(['weakest', weakest.join(', ')]);
     if (otherRefuted.length > 0) lines.push(['also refuted', otherRefuted.join(', ')]);
     const strongestUnrefuted = strongestSatisfied(new Set([...not, ...alsoNot]), requestedModels);

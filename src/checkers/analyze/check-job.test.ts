@@ -61,7 +61,8 @@ describe('a history that is too large to load as objects', () => {
       const last = i === OPERATIONS - 1;
       const write = i % 2 === 0;
       const value = write ? i : stale && last ? i - 41 : i - 1;
-      const [f, key] = [write ? 'write' : 'read', 7];
+      const f = write ? 'write' : 'read';
+      const key = 7;
       lines.push(
         JSON.stringify({ process: 0, type: 'invoke', f, key, value: write ? value : null }),
       );

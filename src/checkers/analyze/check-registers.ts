@@ -108,7 +108,9 @@ export class RegisterCheck implements PartConsumer {
       ...(numbersAsText > 0 && !stringsOnly ? [numbersNote(numbersAsText)] : []),
       ...renameNotes(history, model),
       ...interpretationNotes(split, this.#buildRequest(history).nilRead, nils, isNilReadInferred),
-      ...((model ?? header.model) === undefined ? [modelNote(inferRegisterModel(history))] : []),
+      ...(model === undefined && header.model === undefined
+        ? [modelNote(inferRegisterModel(history))]
+        : []),
       ...(this.#skippedKeys > 0
         ? [
             `skipped ${plural(this.#skippedKeys, 'key')} because too many anomalies had already been found`,

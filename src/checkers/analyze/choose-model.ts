@@ -50,7 +50,11 @@ export function modelOfReadableKeys(
   flag: string | undefined,
   checkers: readonly string[] = MODEL_BASED_CHECKERS,
 ): { model: string; notes: readonly string[] } | undefined {
-  if ((flag ?? history.header.model) !== undefined || !checkers.includes('linearizable'))
+  if (
+    flag !== undefined ||
+    history.header.model !== undefined ||
+    !checkers.includes('linearizable')
+  )
     return undefined;
   if ([...surveyEvents(history.events).names].every((f) => KNOWN_OPERATIONS.has(f)))
     return undefined;

@@ -40,7 +40,8 @@ test.each(['jsonl', 'edn'] as const)('%s', async (format) => {
     const path = join(dir, `history.${format}`);
     writeFileSync(path, [...serializeHistory(history, format)].join(''));
     const job = { path, request: {} };
-    const [fast, slow] = [await checkJob(job), await checkEvents(job, () => {})];
+    const fast = await checkJob(job);
+    const slow = await checkEvents(job, () => {});
     if (slow.verdict.valid !== false || fast.verdict.valid !== false) {
       expect(fast.verdict.valid).toBe(slow.verdict.valid);
       continue;

@@ -100,7 +100,11 @@ describe('additional event fields', () => {
     const toRows = (read: number): string =>
       rows(
         events(read).map(([process, type, f, value], i) => ({
-          ...{ process, type, f, value, register: i % 3 },
+          process,
+          type,
+          f,
+          value,
+          register: i % 3,
         })),
       );
     expect(await checkText(toRows(1))).toMatch(/^false/);
@@ -109,7 +113,12 @@ describe('additional event fields', () => {
 
   test('reads the key from the query string of a URL', async () => {
     const call = (method: string, url: string, value: number, start: number): object => ({
-      ...{ client: start, method, url, value, start, end: start + 1 },
+      client: start,
+      method,
+      url,
+      value,
+      start,
+      end: start + 1,
     });
     const toRows = (read: number): string =>
       rows([
@@ -142,7 +151,12 @@ describe('additional event fields', () => {
 
   test('treats addresses that are written and read as keys', async () => {
     const call = (method: string, path: string, value: number, start: number): object => ({
-      ...{ client: start, method, path, value, start, end: start + 1 },
+      client: start,
+      method,
+      path,
+      value,
+      start,
+      end: start + 1,
     });
     const toRows = (read: number): string =>
       rows([call('PUT', '/x', 1, 1), call('PUT', '/y', 2, 3), call('GET', '/x', read, 5)]);
@@ -231,7 +245,9 @@ test('accepts completions that omit the operation name', async () => {
   const toRows = (read: number): string =>
     `INFO starting\n${rows(
       events(read).map(([client, event, op, value]) => ({
-        ...{ client, event, value },
+        client,
+        event,
+        value,
         ...(event === 'invoke' && { op }),
       })),
     )}`;
@@ -262,7 +278,9 @@ test('treats an empty list as a read of a set', async () => {
   const toRows = (last: readonly number[]): string =>
     table(
       'client,op,value,start,end',
-      ...['1,get,[],1,2', '0,put,1,3,4', `1,get,${JSON.stringify(last)},5,6`],
+      '1,get,[],1,2',
+      '0,put,1,3,4',
+      `1,get,${JSON.stringify(last)},5,6`,
     );
   expect(await checkText(toRows([1]))).toMatch(
     /^true\n[^]*write as add .*override with --model register/,

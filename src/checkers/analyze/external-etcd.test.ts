@@ -31,12 +31,12 @@ function conditionalPut(modRevision: number, failed = false): Exchange {
   return txn(4, fields, { Failure: failed });
 }
 
-const [A1, A2, B1] = [put('a', '1', 2), put('a', '2', 3), put('b', '1', 3)];
-const [READ_1, READ_2, READ_NOTHING] = [
-  range('a', [['a', '1', 2]]),
-  range('a', [['a', '2', 3]]),
-  range('a', []),
-];
+const A1 = put('a', '1', 2);
+const A2 = put('a', '2', 3);
+const B1 = put('b', '1', 3);
+const READ_1 = range('a', [['a', '1', 2]]);
+const READ_2 = range('a', [['a', '2', 3]]);
+const READ_NOTHING = range('a', []);
 /** The FNV-1a hash of the alphabet. */
 const ALPHABET_HASH = { Hash: 0xb0_bc_0c_82 };
 

@@ -115,7 +115,12 @@ describe('language-specific operation names', () => {
   const calls = (all: readonly (readonly [string, number | null, unknown])[]): string =>
     rows(
       all.map(([method, arg, result], i) => ({
-        ...{ thread: i, method, arg, result, start: 2 * i, end: 2 * i + 1 },
+        thread: i,
+        method,
+        arg,
+        result,
+        start: 2 * i,
+        end: 2 * i + 1,
       })),
     );
   test.each<[string, (seen: number) => string, number, number]>([

@@ -14,7 +14,11 @@ test('does not merge lists from several runs into one history', async () => {
 
 describe('multiple lists', () => {
   const named = (client: number, op: string, value: number, start: number): object => ({
-    ...{ client, op, value, start, end: start + 1 },
+    client,
+    op,
+    value,
+    start,
+    end: start + 1,
   });
   const first = [named(0, 'write', 1, 1), named(0, 'write', 2, 3), named(1, 'read', 2, 5)];
   const again = [named(0, 'write', 3, 1), named(1, 'read', 3, 7)];

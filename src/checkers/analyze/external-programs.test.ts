@@ -96,7 +96,10 @@ describe('vocabulary of other tools', () => {
 
   test('micro-operations with named fields', async () => {
     const event = (process: number, type: string, micro: object): object => ({
-      ...{ process, type, f: 'txn', value: [micro] },
+      process,
+      type,
+      f: 'txn',
+      value: [micro],
     });
     const encoded = (read: readonly number[]): string =>
       rows([

@@ -481,7 +481,8 @@ test('says how the file was read, on the fast path too', async () => {
 });
 
 test.each(['jsonl', 'edn'])('converting to %s keeps versions and mismatches', async (extension) => {
-  const [input, path] = [join(dir, 'versions.txt'), join(dir, `versions.${extension}`)];
+  const input = join(dir, 'versions.txt');
+  const path = join(dir, `versions.${extension}`);
   for (const version of [0, 1]) {
     writeFileSync(input, go(put('a', 0), get('a', 1), put('b', version, 'ErrVersion')));
     await convertHistory(input, path, { store: dir });
@@ -572,7 +573,8 @@ describe('constant results', () => {
 });
 
 test('converting leaves the choice between a stack and a queue open', async () => {
-  const [input, path] = [join(dir, 'jobs.csv'), join(dir, 'jobs.jsonl')];
+  const input = join(dir, 'jobs.csv');
+  const path = join(dir, 'jobs.jsonl');
   writeFileSync(input, csv('op,value', 'push,1', 'push,2', 'pop,1', 'pop,2'));
   for (const [assume, valid] of [
     [undefined, 'unknown'],

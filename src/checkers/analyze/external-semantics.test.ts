@@ -55,7 +55,9 @@ describe('keys embedded in values', () => {
     'the same in JSON': (read) =>
       rows(
         events(read).map(([process, type, f, value]) => ({
-          ...{ process, type, f },
+          process,
+          type,
+          f,
           value: { key: 'a', ...(value !== null && { value }) },
         })),
       ),
@@ -77,7 +79,8 @@ describe('keys embedded in values', () => {
   });
 
   test('treats a map as one value if reads have no argument or --independent no is given', async () => {
-    const [a, b] = ['{:key "a" :value 1}', '{:key "b" :value 2}'];
+    const a = '{:key "a" :value 1}';
+    const b = '{:key "b" :value 2}';
     const written = op(0, 'write', a) + op(0, 'write', b);
     expect(await checkText(written + op(1, 'read', 'nil', a))).toMatch(/^false/);
     expect(await checkText(onTwoKeys(pair, bare)(2), { independent: 'no' })).toMatch(/^false/);
@@ -173,8 +176,12 @@ describe('events', () => {
     'with two times': (read) =>
       rows(
         events(read).map(([client, type, f, value], time) => ({
-          ...{ type, f, value, client },
-          ...{ time, timestamp: 1_700_000_000 + time },
+          type,
+          f,
+          value,
+          client,
+          time,
+          timestamp: 1_700_000_000 + time,
         })),
       ),
     'with a comment between them': (read) =>

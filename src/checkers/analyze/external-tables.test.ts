@@ -34,11 +34,9 @@ describe('row order', () => {
       timed(
         'date,start,end',
         read,
-        ...[
-          '1.3.2026,22:00:00,22:00:01',
-          '1.3.2026,23:00:00,23:00:01',
-          '2.3.2026,09:00:00,09:01:00',
-        ],
+        '1.3.2026,22:00:00,22:00:01',
+        '1.3.2026,23:00:00,23:00:01',
+        '2.3.2026,09:00:00,09:01:00',
       ),
   });
 
@@ -56,8 +54,10 @@ describe('multiple runs', () => {
   const runs = (name: string, read: number, later = 0): string =>
     table(
       `${name},client,op,value,start,end`,
-      ...['1,0,write,1,1,2', '1,1,read,1,3,4'],
-      ...[`2,0,write,2,${later + 1},${later + 2}`, `2,1,read,${read},${later + 3},${later + 4}`],
+      '1,0,write,1,1,2',
+      '1,1,read,1,3,4',
+      `2,0,write,2,${later + 1},${later + 2}`,
+      `2,1,read,${read},${later + 3},${later + 4}`,
     );
 
   test.each([
@@ -116,8 +116,12 @@ describe('detecting failed writes', () => {
     const encoded = (error: string): string =>
       table(
         'client,event,op,value,error',
-        ...['0,call,write,1,', '0,return,write,1,', '0,call,write,2,', `0,return,write,2,${error}`],
-        ...['1,call,read,,', '1,return,read,1,'],
+        '0,call,write,1,',
+        '0,return,write,1,',
+        '0,call,write,2,',
+        `0,return,write,2,${error}`,
+        '1,call,read,,',
+        '1,return,read,1,',
       );
     expect(await checkText(encoded('timeout'))).toMatch(/^true/);
     expect(await checkText(encoded(''))).toMatch(/^false\n.*returned 1/);

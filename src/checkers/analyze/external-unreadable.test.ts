@@ -55,7 +55,8 @@ describe('kafka', () => {
   });
 
   test('a message may be sent again if at most one of its sends did not fail', async () => {
-    const [failed, ok] = [send(1, 1, 0, 'fail'), send(1, 1, 0)];
+    const failed = send(1, 1, 0, 'fail');
+    const ok = send(1, 1, 0);
     expect(await check(failed, ok, poll('1 [[0 1]]'))).toMatch(/^true/);
     expect(await check(ok, failed, poll('1 [[0 1]]'))).toMatch(/^true/);
     expect(await check(failed, failed, poll('1 [[0 1]]'))).toMatch(/^false\nG1a/);

@@ -39,7 +39,8 @@ export function resolveInitialValues(
         `--init was parsed as ${JSON.stringify(initials ?? initial)} because the history does not contain it as a string`,
       ]
     : [];
-  if (hasHeader || (initial ?? initials) === undefined) return { initial, initials, notes };
+  if (hasHeader || (initial === undefined && initials === undefined))
+    return { initial, initials, notes };
   const coerce = converterFor(history);
   return {
     initial: initial === undefined ? undefined : coerce(initial),

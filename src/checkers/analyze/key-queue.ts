@@ -111,7 +111,8 @@ export function takeBatch({ counters, batches }: KeyQueue): number[] {
 
 /** Returns a view of one task's columns. The view has value IDs but not the values themselves. */
 export function taskColumns(queue: KeyQueue, task: number): Columns {
-  const [from, end] = [taskStart(queue, task), queue.ends[task] as number];
+  const from = taskStart(queue, task);
+  const end = queue.ends[task] as number;
   return {
     n: end - from,
     ...sliceColumns(queue, from, end),

@@ -173,7 +173,8 @@ describe('real worker threads', () => {
   test.each(['valid', 'invalid'])(
     'check a history that is %s with the same result as one thread',
     async (name) => {
-      const [one, three] = [await checked(name, 1), await checked(name, 3)];
+      const one = await checked(name, 1);
+      const three = await checked(name, 3);
       expect(one.verdict).toMatchObject({ valid: name === 'valid', keys: 8, workers: 1 });
       expect(three.verdict.workers).toBe(3);
       const plain = { workers: 0, checkMs: 0 };

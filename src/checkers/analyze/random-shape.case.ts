@@ -31,7 +31,8 @@ export function runStore(r: Random, isValid: boolean): Store {
   const state = new Map<string, { value: number | undefined; version: number }>();
   const kinds = ['read', 'read', 'write', 'cas', ...(r.chance(1, 3) ? ['delete'] : [])];
   const operations: Operation[] = [];
-  let [revision, nextValue] = [0, 100];
+  let revision = 0;
+  let nextValue = 100;
   const conditionOf = (key: string): number =>
     (versions === 'none' ? state.get(key)?.value : state.get(key)?.version) ?? 0;
   const apply = (op: Operation): Operation => {
@@ -142,10 +143,12 @@ const OPERATION_NAMES = [
 
 /** Returns the text of a file that records the history with random names, nesting, outcomes and line order. */
 export function recordStore(r: Random, { versions, operations }: Store): string {
-  const [report, names] = [r.pick(REPORTS), r.pick(OPERATION_NAMES)];
+  const report = r.pick(REPORTS);
+  const names = r.pick(OPERATION_NAMES);
   const layout = r.pick(['csv', 'flat', 'pairs', 'nested', 'nested', 'printed', 'events'] as const);
   const isNested = layout === 'nested' || layout === 'printed';
-  const [isText, hasZeros] = [r.chance(1, 2), isNested || r.chance(1, 3)];
+  const isText = r.chance(1, 2);
+  const hasZeros = isNested || r.chance(1, 3);
   const show = (value: number | undefined): unknown =>
     value === undefined ? (hasZeros ? (isText ? '' : 0) : null) : isText ? `v${value}` : value;
   const version = r.pick(
@@ -153,19 +156,15 @@ export function recordStore(r: Random, { versions, operations }: Store): string 
   );
   const condition =
     versions === 'none' ? r.pick(['old', 'expected']) : isNested ? version : `expected_${version}`;
-  const [client, op] = [
-    r.pick(['client', 'thread', 'worker_id']),
-    r.pick(['op', 'method', 'action']),
-  ];
+  const client = r.pick(['client', 'thread', 'worker_id']);
+  const op = r.pick(['op', 'method', 'action']);
   const [start, end] = r.pick([
     ['start', 'end'],
     ['call', 'return'],
     ['start_ns', 'end_ns'],
   ] as const);
-  const [result, writesReport] = [
-    isNested ? 'value' : r.pick(['result', 'returned']),
-    r.chance(1, 2),
-  ];
+  const result = isNested ? 'value' : r.pick(['result', 'returned']);
+  const writesReport = r.chance(1, 2);
   const metadata = r.pick([undefined, 'latency_us', 'request_id', 'node', 'color']);
   const extra = r.chance(1, 12) ? r.pick(['ttl', 'flavor']) : undefined;
   const records = operations.flatMap((each, i): Json[] => {
@@ -173,7 +172,9 @@ export function recordStore(r: Random, { versions, operations }: Store): string 
     const isOk = outcome === 'ok';
     const unset = hasZeros ? 0 : null;
     const input = {
-      ...{ [op]: names[f], key: each.key, value: show(f === 'read' ? undefined : each.value) },
+      [op]: names[f],
+      key: each.key,
+      value: show(f === 'read' ? undefined : each.value),
       [condition]: versions === 'none' ? show(each.expected) : (each.expected ?? unset),
       ...(extra !== undefined && { [extra]: f === 'write' ? i % 2 : unset }),
     };
@@ -211,7 +212,10 @@ function printed(x: unknown): string {
 }
 
 const FORMATS = {
-  ...{ flat: JSON.stringify, nested: JSON.stringify, events: JSON.stringify, printed },
+  flat: JSON.stringify,
+  nested: JSON.stringify,
+  events: JSON.stringify,
+  printed,
   csv: (record: Json): string => Object.values(record).join(),
   pairs: (record: Json): string =>
     Object.entries(record)

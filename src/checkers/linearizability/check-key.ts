@@ -219,7 +219,8 @@ function checkParts(task: KeyTask): KeyResult | undefined {
   const parts = splitObject(kind, calls, initial);
   if (parts === undefined) return undefined;
   const merged = new MergedOrder(calls);
-  let [widest, undecided]: [number, SearchResult | undefined] = [0, undefined];
+  let widest: number = 0;
+  let undecided: SearchResult | undefined = undefined;
   let failure: PartFailure | undefined;
   for (const part of parts) {
     const { rows } = part;

@@ -19,12 +19,15 @@ export function confirmPositions(
     case 'no-place':
       return facts.impossible(call(conflict.op));
     case 'same-answer': {
-      const [x, y] = [call(conflict.first), call(conflict.second)];
+      const x = call(conflict.first);
+      const y = call(conflict.second);
       return x !== y && facts.adds(x) && facts.adds(y) && facts.position(x) === facts.position(y);
     }
     case 'inverted': {
-      const [before, after] = [call(conflict.before), call(conflict.after)];
-      const [p, q] = [facts.position(before), facts.position(after)];
+      const before = call(conflict.before);
+      const after = call(conflict.after);
+      const p = facts.position(before);
+      const q = facts.position(after);
       const mustPrecede = p < q || (p === q && facts.adds(before) && !facts.adds(after));
       return mustPrecede && before.call > after.ret;
     }
@@ -128,7 +131,8 @@ class ListFacts {
       return list.some((element) => !unused.delete(valueId(element)));
     }
     if (conflict.kind === 'forked') {
-      const [x, y] = [this.#list(call(conflict.first)), this.#list(call(conflict.second))];
+      const x = this.#list(call(conflict.first));
+      const y = this.#list(call(conflict.second));
       return (
         x !== undefined &&
         y !== undefined &&

@@ -57,10 +57,8 @@ export function confirmInvalid(
  * completed than the invoked operations of the other kind allow.
  */
 export function confirmLockCounts(calls: readonly Call[], end: number): boolean {
-  const [acquires, releases] = [
-    { invoked: 0, completed: 0 },
-    { invoked: 0, completed: 0 },
-  ];
+  const acquires = { invoked: 0, completed: 0 };
+  const releases = { invoked: 0, completed: 0 };
   for (const { invoke, end: completion, call, ret } of calls) {
     if (call > end) break;
     if (completion?.type === 'fail' && completion.observed === undefined) continue;

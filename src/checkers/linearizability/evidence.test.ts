@@ -163,7 +163,9 @@ describe('evidence for any model', () => {
     ['multi-register', multiRegisterFamily(), 20, 8],
     ['append-kv', textFamily(), 14, 8],
   ] as const)('%s, %o: reduces up to %d operations to a few', (model, family, longest, few) => {
-    let [failures, strong, confirmed] = [0, 0, 0];
+    let failures = 0;
+    let strong = 0;
+    let confirmed = 0;
     for (let i = 0; i < 100; i++) {
       const events = randomEvents(random(`any/${i}`), family, { operationsMax: longest });
       const header = { hermes: 1 as const, initial: family.initial, model };

@@ -205,7 +205,8 @@ function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Confl
       ...candidateEvidence,
       confirmed: candidateEvidence.confirmed || confirmWholeHistory(),
     };
-  const [strong, optional] = [prefixWhere(isDefinite), prefixWhere(isIndeterminate)];
+  const strong = prefixWhere(isDefinite);
+  const optional = prefixWhere(isIndeterminate);
   return {
     strong: culpritLast(strong.slice(-MAX_UNSHRUNK_OPERATIONS), culprit),
     optional: optional.slice(-MAX_UNSHRUNK_OPERATIONS),

@@ -23,7 +23,8 @@ export function explainConflict(
     case 'phantom':
       return explainPhantom(recorded, op(conflict.op));
     case 'consumed-twice': {
-      const [x, y] = [op(conflict.first), op(conflict.second)];
+      const x = op(conflict.first);
+      const y = op(conflict.second);
       const value = formatValue(replacedValues(x)?.[0] ?? replacedValues(y)?.[0] ?? null);
       return `${describeCall(x)} and ${describeCall(y)} both replaced the value ${value}, which the key held only once: one of the two updates was lost.`;
     }
@@ -38,23 +39,28 @@ export function explainConflict(
       return `${describeCall(call)} ${describeOutcome(call)}, which no combination of the operations on this key can produce.`;
     }
     case 'same-answer': {
-      const [x, y] = [op(conflict.first), op(conflict.second)];
+      const x = op(conflict.first);
+      const y = op(conflict.second);
       return `${describeCall(x)} and ${describeCall(y)} both returned ${formatValue(x.end?.result ?? null)}: one of the two updates was lost.`;
     }
     case 'wrong-answer': {
-      const [x, read] = [op(conflict.op), op(conflict.read)];
+      const x = op(conflict.op);
+      const read = op(conflict.read);
       return `${describeCall(x)} returned position ${formatValue(x.end?.result ?? null)} for its element, but ${describeCall(read)} observed ${describePosition(x, read)}.`;
     }
     case 'no-room': {
-      const [read, add] = [op(conflict.op), op(conflict.add)];
+      const read = op(conflict.op);
+      const add = op(conflict.add);
       return `${describeCall(read)} ${describeOutcome(read)}, which cannot include all the updates that completed before it began, such as ${describeCall(add)}.`;
     }
     case 'taken-twice': {
-      const [x, y] = [op(conflict.first), op(conflict.second)];
+      const x = op(conflict.first);
+      const y = op(conflict.second);
       return `${describeCall(x)} and ${describeCall(y)} both removed ${formatValue(x.end?.value ?? null)}, which was inserted only once.`;
     }
     case 'overtaken': {
-      const [x, y] = [op(conflict.first), op(conflict.second)];
+      const x = op(conflict.first);
+      const y = op(conflict.second);
       const earlierElementClause =
         conflict.left === -1
           ? `while ${formatValue(x.invoke.value)} was never dequeued`
@@ -66,7 +72,8 @@ export function explainConflict(
     case 'buried':
       return explainBuried(op(conflict.op), conflict.held.map(op));
     case 'left-behind': {
-      const [x, y] = [op(conflict.first), op(conflict.op)];
+      const x = op(conflict.first);
+      const y = op(conflict.op);
       return `${describeCall(y)} ${describeOutcome(y)}. Elements enqueued earlier, such as ${formatValue(x.invoke.value)}, must have been dequeued first, but no dequeue returned them, and too few indeterminate dequeues had begun to account for them.`;
     }
     case 'forked':
@@ -182,9 +189,12 @@ function explainInterleaved(conflict: Interleaved, op: (row: number) => Call): s
 }
 
 function explainForked(x: Call, y: Call): string {
-  const [a, b] = [returnedList(x), returnedList(y)];
-  const [inA, inB] = [ValueIndex.of(a), ValueIndex.of(b)];
-  const [missing, extra] = [a.find((x) => !inB.has(x)), b.find((x) => !inA.has(x))];
+  const a = returnedList(x);
+  const b = returnedList(y);
+  const inA = ValueIndex.of(a);
+  const inB = ValueIndex.of(b);
+  const missing = a.find((x) => !inB.has(x));
+  const extra = b.find((x) => !inA.has(x));
   if (missing !== undefined && extra !== undefined)
     return `${describeCall(x)} observed ${formatValue(missing)} but not ${formatValue(extra)}, and ${describeCall(y)} observed ${formatValue(extra)} but not ${formatValue(missing)}: elements are never removed, so neither read can precede the other.`;
   const at = b.findIndex((element, i) => formatValue(element) !== formatValue(a[i] ?? null));

@@ -81,7 +81,9 @@ function indexOvertakers({
 function findOvertaken(items: QueueItems): Conflict | undefined {
   const { elements, put, take, putCall, putRet, takeCall, takeRet } = items;
   const byEnqueueReturn = sortByKey(elements, putRet);
-  let [x, latestTakeCall, p] = [-1, -1, 0];
+  let x = -1;
+  let latestTakeCall = -1;
+  let p = 0;
   for (let i = 0; i < elements.length; i++) {
     const y = elements[i] as number;
     for (; p < elements.length; p++) {
@@ -119,8 +121,12 @@ function orderItems(
       if ((reached[sorted[i] as number] as number)++ === 1) ready.push(sorted[i] as number);
     return i;
   };
-  const [byPutCall, byTakeCall] = [sortByKey(all, items.putCall), sortByKey(all, items.takeCall)];
-  let [p, t, putsReached, takesReached] = [0, 0, 0, 0];
+  const byPutCall = sortByKey(all, items.putCall);
+  const byTakeCall = sortByKey(all, items.takeCall);
+  let p = 0;
+  let t = 0;
+  let putsReached = 0;
+  let takesReached = 0;
   for (let at = 0; at < all.length; at++) {
     while (ordered[returns.put[p] as number] === 1) p++;
     while (ordered[returns.take[t] as number] === 1) t++;

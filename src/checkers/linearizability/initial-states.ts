@@ -116,7 +116,8 @@ function registerStates(window: readonly Call[]): Value[] {
  * one non-numeric value.
  */
 function counterStates(window: readonly Call[]): Value[] | undefined {
-  let [down, up] = [0, 0];
+  let down = 0;
+  let up = 0;
   const observedSums: number[] = [];
   for (const { invoke, end } of window) {
     const delta = invoke.f === 'add' ? Number(invoke.value) : 0;

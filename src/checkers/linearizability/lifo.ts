@@ -44,7 +44,8 @@ function findDeadlines(items: QueueItems, popped: Int32Array): Int32Array {
   const below = new Heap(takeRet);
   let next = 0;
   for (const item of items.elements.filter((each) => items.take[each] === -1)) {
-    const [invoked, returned] = [putCall[item] as number, putRet[item] as number];
+    const invoked = putCall[item] as number;
+    const returned = putRet[item] as number;
     for (; next < byReturn.length && (putRet[byReturn[next] as number] as number) < invoked; next++)
       if ((takeCall[byReturn[next] as number] as number) > invoked)
         below.push(byReturn[next] as number);

@@ -38,7 +38,8 @@ test('sorts stably by keys of any size', () => {
 });
 
 test('renumbers sparse ranks in order', () => {
-  const [call, ret] = [Int32Array.of(1000, 2000, 5000), Int32Array.of(3000, NEVER, 9000)];
+  const call = Int32Array.of(1000, 2000, 5000);
+  const ret = Int32Array.of(3000, NEVER, 9000);
   expect(compactRanks(call, ret)).toBeLessThan(7);
   expect([...call, ...ret]).toEqual([0, 1, 3, 2, NEVER, 4]);
 });

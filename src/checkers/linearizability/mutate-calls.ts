@@ -92,7 +92,8 @@ const MAX_CHANGED_RELEASES = 3;
 /** Makes a dequeue or pop return an element that was inserted once and that another operation already removed. */
 function injectDuplicateDequeue(calls: readonly Call[]): Call[] | undefined {
   const dequeues = [...matchUniqueTakes(calls).keys()];
-  const [first, second] = [middle(dequeues), dequeues.at(-1)];
+  const first = middle(dequeues);
+  const second = dequeues.at(-1);
   if (first === undefined || second === undefined || first === second) return undefined;
   return withResults(calls, new Map([[second, { value: first.end?.value as Value }]]));
 }

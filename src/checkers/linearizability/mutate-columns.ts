@@ -44,12 +44,14 @@ function withStaleValue(c: Columns, rows: readonly number[]): Columns | undefine
 
 /** Returns the most recently overwritten value that the register cannot have held at any time during operation `i`. */
 function findOverwrittenValue(c: Columns, i: number): number | undefined {
-  const [begin, end] = [c.call[i] as number, c.ret[i] as number];
+  const begin = c.call[i] as number;
+  const end = c.ret[i] as number;
   /**
    * Among the operations that completed before `i` began, `last` was invoked last, and `other` is the last one invoked
    * whose value differs from that of `last`.
    */
-  let [last, other] = [-1, -1];
+  let last = -1;
+  let other = -1;
   /** For each value, the latest return among its writers that `i` could have observed, or -2 if there is none. */
   const latestWriterReturn = new Int32Array(c.size).fill(-2);
   latestWriterReturn[0] = -1;

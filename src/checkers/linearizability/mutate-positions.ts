@@ -20,7 +20,8 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
       return i === undefined ? undefined : withPositions(p, [[i, p.n + 1]]);
     }
     case 'lost update': {
-      const [i, j] = [middle(adds), adds.at(-1)];
+      const i = middle(adds);
+      const j = adds.at(-1);
       return i === undefined || j === undefined || i === j
         ? undefined
         : withPositions(p, [[j, p.position[i] as number]]);
@@ -61,7 +62,9 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
 export function prefixPositions(p: Positions, n: number): Positions {
   const prefix = emptyPositions(n);
   for (let i = 0; i < n; i++) {
-    const [call, ret, row] = [p.call[i] as number, p.ret[i] as number, p.row[i] as number];
+    const call = p.call[i] as number;
+    const ret = p.ret[i] as number;
+    const row = p.row[i] as number;
     if (ret < (p.call[n] as number))
       pushPosition(prefix, { call, ret }, row, p.kind[i] as number, p.position[i]);
     else if (p.kind[i] !== OBSERVED) pushPosition(prefix, { call, ret: NEVER }, row, UNPLACED);

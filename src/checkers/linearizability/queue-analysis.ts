@@ -122,7 +122,8 @@ function findOccupiedRanks({
 /** Returns the enqueues and dequeues of elements that together keep the queue non-empty throughout an operation. */
 function rowsKeepingNonEmpty(items: QueueItems, row: number): number[] {
   const { putRet, takeCall } = items;
-  const [from, to] = [items.callTime(row), items.returnTime(row)];
+  const from = items.callTime(row);
+  const to = items.returnTime(row);
   const overlaps = (item: number): boolean =>
     (putRet[item] as number) < Math.min(takeCall[item] as number, to) &&
     (takeCall[item] as number) > from;

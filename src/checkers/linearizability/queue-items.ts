@@ -92,8 +92,9 @@ export class QueueItems {
    */
   cover(sorted: Int32Array, from: number, to: number): number[] | undefined {
     const chosen: number[] = [];
-    for (let [at, i] = [from, 0]; at < to;) {
-      let [best, reach] = [-1, at];
+    for (let at = from, i = 0; at < to;) {
+      let best = -1;
+      let reach = at;
       for (; i < sorted.length && (this.putRet[sorted[i] as number] as number) <= at; i++) {
         const item = sorted[i] as number;
         if ((this.takeCall[item] as number) > reach)
@@ -115,8 +116,10 @@ export class QueueItems {
     const deadlines = remaining.map(deadline);
     const byDeadline = sortByKey(indices(remaining.length), deadlines);
     for (let i = 0; i < byDeadline.length; i++) {
-      const [index, dequeue] = [byDeadline[i] as number, this.lost[i]];
-      const [item, by] = [remaining[index] as number, deadlines[index] as number];
+      const index = byDeadline[i] as number;
+      const dequeue = this.lost[i];
+      const item = remaining[index] as number;
+      const by = deadlines[index] as number;
       if (by === NEVER) break;
       if (dequeue === undefined || this.callTime(dequeue) > by) return item;
       this.recordTake(item, dequeue);

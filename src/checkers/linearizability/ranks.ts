@@ -62,7 +62,8 @@ export interface Ranks {
 }
 
 export function collectRanks(calls: readonly Call[]): Ranks {
-  const [call, ret] = [new Int32Array(calls.length), new Int32Array(calls.length)];
+  const call = new Int32Array(calls.length);
+  const ret = new Int32Array(calls.length);
   for (let row = 0; row < calls.length; row++) {
     call[row] = (calls[row] as Call).call;
     ret[row] = (calls[row] as Call).ret;

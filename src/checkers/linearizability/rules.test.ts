@@ -106,7 +106,8 @@ test.each([
 test('explains a long invalid history with few values by a window that fails from any initial value', () => {
   const lines = [];
   for (let i = 0; i < 2000; i++) {
-    const [p, v] = [i % 4, i % 3];
+    const p = i % 4;
+    const v = i % 3;
     lines.push(
       `${p} invoke write ${v}`,
       `${p} ok write ${v}`,

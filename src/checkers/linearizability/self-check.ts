@@ -82,7 +82,8 @@ export function mutateInOrder(
   { order, required }: MutationPlan,
   mutate: (key: number) => Power,
 ): Power {
-  let [planted, found] = [0, 0];
+  let planted = 0;
+  let found = 0;
   for (const key of order) {
     if (planted > 0 && !required.has(key)) break;
     const counts = mutate(key);

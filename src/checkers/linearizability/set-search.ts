@@ -20,7 +20,9 @@ import { SetOperations } from './set-operations.ts';
 import { selectCalls } from './split.ts';
 
 /** The limits on the steps without progress, on the choices that can be revised, and on the reads in a projection. */
-const [MAX_STEPS, MAX_CHOICES, MAX_READS] = [50_000, 5000, 500];
+const MAX_STEPS = 50_000;
+const MAX_CHOICES = 5000;
+const MAX_READS = 500;
 
 /** The operations to linearize next. An empty move places the due update just before the last one of its element. */
 type Move = readonly number[];
@@ -276,7 +278,8 @@ class SetSearch {
   /** Tries to refute the history up to the furthest return, projected onto more and more of the nearby suspects. */
   #refute(): SearchResult {
     const { n, calls, initial, ids, id, row, ret, reads } = this.#ops;
-    const [furthest, suspect] = [this.#furthest, this.#suspect];
+    const furthest = this.#furthest;
+    const suspect = this.#suspect;
     const firstRead = reads.filter((op) => (ret[op] as number) <= furthest).at(-MAX_READS) ?? 0;
     const invoked = firstWhere(n, (op) => (this.#ops.call[op] as number) >= furthest);
     for (const radius of [0, 2, 8, 32]) {

@@ -33,7 +33,8 @@ export interface ModelShrinkOptions {
 
 /** The total number of operations that shrinking may check, within the bounds on the number of candidate histories. */
 const MAX_SHRINK_OPERATIONS = 200_000;
-const [MIN_TRIALS, MAX_TRIALS] = [20, 200];
+const MIN_TRIALS = 20;
+const MAX_TRIALS = 200;
 const NEARBY_EVENTS = 2000;
 
 /**

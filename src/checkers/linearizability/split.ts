@@ -55,7 +55,8 @@ export function selectCalls(calls: readonly Call[], rows: ArrayLike<number>): Ca
 /** Rewrites an operation of a part as a read or a write of a register. `op` is its translation. */
 export function asRegisterCall(call: Call, op: RegisterOp): Call {
   const { invoke, end } = call;
-  const [f, value] = [op.f === WRITE ? 'write' : 'read', op.operand];
+  const f = op.f === WRITE ? 'write' : 'read';
+  const value = op.operand;
   return {
     ...call,
     invoke: { ...invoke, f, value: f === 'write' ? value : null },
@@ -104,7 +105,8 @@ function asMembershipOp(call: Call): RegisterOp | undefined {
  */
 function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefined {
   const groups = new RegisterGroups(calls.length);
-  const [group, width] = [new Int32Array(calls.length), new Int32Array(calls.length)];
+  const group = new Int32Array(calls.length);
+  const width = new Int32Array(calls.length);
   // This is twice the ID of the values of a uniform transaction, plus 1 if it reads them.
   const access = new Int32Array(calls.length);
   const prefetcher = Prefetcher.of(calls);

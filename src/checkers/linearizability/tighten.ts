@@ -61,7 +61,8 @@ function closestPair(
   begunAfter: number,
 ): [BlockElement, BlockElement] {
   let best: [BlockElement, BlockElement] | undefined;
-  let [early, late]: [BlockElement | undefined, BlockElement | undefined] = [undefined, undefined];
+  let early: BlockElement | undefined = undefined;
+  let late: BlockElement | undefined = undefined;
   const valueOf = ({ position }: BlockElement): number => Math.floor(position);
   const distance = ([x, y]: readonly [BlockElement, BlockElement]): number =>
     Math.abs(valueOf(x) - valueOf(y));

@@ -22,7 +22,8 @@ export function verifyColumns(c: Columns, order: ArrayLike<number>): string | un
     if ((c.ret[i] as number) < latestCall)
       return `operation ${order[k]} completed before a preceding operation was invoked`;
     if ((c.call[i] as number) > latestCall) latestCall = c.call[i] as number;
-    const [f, a] = [c.f[i], c.operand[i] as number];
+    const f = c.f[i];
+    const a = c.operand[i] as number;
     const isLegal = f === WRITE || (f === READ || f === CAS ? value === a : value !== a);
     if (!isLegal)
       return `operation ${order[k]} could not have returned its result at that position`;

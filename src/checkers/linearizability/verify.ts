@@ -56,7 +56,7 @@ function describe({ invoke }: Call): string {
 
 function toOp({ invoke, end }: Call): Op {
   const op = { f: invoke.f, key: invoke.key as number, value: invoke.value };
-  if ((invoke.fields ?? end?.fields) === undefined) return op;
+  if (invoke.fields === undefined && end?.fields === undefined) return op;
   return { ...op, fields: { ...invoke.fields, ...(end?.type === 'ok' && end.fields) } };
 }
 

@@ -103,7 +103,8 @@ class WholeSet {
   /** Checks that each read contains the previous one, and assigns positions to the reads and the observed adds. */
   #checkNesting(): Conflict | undefined {
     const isSeen = new Uint8Array(this.#adds.length);
-    let [previous, seen] = [this.#reads[0] as Read, 0];
+    let previous = this.#reads[0] as Read;
+    let seen = 0;
     for (const read of this.#reads) {
       const { row, saw } = read;
       for (let i = 0; i < saw.length; i++) {

@@ -102,7 +102,12 @@ async function fetchNodeReport(
   const address = `${host}:${port}`;
   const log = `${logDir}/${name}.log`;
   return {
-    ...{ name, address, state, pid, starts, log },
+    name,
+    address,
+    state,
+    pid,
+    starts,
+    log,
     ...(machine !== undefined && { host: machine }),
     ...(status !== undefined && { status }),
   };

@@ -85,7 +85,8 @@ function formatStartedCluster(
     ...formatAddresses(nodes),
   ];
   const flag = nameFlag(name);
-  const [first, last] = [nodes[0], nodes.at(-1)];
+  const first = nodes[0];
+  const last = nodes.at(-1);
   if (first === undefined || last === undefined) return lines.join('\n');
   if (system === 'hermes' && findTool('redis-cli') !== undefined) {
     const cli = (node: typeof first): string => `redis-cli -p ${node.address.split(':').at(-1)}`;

@@ -6,7 +6,8 @@ import { failed, type Finding, passed } from './finding.ts';
 /** With `boots`, the finding is a requirement, and takes about half a minute. */
 export async function examineExact(boots: boolean): Promise<Finding> {
   try {
-    const [qemu, kernel] = [findQemu(), findKernel()];
+    const qemu = findQemu();
+    const kernel = findKernel();
     const found = `QEMU ${(await qemu).version} with Linux ${kernel.version}`;
     if (!boots) return passed('clusters', 'exact', `${found}; --exact tests them`);
     const { bootProbe } = await import('../../harness/exact/test-determinism.ts');

@@ -46,7 +46,7 @@ export function describeUserCluster({
   workload,
   suite,
 }: Plan): string[] {
-  if ((flags ?? services) === undefined) return [];
+  if (flags === undefined && services === undefined) return [];
   const {
     groups = [],
     aimed = [],

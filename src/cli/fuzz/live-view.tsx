@@ -159,7 +159,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const totals = outcomeTexts(tally.outcomes);
   const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   const share =
-    (plan.upgrade ?? plan.untilHealed) === undefined
+    plan.upgrade === undefined && plan.untilHealed === undefined
       ? tally.invoked / plan.ops
       : healedFaults / progress.faults.length;
   const percent = Math.min(100, Math.floor(100 * share));

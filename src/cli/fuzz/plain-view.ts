@@ -57,7 +57,8 @@ export function plainView(
     onRunning(getProgress) {
       endStep();
       if (plan === undefined) return;
-      const [activePlan, pollChanges] = [plan, trackChanges?.(plan)];
+      const activePlan = plan;
+      const pollChanges = trackChanges?.(plan);
       timers.push(
         setInterval(() => write(progressLine(activePlan, getProgress())), PROGRESS_INTERVAL_MS),
       );
@@ -104,7 +105,12 @@ export function runLeftMs(
 ): number | undefined {
   const nowMs = timeNs / 1e6;
   const workMs = msLeft(tally.invoked, ops, nowMs);
-  if (phase !== 'working' || workMs === undefined || (upgrade ?? untilHealed) !== undefined)
+  if (
+    phase !== 'working' ||
+    workMs === undefined ||
+    upgrade !== undefined ||
+    untilHealed !== undefined
+  )
     return undefined;
   return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
@@ -172,6 +178,7 @@ export function formatInvoked(
   { ops, upgrade, untilHealed, suite }: Plan,
   { tally }: Progress,
 ): string {
-  const isCounted = (upgrade ?? untilHealed) === undefined && suite?.mode !== 'commands';
+  const isCounted =
+    upgrade === undefined && untilHealed === undefined && suite?.mode !== 'commands';
   return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;
 }

@@ -49,7 +49,11 @@ function simulated(
     file: `${part}.json`,
     document: {
       shard: infoOf(part, info),
-      ...{ valid, results, bitten: tookEffect, toothless: ineffective, interrupted: false },
+      valid,
+      results,
+      bitten: tookEffect,
+      toothless: ineffective,
+      interrupted: false,
       totals: { ...sums, seeds: results.length, unknown, of: PER_SHARD, wallMs: 100, workers: 2 },
     },
   };

@@ -65,7 +65,15 @@ export async function openCluster(
   const { name, nodes, basePort, links, disks, regions, seed } = options;
   const dir = clusterDir(name);
   const config = {
-    ...{ ...settings, name, dir, nodes, basePort, links, disks, regions, seed },
+    ...settings,
+    name,
+    dir,
+    nodes,
+    basePort,
+    links,
+    disks,
+    regions,
+    seed,
     ports: settings.layout === undefined ? target.ports : undefined,
     // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),
@@ -73,7 +81,9 @@ export async function openCluster(
     dataFiles: target.dataFiles,
     hasUpgrade: options.upgrade !== undefined,
     hasFaultPoints: target.faults !== undefined,
-    ...{ frames: getFramesSpec(target), target: getSpec(target), secret: getSecret(target) },
+    frames: getFramesSpec(target),
+    target: getSpec(target),
+    secret: getSecret(target),
   };
   for (let attempt = 1; ; attempt++) {
     const skipBlocks = attempt === 1 ? 0 : randomInt(1, 40);

@@ -40,8 +40,14 @@ test('a link fault adds to the delay between regions, which remains after it is 
       }
     });
   const fault: Fault = {
-    ...{ id: 1, kind: 'link', shape: 'delay', atNs: 0, forNs: 1, nodes: [] },
-    ...{ links: [['n1', 'n2']], params: { delayMs: 50, jitterMs: 0 } },
+    id: 1,
+    kind: 'link',
+    shape: 'delay',
+    atNs: 0,
+    forNs: 1,
+    nodes: [],
+    links: [['n1', 'n2']],
+    params: { delayMs: 50, jitterMs: 0 },
   };
   try {
     // A write takes two round trips. A timer may fire half a millisecond early on each of the four messages.

@@ -7,8 +7,14 @@ import { mostFrequentId } from '../nemesis/cluster-state.ts';
 const infos = ['n1', 'n2', 'n3'].map((name) => ({ name }) as NodeInfo);
 const supervisor = { call: () => Promise.reject(new Error('only a project is described')) };
 const fault: Fault = {
-  ...{ id: 1, kind: 'partition', shape: 'leader', atNs: 0, forNs: 0 },
-  ...{ nodes: 'leader', links: [], params: {} },
+  id: 1,
+  kind: 'partition',
+  shape: 'leader',
+  atNs: 0,
+  forNs: 0,
+  nodes: 'leader',
+  links: [],
+  params: {},
 };
 
 test('substitutes the current leader and all of its links at injection time', async () => {
@@ -16,7 +22,10 @@ test('substitutes the current leader and all of its links at injection time', as
   const resolved = await resolveLeader(fault, { leader }, infos, supervisor);
   expect(resolved.nodes).toEqual(['n2']);
   expect(resolved.links.map((link) => link.join('>')).toSorted()).toEqual([
-    ...['n1>n2', 'n2>n1', 'n2>n3', 'n3>n2'],
+    'n1>n2',
+    'n2>n1',
+    'n2>n3',
+    'n3>n2',
   ]);
   const kill = { ...fault, kind: 'kill' } as const;
   expect(await resolveLeader(kill, { leader }, infos, supervisor)).toMatchObject({

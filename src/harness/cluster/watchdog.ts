@@ -32,7 +32,9 @@ export class Watchdog {
 
   constructor(script: string, args: readonly string[] = [], env = process.env) {
     const shell = spawn('/bin/sh', ['-c', `trap '' HUP INT TERM${script}`, 'sh', ...args], {
-      ...{ detached: true, env, cwd: '/' },
+      detached: true,
+      env,
+      cwd: '/',
       stdio: ['pipe', 'ignore', 'ignore'],
     });
     this.#exited = new Promise((resolve) => shell.on('error', resolve).on('exit', resolve));

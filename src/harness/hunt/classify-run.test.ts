@@ -80,7 +80,12 @@ test('a form does not depend on numbers, addresses or times', () => {
 
 test('a round counts its faults and each of its failures once', () => {
   const failed = (...signatures: string[]): CountedRun => ({
-    ...{ class: 'failed', features: {}, operations: 1, exposures: 2, races: 0, leaderChanges: 1 },
+    class: 'failed',
+    features: {},
+    operations: 1,
+    exposures: 2,
+    races: 0,
+    leaderChanges: 1,
     failures: signatures.map((signature) => ({ signature, status: 'new', why: '' })),
     faults: { injected: 3, effective: 2 },
   });

@@ -71,7 +71,8 @@ export function classifyRun(
   const successes = history.events.filter(
     ({ type, error }) => type === 'ok' || error === 'mismatch',
   );
-  const [fromNs = 0, toNs = Infinity] = [history.nemesis[0]?.time, history.nemesis.at(-1)?.time];
+  const fromNs = history.nemesis[0]?.time ?? 0;
+  const toNs = history.nemesis.at(-1)?.time ?? Infinity;
   const lateSuccesses = successes.filter(({ time }) => time >= fromNs && time <= toNs).length;
   // One command may do the work of a whole run, so the checker of a suite decides whether it made progress.
   const minimum = plan.suite?.mode === 'commands' ? 0 : Math.min(MIN_SUCCESSES, plan.ops / 10);

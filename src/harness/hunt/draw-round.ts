@@ -151,7 +151,9 @@ export function fitFailover(
 ): Round {
   const failoverS = Math.ceil(Math.max(1.5 * reactionMs, space.failoverMs / 4) / 1000);
   const isAssumed =
-    space.nodeCounts.length === 0 && (space.fixed.failoverS ?? space.fixed.test) === undefined;
+    space.nodeCounts.length === 0 &&
+    space.fixed.failoverS === undefined &&
+    space.fixed.test === undefined;
   const isShorter = reactionMs > 0 && failoverS * 1000 < space.failoverMs;
   if (!isAssumed || !isShorter || random(seed).split('failover').chance(1, 4)) return round;
   return withRoundFlags(round, { failoverS });
@@ -242,7 +244,7 @@ function withoutStoreWide(request: PlanRequest, { storeWide, fixed }: SearchSpac
 }
 
 function canDrawLoad({ fixed }: SearchSpace): boolean {
-  return (fixed.ops ?? fixed.rate) === undefined;
+  return fixed.ops === undefined && fixed.rate === undefined;
 }
 
 function operationOf(mixEntry: string): string {

@@ -101,7 +101,8 @@ describe('merging shards', () => {
     hunt({ ...conclude(sum(runs)), shard: { part, of: 2 }, ...more });
 
   test('recomputes the verdict from the sums', () => {
-    const [a, b] = [shard(1, times(5, PASSED)), shard(2, times(5, PASSED))];
+    const a = shard(1, times(5, PASSED));
+    const b = shard(2, times(5, PASSED));
     expect([a.valid, b.valid, mergeHunts([a, b], []).valid]).toEqual(['unknown', 'unknown', true]);
   });
 

@@ -57,14 +57,12 @@ async function perform(system: string, workloads: string[], flags: PlanRequest =
   }));
   const { signal } = new AbortController();
   return (await rounds.run(await Promise.all(runs), {
-    ...{
-      seed: 1,
-      store,
-      keep: 'never',
-      allowMissingFaults: false,
-      interrupt: signal,
-      abort: signal,
-    },
+    seed: 1,
+    store,
+    keep: 'never',
+    allowMissingFaults: false,
+    interrupt: signal,
+    abort: signal,
     check: { timeLimitS: undefined, memoryMb: undefined },
   })) as FuzzResult[];
 }

@@ -48,7 +48,8 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
     workload: named ?? ((checkers ?? model) && context.workload.name),
   };
   const skipped: Skipped[] = [];
-  const isConfigurable = (request.address ?? request.cluster ?? request.compose) === undefined;
+  const isConfigurable =
+    request.address === undefined && request.cluster === undefined && request.compose === undefined;
   const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
     surveyFaults(mode, request, context),
   );
@@ -144,7 +145,7 @@ function selectModes(
   const explain = (mode: Mode): string | undefined => {
     if (mode !== modes[0] && request.expect !== undefined)
       return '--expect applies to the default mode';
-    if (mode !== modes[0] && (request.checkers ?? request.model) !== undefined)
+    if (mode !== modes[0] && (request.checkers !== undefined || request.model !== undefined))
       return '--checker and --model apply to the default mode';
     if (mode !== modes[0] && !isConfigurable)
       return 'it may depend on the configuration of your cluster; select it with --mode';

@@ -52,7 +52,8 @@ export class WarmCluster {
     parent: string,
     signal: AbortSignal,
   ): Promise<WarmCluster> {
-    const [run, logDir] = [runName(), await mkdtemp(join(parent, '.cluster-'))];
+    const run = runName();
+    const logDir = await mkdtemp(join(parent, '.cluster-'));
     let system: System | undefined;
     try {
       system = await setup.open(plan, { run, logDir, trace: false, onPhase: () => {}, signal });

@@ -63,7 +63,7 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
 
 /** An exact run repeats anyway, fixed operations would not vary with the seed, and an upgrade cannot be repeated. */
 function canDiagnose({ exact, operations, upgrade }: Plan): boolean {
-  return (exact ?? operations ?? upgrade) === undefined;
+  return exact === undefined && operations === undefined && upgrade === undefined;
 }
 
 /** A guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */

@@ -137,7 +137,10 @@ describe('a plan shrinks to what its failure needs', () => {
 
   test('keeps only the evidence operations, if there are any', () => {
     const event = ({ client, atNs, ...op }: PlannedOperation): HistoryEvent => ({
-      ...{ index: 0, process: client, type: 'invoke', time: atNs },
+      index: 0,
+      process: client,
+      type: 'invoke',
+      time: atNs,
       ...op,
     });
     expect(values(onlyEvidence([event(operation(17)), event(operation(20))])(plan))).toEqual([

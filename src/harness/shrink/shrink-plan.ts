@@ -301,7 +301,8 @@ function renameNodes(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Faul
   const nodes =
     fault.nodes === 'leader' ? fault.nodes : fault.nodes.flatMap((node) => names.get(node) ?? []);
   const links = fault.links.flatMap(([a, b]) => {
-    const [from, to] = [names.get(a), names.get(b)];
+    const from = names.get(a);
+    const to = names.get(b);
     return from === undefined || to === undefined ? [] : [[from, to] as const];
   });
   const hasTarget = nodes === 'leader' || nodes.length > 0 || links.length > 0;

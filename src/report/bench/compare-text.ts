@@ -8,11 +8,9 @@ const METRIC_NAMES = { perSecond: 'ops/s', p50Ms: 'median', p99Ms: 'p99' } as co
 export function compareText({ changes, unmatched, otherMachine }: Comparison): string {
   const withVerdict = (verdict: Change['judgement']): Change[] =>
     changes.filter((change) => change.judgement === verdict);
-  const [worse, better, unknown] = [
-    withVerdict('worse'),
-    withVerdict('better'),
-    withVerdict('unknown'),
-  ];
+  const worse = withVerdict('worse');
+  const better = withVerdict('better');
+  const unknown = withVerdict('unknown');
   return [
     ...worse.map((change) => `✘ worse    ${changeText(change)}`),
     ...better.map((change) => `✔ better   ${changeText(change)}`),

@@ -16,7 +16,8 @@ export function ratioTables(rows: readonly Row[]): Html | undefined {
   });
   if (throughput === undefined) return undefined;
   const cpu = ratioTable(rows, (hermes, other) => {
-    const [hermesUs, otherUs] = [hermes.cpuUs?.busiest, other.cpuUs?.busiest];
+    const hermesUs = hermes.cpuUs?.busiest;
+    const otherUs = other.cpuUs?.busiest;
     return hermesUs === undefined || otherUs === undefined
       ? undefined
       : (otherUs / hermesUs).toFixed(2);

@@ -17,7 +17,11 @@ function row(percent: number, westMs: number, ok: boolean): WanRow {
 }
 
 const wan: WanResults = {
-  ...{ runtime: 'sim', clientsPerRegion: 1, requests: 1, writes: 0, rmws: 0 },
+  runtime: 'sim',
+  clientsPerRegion: 1,
+  requests: 1,
+  writes: 0,
+  rmws: 0,
   regions: {
     names,
     roundTripMs: [
@@ -38,8 +42,15 @@ const wan: WanResults = {
   ],
 };
 const document: BenchDocument = {
-  ...{ hermesBench: 1, command: 'hermes bench', at: '', machine: '', loadBefore: 99 },
-  ...{ equalCpu: false, rows: [], crashes: [], wan },
+  hermesBench: 1,
+  command: 'hermes bench',
+  at: '',
+  machine: '',
+  loadBefore: 99,
+  equalCpu: false,
+  rows: [],
+  crashes: [],
+  wan,
 };
 
 test('the terminal shows the measured operations, failures and claims', () => {

@@ -41,7 +41,8 @@ test('never routes an arrow through an unrelated box', () => {
       for (const [i, [x, y]] of points.slice(0, -1).entries() as Iterable<[number, number[]]>)
         for (let t = 0; t <= 1; t += 0.05) {
           const [u, v] = points[i + 1] as number[];
-          const [px, py] = [x! + t * (u! - x!), y! + t * (v! - y!)];
+          const px = x! + t * (u! - x!);
+          const py = y! + t * (v! - y!);
           const inside = others.find(
             (box) => px > box.x && px < box.x + box.width && py > box.y && py < box.y + box.height,
           );

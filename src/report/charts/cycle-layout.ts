@@ -119,7 +119,8 @@ type Side = 'top' | 'bottom';
 
 /** Returns whether two boxes are in the same row but not adjacent. */
 function isArc(placed: readonly PlacedBox[], from: number, to: number): boolean {
-  const [a, b] = [placed[from] as PlacedBox, placed[to] as PlacedBox];
+  const a = placed[from] as PlacedBox;
+  const b = placed[to] as PlacedBox;
   return a.y === b.y && !isAdjacent(placed, a, b);
 }
 
@@ -161,7 +162,8 @@ class ArrowRouter {
   }
 
   #sides(from: number, to: number, arrow: number): readonly [Side, Side] {
-    const [a, b] = [this.#placed[from] as PlacedBox, this.#placed[to] as PlacedBox];
+    const a = this.#placed[from] as PlacedBox;
+    const b = this.#placed[to] as PlacedBox;
     const sides = (a.y > b.y ? ['top', 'bottom'] : ['bottom', a.y < b.y ? 'top' : 'bottom']) as [
       Side,
       Side,
@@ -183,10 +185,12 @@ class ArrowRouter {
     [out, into]: readonly [Side, Side],
     labelWidth: number,
   ): Route {
-    const [a, b] = [this.#placed[from] as PlacedBox, this.#placed[to] as PlacedBox];
+    const a = this.#placed[from] as PlacedBox;
+    const b = this.#placed[to] as PlacedBox;
     if (isAdjacent(this.#placed, a, b)) {
       const y = a.y + Math.min(a.height, b.height) / 2;
-      const [x1, x2] = [a.x + a.width, b.x];
+      const x1 = a.x + a.width;
+      const x2 = b.x;
       const third = (x2 - x1) / 3;
       return curveRoute([
         [x1, y],
@@ -195,8 +199,10 @@ class ArrowRouter {
         [x2, y],
       ]);
     }
-    const [x1, x2] = [this.#anchor(from, out, i), this.#anchor(to, into, i)];
-    const [y1, y2] = [edge(a, out), edge(b, into)];
+    const x1 = this.#anchor(from, out, i);
+    const x2 = this.#anchor(to, into, i);
+    const y1 = edge(a, out);
+    const y2 = edge(b, into);
     const bend = a.y === b.y ? 56 : Math.abs(y2 - y1) / 2;
     const curve = [
       [x1, y1],
@@ -233,8 +239,10 @@ class ArrowRouter {
     [a, b, out, into]: readonly [PlacedBox, PlacedBox, Side, Side],
     labelWidth: number,
   ): Route {
-    const [exitY, entryY] = [this.#besideRow(a, out), this.#besideRow(b, into)];
-    const [top, bottom] = [Math.min(exitY, entryY), Math.max(exitY, entryY)];
+    const exitY = this.#besideRow(a, out);
+    const entryY = this.#besideRow(b, into);
+    const top = Math.min(exitY, entryY);
+    const bottom = Math.max(exitY, entryY);
     const x = this.#findVertical([x1, x2], top, bottom, labelWidth);
     this.#verticals.push({ x, top, bottom });
     return polylineRoute([

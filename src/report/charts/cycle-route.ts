@@ -32,7 +32,8 @@ export function polylineRoute(points: readonly Point[]): Route {
   const [back, head] = headAt(points[last - 1] as Point, points[last] as Point);
   const stops = [...points.slice(0, last), back];
   const chunks = stops.slice(1, last).map((corner, i) => {
-    const [before, after] = [stops[i] as Point, stops[i + 2] as Point];
+    const before = stops[i] as Point;
+    const after = stops[i + 2] as Point;
     return `L${text(towards(corner, before))} Q${text(corner)} ${text(towards(corner, after))}`;
   });
   const [from, to] = longestVertical(points);
@@ -65,7 +66,8 @@ function towards(corner: Point, other: Point): Point {
 /** Returns the end of the line and an arrowhead that points from `from` to `tip`. */
 function headAt(from: Point, tip: Point): readonly [back: Point, head: string] {
   const length = Math.hypot(tip[0] - from[0], tip[1] - from[1]) || 1;
-  const [dx, dy] = [(tip[0] - from[0]) / length, (tip[1] - from[1]) / length];
+  const dx = (tip[0] - from[0]) / length;
+  const dy = (tip[1] - from[1]) / length;
   const back: Point = [tip[0] - HEAD * dx, tip[1] - HEAD * dy];
   const corner = (side: 1 | -1): Point => [
     back[0] - (side * HEAD * dy) / 2,

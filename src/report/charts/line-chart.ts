@@ -198,7 +198,8 @@ function valueRange(series: readonly Series[]): readonly [least: number, most: n
 }
 
 function band({ kind, name, from, to }: Band, x: Scale[0]): string[] {
-  const [left, right] = [x(from), x(to)];
+  const left = x(from);
+  const right = x(to);
   return [
     `<rect class="band ${faultClass(kind)}" x="${round(left)}" y="${TOP}" width="${round(Math.max(1, right - left))}" height="${HEIGHT}"><title>${name}</title></rect>`,
     ...(right - left > name.length * CHAR_WIDTH
@@ -243,7 +244,8 @@ function layOutLegend(
   series: readonly Series[],
   right: number,
 ): { of: Series; at: number; row: number }[] {
-  let [at, row] = [LEFT, 0];
+  let at = LEFT;
+  let row = 0;
   return series.map((of) => {
     const width = 28 + of.name.length * CHAR_WIDTH;
     if (at + width > right && at > LEFT) [at, row] = [LEFT, row + 1];

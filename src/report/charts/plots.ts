@@ -118,7 +118,8 @@ function drawOutages(node: string, { series, x }: Frame, base: number): string[]
   return series.outages
     .filter((outage) => outage.node === node)
     .flatMap(({ state, fromNs, toNs }) => {
-      const [from, to] = [x(fromNs), x(toNs)];
+      const from = x(fromNs);
+      const to = x(toNs);
       const fits = to - from > state.length * CHAR_WIDTH + 6;
       return [
         `<rect class="out" x="${round(from)}" y="${base - ROW + 6}" width="${round(Math.max(1, to - from))}" height="${ROW - 6}"><title>${escapeXml(`${node} ${state}`)}</title></rect>`,

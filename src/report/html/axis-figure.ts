@@ -118,7 +118,9 @@ function stepLinePath(
   return values
     .map((value, i) => {
       if (value === null) return '';
-      const [from, to, height] = [round(x(i)), round(x(i + 1)), round(y(value))];
+      const from = round(x(i));
+      const to = round(x(i + 1));
+      const height = round(y(value));
       return `${(values[i - 1] ?? null) === null ? `M${from} ${height}` : `V${height}`}H${to}`;
     })
     .join('');

@@ -81,7 +81,8 @@ function latencyMs({ invoke, end }: Operation): number {
 
 /** Returns the powers of ten that enclose all latencies, spanning at least one decade. */
 function axisBounds(ms: Float64Array): { fromMs: number; toMs: number } {
-  let [min, max] = [Infinity, 0];
+  let min = Infinity;
+  let max = 0;
   for (const latency of ms) {
     min = Math.min(min, latency);
     max = Math.max(max, latency);

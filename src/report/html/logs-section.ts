@@ -82,7 +82,8 @@ function seconds(ns: number): string {
 }
 
 function describeRange({ node, lines, total }: NodeExcerpt): string {
-  const [first, last] = [lines[0], lines.at(-1)];
+  const first = lines[0];
+  const last = lines.at(-1);
   if (total === 0) return `${node}: no output.`;
   if (first === undefined || last === undefined) return `${node}: the log is incomplete.`;
   if (lines.length === total)

@@ -180,7 +180,8 @@ export function describeStates(event: number, { steps, stuck, tried }: Walk): st
     return `Every order of the other operations leaves ${states.join(' or ')}, so this result is impossible`;
   }
   const at = steps.findIndex((step) => step.event === event);
-  const [before, after] = [steps[at - 1], steps[at]];
+  const before = steps[at - 1];
+  const after = steps[at];
   if (before === undefined || after === undefined) return undefined;
   return `The key could hold ${before.states.join(' or ')} before this response and ${after.states.join(' or ')} after it`;
 }

@@ -135,7 +135,8 @@ function drawTimeAxis({ window: { fromNs, toNs }, timed, x, bottom }: View): str
 function faultRow({ kind, text, fromNs, toNs }: FaultSpan, row: number, view: View): string[] {
   const { window, x, bottom } = view;
   const y = 8 + row * 18;
-  const [from, to] = [x(Math.max(fromNs, window.fromNs)), x(Math.min(toNs, window.toNs))];
+  const from = x(Math.max(fromNs, window.fromNs));
+  const to = x(Math.min(toNs, window.toNs));
   const width = round(Math.max(1, to - from));
   const labelX = Math.min(from, WIDTH - RIGHT_MARGIN - truncate(text, 60).length * CHAR_WIDTH);
   return [

@@ -108,7 +108,8 @@ function windowBounds(
   let end = Math.max(...evidence.map(endTime));
   const maxNs = MAX_EXTENSION * Math.max(end - begin, 4 * culpritNs, 1e6);
   for (const operation of related) {
-    const [from, to] = [operation.invoke.time, endTime(operation)];
+    const from = operation.invoke.time;
+    const to = endTime(operation);
     if (Math.max(end, to) - Math.min(begin, from) > maxNs) continue;
     begin = Math.min(begin, from);
     end = Math.max(end, to);

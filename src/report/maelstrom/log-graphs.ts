@@ -46,10 +46,12 @@ function lagSeries(history: readonly TestEvent[], clients: number): Series[] {
 }
 
 function unseenSeries(history: readonly TestEvent[]): Series {
-  const [sent, read] = [new Set<string>(), new Set<string>()];
+  const sent = new Set<string>();
+  const read = new Set<string>();
   const points = history.flatMap((event): Point[] => {
     if (event.type !== 'ok' || (event.f !== 'send' && event.f !== 'poll')) return [];
-    const [x, before] = [event.time / 1e9, sent.size];
+    const x = event.time / 1e9;
+    const before = sent.size;
     for (const [key, entries] of polledEntries(event))
       for (const [, message] of entries) {
         read.add(jsonKey([key, message]));

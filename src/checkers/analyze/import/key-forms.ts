@@ -43,7 +43,8 @@ function takesOnlyKey(f: string): boolean {
  * that is written.
  */
 function readsHaveKeys(events: readonly HistoryEvent[]): boolean {
-  const [writtenKeys, readKeys] = [new Set<Value | undefined>(), new Set<Value | undefined>()];
+  const writtenKeys = new Set<Value | undefined>();
+  const readKeys = new Set<Value | undefined>();
   for (const { type, f, key: keyField, value } of events) {
     if (type !== 'invoke') continue;
     if (keyField !== undefined) return false;

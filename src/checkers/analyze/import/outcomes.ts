@@ -123,7 +123,8 @@ function interpretWitnesses(all: Operation[], written: Set<string>, reading: Rea
   const matches = (op: Operation): boolean => found(op) === cellText(expectedValue(op));
   // Neither a flag nor the value after the operation can equal an expected value other than 0 or 1.
   const isCertain = witnesses.some((op) => matches(op) && !/^(?:[01]|true|false)$/.test(found(op)));
-  const [name, allowed] = [all[0]?.invoke.f, ['outcome', 'previous']];
+  const name = all[0]?.invoke.f;
+  const allowed = ['outcome', 'previous'];
   const question = { id: `${name}:result`, answers: allowed.slice(Number(isCertain)), allowed };
   if (reading.choose({ ...question, isUsualFirst: true }) !== 'previous') return;
   reading.facts.add(`${name} returns the previous value`);

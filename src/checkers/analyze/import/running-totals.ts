@@ -24,7 +24,8 @@ export function findTotals(
   cellOf: (op: Operation) => Value | undefined,
 ): Addition[] {
   const after = all.flatMap((op): Addition[] => {
-    const [delta, total] = [incrementOf(op), cellOf(op)];
+    const delta = incrementOf(op);
+    const total = cellOf(op);
     const isOpen = op.end.type === 'ok' && op.end.result === undefined;
     return isOpen && delta !== undefined && typeof total === 'number' ? [{ op, delta, total }] : [];
   });

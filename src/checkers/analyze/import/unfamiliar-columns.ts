@@ -92,7 +92,8 @@ export function interpretColumn(
   }
   const written = writtenValues(role === 'previous' ? all : []);
   for (const op of role === 'ignore' ? [] : all) {
-    const [cell, { key }] = [cellOf(op), op.invoke];
+    const cell = cellOf(op);
+    const { key } = op.invoke;
     if (cell === undefined) continue;
     const text = cellText(cell);
     if (role === 'key') rewrite(op, { key: key === undefined ? text : `${text}/${key}` });

@@ -199,10 +199,8 @@ function findVersions(
     mayBeOfStore &&
     reading.choose({ id: `${f}:${output}`, answers: ['key', 'store'], isStrictFirst: true }) ===
       'store';
-  const [expected, reported] = [
-    numberIn('invoke', input),
-    numberIn('end', isOfStore ? undefined : output),
-  ];
+  const expected = numberIn('invoke', input);
+  const reported = numberIn('end', isOfStore ? undefined : output);
   const versioned = operations.map((op) => ({
     op,
     expected: expected(op) === 0 && zero === 'any' ? undefined : expected(op),

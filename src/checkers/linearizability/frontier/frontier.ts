@@ -195,7 +195,8 @@ export class Frontier {
    * operations used, fewer pending operations, fewer applied operations, and a state that can still be observed.
    */
   readonly #score = (data: Int32Array, offset: number): number => {
-    let [pending, done] = [0, 0];
+    let pending = 0;
+    let done = 0;
     for (let word = 0; word < this.#words; word++) {
       pending += popcount(data[offset + SETS + word] as number);
       done += popcount(data[offset + SETS + this.#words + word] as number);

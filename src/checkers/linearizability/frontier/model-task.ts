@@ -85,7 +85,7 @@ export class Kinds<S> {
           ? outcome.observed
           : undefined;
     if (extra !== undefined) signature.push(extra);
-    if ((call.invoke.fields ?? call.end?.fields) !== undefined)
+    if (call.invoke.fields !== undefined || call.end?.fields !== undefined)
       signature.push(JSON.stringify(toOp(call).fields));
     const kindId = this.#known.add(signature);
     if (kindId === this.all.length) this.all.push(this.kindOf(call));
@@ -93,7 +93,8 @@ export class Kinds<S> {
   }
 
   kindOf(call: Call): Kind {
-    const [op, outcome] = [toOp(call), toOutcome(call)];
+    const op = toOp(call);
+    const outcome = toOutcome(call);
     const {
       pure = op.f === 'read',
       total = false,

@@ -10,7 +10,8 @@ test.each([3, 64, 150])('multisets of %i kinds agree with plain vectors of count
   const common = [0, 1, kinds >> 1, kinds - 1];
   let known = [{ id: 0, counts: empty }];
   for (let step = 1; step <= 600; step++) {
-    const [{ id, counts }, kind] = [r.pick(known), r.pick(common)];
+    const { id, counts } = r.pick(known);
+    const kind = r.pick(common);
     const added = {
       id: multisets.plus(id, kind),
       counts: counts.with(kind, (counts[kind] as number) + 1),

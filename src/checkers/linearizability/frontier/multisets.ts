@@ -97,12 +97,10 @@ export class Multisets {
   /** Discards every multiset except `ids`, and returns a map from their old IDs to their new ones. */
   keep(ids: Iterable<number>): ReadonlyMap<number, number> {
     const newIds = new Map<number, number>([[0, 0]]);
-    const [pages, counts, size, hash] = [
-      this.#pages.items,
-      this.#counts.items,
-      this.#size,
-      this.#hash,
-    ];
+    const pages = this.#pages.items;
+    const counts = this.#counts.items;
+    const size = this.#size;
+    const hash = this.#hash;
     const kept = [...new Set(ids)].filter((id) => id !== 0).toSorted((a, b) => a - b);
     const newOffsets = new Map<number, number>();
     this.#pages = new IntList();

@@ -58,7 +58,11 @@ test('starts with one configuration and widens the beam near returns that cannot
     if (hasIndeterminate(task)) continue;
     const found = (...beams: number[]): ReturnType<Search['run']> =>
       new Search(task, {
-        ...{ lost: 'never', comparison: 'exact', steps: 1e6, bytes: 1e9, trails: false },
+        lost: 'never',
+        comparison: 'exact',
+        steps: 1e6,
+        bytes: 1e9,
+        trails: false,
         beams,
       }).run();
     const expected = bruteForce(

@@ -76,13 +76,21 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
       mayHaveVolumes(engine, aimed),
     ]);
     return {
-      ...{ driver: 'compose/compose-driver', layout, packets, timeoutsMs: TIMEOUTS_MS },
+      driver: 'compose/compose-driver',
+      layout,
+      packets,
+      timeoutsMs: TIMEOUTS_MS,
       location: 'in an isolated copy of the project',
       firstPhase: 'images, networks and containers of the copy',
       machine: hasVolumes ? machine : { ...machine, mount: NO_VOLUME, files: NO_VOLUME },
       limits: listLimits(project, layout),
       options: {
-        ...{ engine: engine.address, image, command, project, layout, cwd: process.cwd() },
+        engine: engine.address,
+        image,
+        command,
+        project,
+        layout,
+        cwd: process.cwd(),
         allowOutbound: settings.allowOutbound === true,
         setup: settings.setup,
         hasSuite: settings.suite === true || settings.assertions === true,

@@ -40,13 +40,22 @@ export async function copyHostFiles(
   let output: string;
   for (;;) {
     const args = [
-      ...['run', '--rm', '--network', 'none', ...confine(FILE_CAPABILITIES, labels)],
-      ...['--mount', `type=volume,src=${volume},dst=/to`, '--entrypoint', INSIDE.node],
+      'run',
+      '--rm',
+      '--network',
+      'none',
+      ...confine(FILE_CAPABILITIES, labels),
+      '--mount',
+      `type=volume,src=${volume},dst=/to`,
+      '--entrypoint',
+      INSIDE.node,
       ...roots.flatMap((root) => [
         '--mount',
         `type=bind,readonly,${field(`src=${root}`)},${field(`dst=/from${root}`)}`,
       ]),
-      ...[image, insideEntry('copy-files'), ...new Set(paths)],
+      image,
+      insideEntry('copy-files'),
+      ...new Set(paths),
     ];
     try {
       output = await engine.call(args, { timeoutMs: COPY_TIMEOUT_MS, signal });

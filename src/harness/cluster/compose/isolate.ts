@@ -38,12 +38,25 @@ export const GATEWAY = 'hermes-gateway';
 
 /** The attributes that configure a network stack, and that therefore move to the sandbox. */
 const NETWORK_ATTRIBUTES = [
-  ...['hostname', 'domainname', 'mac_address', 'extra_hosts', 'dns', 'dns_opt', 'dns_search'],
+  'hostname',
+  'domainname',
+  'mac_address',
+  'extra_hosts',
+  'dns',
+  'dns_opt',
+  'dns_search',
 ];
 /** The user's labels are dropped because proxies and monitors on the host act on them. */
 const DROPPED_ATTRIBUTES = [
   ...NETWORK_ATTRIBUTES,
-  ...['networks', 'links', 'ports', 'expose', 'profiles', 'scale', 'develop', 'label_file'],
+  'networks',
+  'links',
+  'ports',
+  'expose',
+  'profiles',
+  'scale',
+  'develop',
+  'label_file',
 ];
 /** The original's log driver may send the logs to a production system, and may not let hermes read them. */
 const LOGGING = { driver: 'json-file', options: { 'max-size': '50m', 'max-file': '2' } };
@@ -125,8 +138,14 @@ function isolateService(project: Project, name: string, { filesRoot }: Isolation
 function sandbox(service: Service, { image }: IsolationOptions): Service {
   return {
     ...fromKeys(NETWORK_ATTRIBUTES, (attribute) => service[attribute]),
-    ...{ image, pull_policy: 'never', stdin_open: true, read_only: true, tmpfs: ['/run'] },
-    ...{ cap_drop: ['ALL'], cap_add: ['NET_ADMIN'], security_opt: ['no-new-privileges'] },
+    image,
+    pull_policy: 'never',
+    stdin_open: true,
+    read_only: true,
+    tmpfs: ['/run'],
+    cap_drop: ['ALL'],
+    cap_add: ['NET_ADMIN'],
+    security_opt: ['no-new-privileges'],
     sysctls: selectSysctls(service, true),
   };
 }

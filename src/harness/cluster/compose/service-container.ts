@@ -72,7 +72,8 @@ export class ServiceContainer extends Container {
 
   protected override onExit(code: number): void {
     if (this.#completed) return;
-    const [node, role] = [this.node, this.#role];
+    const node = this.node;
+    const role = this.#role;
     const note = (text: string): void => this.context.emit({ type: 'note', text });
     const isFatal = SIGNALS[code] === 'SIGSEGV' || SIGNALS[code] === 'SIGABRT';
     // A suite's workload may run in a service, and complete after a fault has restarted it.

@@ -93,7 +93,9 @@ function snapshot(directory: string): string[] {
 function drawOperation(rng: Random): (root: string) => unknown {
   const drawName = (): string =>
     Array.from({ length: rng.pick([1, 1, 2]) }, () => rng.pick(['a', 'b', 'c', 'é'])).join('/');
-  const [first, second, offset] = [drawName(), drawName(), rng.below(20_000)];
+  const first = drawName();
+  const second = drawName();
+  const offset = rng.below(20_000);
   const bytes = Buffer.alloc(rng.below(10_000), String(rng.next()));
   const flags = rng.pick(['r+', 'r+', 'w+', 'a+', 'wx+']);
   const write = (path: string, other?: string): string => {

@@ -24,10 +24,22 @@ export async function setContainerClocks(
   errors: ClockErrors,
 ): Promise<Counters> {
   const args = [
-    ...['run', '--rm', '--interactive', '--pid', `container:${container}`, '--network', 'none'],
-    ...['--log-driver', 'none', ...confine(CAPABILITIES, labels)],
-    ...['--entrypoint', INSIDE.node, image, `${INSIDE.source}/harness/cluster/clock/main.js`],
-    ...[JSON.stringify(errors), '--freeze'],
+    'run',
+    '--rm',
+    '--interactive',
+    '--pid',
+    `container:${container}`,
+    '--network',
+    'none',
+    '--log-driver',
+    'none',
+    ...confine(CAPABILITIES, labels),
+    '--entrypoint',
+    INSIDE.node,
+    image,
+    `${INSIDE.source}/harness/cluster/clock/main.js`,
+    JSON.stringify(errors),
+    '--freeze',
   ];
   try {
     return await runHelper(engine, container, args);

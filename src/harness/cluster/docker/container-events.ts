@@ -25,8 +25,13 @@ export function watchContainers(
   // `--since` makes the engine report past events first, so that none is missed while the client connects.
   const client = engine.spawn(
     [
-      ...['events', '--since', '1', '--filter', 'type=container'],
-      ...['--filter', `label=${LABEL.id}=${id}`],
+      'events',
+      '--since',
+      '1',
+      '--filter',
+      'type=container',
+      '--filter',
+      `label=${LABEL.id}=${id}`,
       ...ACTIONS.flatMap((action) => ['--filter', `event=${action}`]),
       '--format',
       '{{.Action}} {{.Actor.Attributes.name}} {{.TimeNano}} {{.Actor.Attributes.exitCode}}',

@@ -32,8 +32,13 @@ export function confine(
   labels: ContainerSpec['labels'],
 ): string[] {
   return [
-    ...['--cap-drop', 'ALL', ...capabilities.flatMap((each) => ['--cap-add', each])],
-    ...['--security-opt', 'no-new-privileges', '--read-only', ...labelFlags(labels)],
+    '--cap-drop',
+    'ALL',
+    ...capabilities.flatMap((each) => ['--cap-add', each]),
+    '--security-opt',
+    'no-new-privileges',
+    '--read-only',
+    ...labelFlags(labels),
   ];
 }
 
@@ -41,10 +46,24 @@ export function confine(
 export function createFlags(spec: ContainerSpec): string[] {
   const { name, network, address, image, labels, role, volume } = spec;
   return [
-    ...['create', '--interactive', '--name', name, '--hostname', name],
-    ...['--network', network, '--ip', address],
+    'create',
+    '--interactive',
+    '--name',
+    name,
+    '--hostname',
+    name,
+    '--network',
+    network,
+    '--ip',
+    address,
     ...confine(role === 'network' ? ['NET_ADMIN'] : [], labels),
-    ...[...ROLES[role], '--tmpfs', '/run', '--tmpfs', '/tmp', '--pids-limit', '256'],
+    ...ROLES[role],
+    '--tmpfs',
+    '/run',
+    '--tmpfs',
+    '/tmp',
+    '--pids-limit',
+    '256',
     ...(volume === undefined ? [] : ['--mount', volumeMount(volume, labels)]),
     image,
   ];
@@ -61,15 +80,34 @@ export interface ProgramSpec extends Pick<ContainerSpec, 'name' | 'image' | 'lab
 export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Command): string[] {
   const { name, image, labels, sandbox, cpus, memory } = spec;
   return [
-    ...['create', '--interactive', '--name', name, ...LOG_FLAGS],
-    ...['--network', `container:${sandbox}`, '--volumes-from', sandbox, '--workdir', INSIDE.data],
-    ...[...confine([], labels), '--user', '65534:65534'],
+    'create',
+    '--interactive',
+    '--name',
+    name,
+    ...LOG_FLAGS,
+    '--network',
+    `container:${sandbox}`,
+    '--volumes-from',
+    sandbox,
+    '--workdir',
+    INSIDE.data,
+    ...confine([], labels),
+    '--user',
+    '65534:65534',
     // The process limit allows a server's threads, but stops a fork bomb.
-    ...['--tmpfs', '/run:mode=1777', '--tmpfs', '/tmp', '--pids-limit', '1024'],
+    '--tmpfs',
+    '/run:mode=1777',
+    '--tmpfs',
+    '/tmp',
+    '--pids-limit',
+    '1024',
     ...Object.entries(env).flatMap(([key, value]) => ['--env', `${key}=${value}`]),
     ...(cpus === undefined ? [] : ['--cpus', String(cpus)]),
     ...(memory === undefined ? [] : ['--memory', memory, '--memory-swap', memory]),
-    ...['--entrypoint', command, image, ...args],
+    '--entrypoint',
+    command,
+    image,
+    ...args,
   ];
 }
 

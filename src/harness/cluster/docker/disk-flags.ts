@@ -33,8 +33,12 @@ export interface DiskSpec {
 export const FILE_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'];
 /** Docker's default AppArmor profile forbids mounts. */
 const MOUNT_FLAGS = [
-  ...['--cap-add', 'SYS_ADMIN', '--device', '/dev/fuse'],
-  ...['--security-opt', 'apparmor=unconfined'],
+  '--cap-add',
+  'SYS_ADMIN',
+  '--device',
+  '/dev/fuse',
+  '--security-opt',
+  'apparmor=unconfined',
 ];
 
 export function diskFlags({ name, image, labels, mode, directories }: DiskSpec): string[] {
@@ -44,7 +48,8 @@ export function diskFlags({ name, image, labels, mode, directories }: DiskSpec):
     const bind = `type=bind,"src=${parent}",dst=/volumes/${i}`;
     const anchor = [
       `type=volume,dst=/anchors/${i},volume-nocopy,volume-opt=type=none,volume-opt=o=bind`,
-      ...[`"volume-opt=device=${parent}"`, ...volumeLabels(labels)],
+      `"volume-opt=device=${parent}"`,
+      ...volumeLabels(labels),
     ];
     return mode === 'mounted' ? [`${bind},bind-propagation=rshared`, anchor.join(',')] : [bind];
   });
@@ -53,15 +58,24 @@ export function diskFlags({ name, image, labels, mode, directories }: DiskSpec):
     return `/volumes/${parents.indexOf(parent)}/${relative(parent, path)}`;
   });
   return [
-    ...['create', '--interactive', '--name', name, '--network', 'none', '--log-driver', 'none'],
-    ...[
-      ...confine(FILE_CAPABILITIES, { ...labels, [LABEL.disk]: mode }),
-      '--security-opt',
-      'label=disable',
-    ],
+    'create',
+    '--interactive',
+    '--name',
+    name,
+    '--network',
+    'none',
+    '--log-driver',
+    'none',
+    ...confine(FILE_CAPABILITIES, { ...labels, [LABEL.disk]: mode }),
+    '--security-opt',
+    'label=disable',
     ...(mode === 'mounted' ? MOUNT_FLAGS : []),
     ...mounts.flatMap((mount) => ['--mount', mount]),
-    ...['--entrypoint', INSIDE.node, image, `${INSIDE.source}/harness/cluster/disk/main.js`],
-    ...[mode, ...paths],
+    '--entrypoint',
+    INSIDE.node,
+    image,
+    `${INSIDE.source}/harness/cluster/disk/main.js`,
+    mode,
+    ...paths,
   ];
 }

@@ -61,8 +61,11 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
       ...nodes.map((node) => this.#createSandbox(node)),
     ]);
     return nodes.map((node) => ({
-      ...{ node, host: subnet.node(node), peerPort: PEER_PORT },
-      ...{ addresses: subnet.addresses(node), dataDir: INSIDE.data },
+      node,
+      host: subnet.node(node),
+      peerPort: PEER_PORT,
+      addresses: subnet.addresses(node),
+      dataDir: INSIDE.data,
     }));
   }
 
@@ -188,8 +191,11 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     spec: Pick<ContainerSpec, 'role' | 'address' | 'volume'>,
   ): Promise<void> {
     const flags = createFlags({
-      ...{ ...spec, name: this.#name(suffix), network: (this.#network as Network).name },
-      ...{ image: this.config.options.image, labels: { ...this.labels, [LABEL.node]: suffix } },
+      ...spec,
+      name: this.#name(suffix),
+      network: (this.#network as Network).name,
+      image: this.config.options.image,
+      labels: { ...this.labels, [LABEL.node]: suffix },
     });
     await this.track(() => this.engine.step(`create the container ${suffix}`, flags));
   }

@@ -151,7 +151,8 @@ describe.skipIf(problem !== undefined)(
         const prepare = `for (const d of ${JSON.stringify(directories)}) fs.chownSync(d, 65534, 0); process.setuid(65534)`;
         const services = {
           n1: {
-            ...{ image, entrypoint: [INSIDE.node, '-e', `${prepare}; ${serverScript(80)}`] },
+            image,
+            entrypoint: [INSIDE.node, '-e', `${prepare}; ${serverScript(80)}`],
             volumes: ['./own:/own', '/anonymous', './shared:/shared', './compose.yaml:/file'],
           },
           other: {

@@ -14,7 +14,8 @@ const HOST = '10.218.7.1';
 const ENGINE = '10.218.7.2';
 const PORT = 2375;
 /** The two ends of the link between the engine's host and its neighbour. */
-const [ROUTER, NEIGHBOUR] = ['10.218.7.5', '10.218.7.6'];
+const ROUTER = '10.218.7.5';
+const NEIGHBOUR = '10.218.7.6';
 const START_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 10_000;
 
@@ -38,7 +39,8 @@ export function secondEngineSkipReason(): string | undefined {
 export async function startSecondEngine(): Promise<SecondEngine> {
   const directory = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
   const name = `hermes-e${process.pid}`;
-  const [outer, inner] = [`heo${process.pid}`, `hei${process.pid}`];
+  const outer = `heo${process.pid}`;
+  const inner = `hei${process.pid}`;
   const inside = ['nsenter', `--net=/run/netns/${name}`, '--'];
   await runTool(['ip', 'netns', 'add', name]);
   await runTool(['ip', 'link', 'add', outer, 'type', 'veth', 'peer', 'name', inner, 'netns', name]);
@@ -51,9 +53,17 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   await addNeighbour(name);
   const log = openSync(join(directory, 'log'), 'a');
   const flags = [
-    ...['--data-root', join(directory, 'data'), '--exec-root', join(directory, 'exec')],
-    ...['--pidfile', join(directory, 'pid'), '--host', `tcp://${ENGINE}:${PORT}`, '--tls=false'],
-    ...['--bridge', 'none'],
+    '--data-root',
+    join(directory, 'data'),
+    '--exec-root',
+    join(directory, 'exec'),
+    '--pidfile',
+    join(directory, 'pid'),
+    '--host',
+    `tcp://${ENGINE}:${PORT}`,
+    '--tls=false',
+    '--bridge',
+    'none',
   ];
   const daemon = spawn(inside[0] as string, [...inside.slice(1), 'dockerd', ...flags], {
     detached: true,

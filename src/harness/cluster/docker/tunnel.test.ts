@@ -17,7 +17,8 @@ async function listen(onSocket: (socket: Socket) => void): Promise<number> {
 
 /** Opens a tunnel to a port. Returns a function that connects through it, and the stream of the return direction. */
 async function tunnelTo(port: number): Promise<{ dial: () => Socket; back: PassThrough }> {
-  const [forth, back] = [new PassThrough(), new PassThrough()];
+  const forth = new PassThrough();
+  const back = new PassThrough();
   void serveTunnel(forth, back);
   const tunnel = new Tunnel(back, forth);
   onTestFinished(() => tunnel.close());
@@ -47,7 +48,9 @@ test('delivers the response to a client that has closed its side', async () => {
 });
 
 test('reports the dial before a greeting that arrives in the same chunk', async () => {
-  const [forth, sent, back] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const forth = new PassThrough();
+  const sent = new PassThrough();
+  const back = new PassThrough();
   void serveTunnel(forth, sent);
   const tunnel = new Tunnel(sent.pipe(back), forth);
   onTestFinished(() => tunnel.close());

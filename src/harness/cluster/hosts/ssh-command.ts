@@ -32,8 +32,10 @@ export function sshCommand(host: string, command: string, tunnel?: Tunnel): stri
     tunnel === undefined
       ? ['-o', 'ClearAllForwardings=yes']
       : [
-          ...['-L', `${tunnel.down.here}:${tunnel.down.there}`],
-          ...['-R', `${tunnel.up.there}:${tunnel.up.here}`],
+          '-L',
+          `${tunnel.down.here}:${tunnel.down.there}`,
+          '-R',
+          `${tunnel.up.there}:${tunnel.up.here}`,
         ];
   const options = Object.entries(OPTIONS).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
   return ['ssh', ...options, ...forwarding, '--', host, command];

@@ -173,7 +173,8 @@ class KubernetesDriver implements Driver {
   }
 
   async #awaitPods(): Promise<void> {
-    const [{ namespace, options }, members] = [this.#context, this.#members];
+    const { namespace, options } = this.#context;
+    const members = this.#members;
     const until = (what: string, check: () => boolean): Promise<void> =>
       namespace.until(what, check, () =>
         namespace.diagnose(options.objects ? undefined : members.flatMap(({ pod }) => pod ?? [])),

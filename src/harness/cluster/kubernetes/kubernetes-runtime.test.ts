@@ -34,9 +34,17 @@ const DB = object('StatefulSet', 'db', { replicas: 3, volumeClaimTemplates: [{}]
 
 async function plan(overrides: Partial<Survey>, flags: PlanRequest = {}): Promise<Plan> {
   const survey: Survey = {
-    ...{ context: 'test', kubeconfig: '/dev/null', namespace: undefined, agentImage: 'agent' },
-    ...{ objects: [DB], members: predictMembers(overrides.objects ?? [DB]) ?? [], excluded: [] },
-    ...{ isPrivileged: false, packets: 'it is forbidden', signals: true, mayPatch: true },
+    context: 'test',
+    kubeconfig: '/dev/null',
+    namespace: undefined,
+    agentImage: 'agent',
+    objects: [DB],
+    members: predictMembers(overrides.objects ?? [DB]) ?? [],
+    excluded: [],
+    isPrivileged: false,
+    packets: 'it is forbidden',
+    signals: true,
+    mayPatch: true,
     warnings: [],
     services: [object('Service', 'db-rw', { ports: [{ port: 2379 }] })],
     ...overrides,

@@ -44,8 +44,12 @@ export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtim
   };
   const defersAgents = !objects && request.nemesis?.includes('none') === true;
   const runtime = createRuntime({ name: 'kubernetes', isRemote: async () => true }, async () => ({
-    ...{ driver: 'kubernetes/kubernetes-driver', layout, packets, timeoutsMs: TIMEOUTS_MS },
-    ...{ hasControllers: true, limits: listLimits(survey, layout) },
+    driver: 'kubernetes/kubernetes-driver',
+    layout,
+    packets,
+    timeoutsMs: TIMEOUTS_MS,
+    hasControllers: true,
+    limits: listLimits(survey, layout),
     location: `in the Kubernetes context ${context}`,
     firstPhase: objects === undefined ? 'gateway and agents' : 'namespace, images and pods',
     options: { ...survey, layout, defersAgents, secrets: listSecrets() } satisfies KubernetesConfig,

@@ -75,7 +75,8 @@ export class Namespace {
     let since = new Map<string, number>();
     for (const end = performance.now() + WAIT_MS; !check(); await sleep(POLL_MS)) {
       this.lifetime.signal.throwIfAborted();
-      const [now, problems] = [performance.now(), diagnose?.() ?? []];
+      const now = performance.now();
+      const problems = diagnose?.() ?? [];
       if (now > end) throw new UserError(`timed out after ${WAIT_MS / 1000} s: expected ${what}.`);
       since = new Map(problems.map(({ subject }) => [subject, since.get(subject) ?? now]));
       const final = problems.find((each) => now - (since.get(each.subject) ?? now) >= each.graceMs);

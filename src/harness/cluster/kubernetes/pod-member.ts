@@ -62,7 +62,8 @@ export class PodMember {
   }
 
   update(pod: Pod | undefined): void {
-    const [before, previous] = [this.pod, this.#status];
+    const before = this.pod;
+    const previous = this.#status;
     this.pod = pod;
     if (pod) this.#followLogs(pod);
     if (pod && !this.#uids.has(pod.metadata.uid)) this.#adopt(pod);
@@ -179,7 +180,8 @@ export class PodMember {
   }
 
   #reportExits(before: Pod, previous: ContainerStatus | undefined): void {
-    const [{ emit, options }, node] = [this.#context, this.spec.name];
+    const { emit, options } = this.#context;
+    const node = this.spec.name;
     for (const reaction of listReactions(this.spec, before, this.pod as Pod, this.#causes))
       emit({ type: 'reaction', ...reaction });
     const exit = findExit(this.#status);

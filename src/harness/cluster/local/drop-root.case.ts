@@ -71,17 +71,19 @@ export async function expectRootDropped(runtime: Runtime): Promise<void> {
   await expect.poll(log, { timeout: 20_000 }).toContain('starts=2');
 
   const directory = /^directory=(.+)$/m.exec(log())?.[1] ?? '';
-  const [ids, none] = ['65534'.repeat(4), '0'.repeat(16)];
+  const ids = '65534'.repeat(4);
+  const none = '0'.repeat(16);
   const facts = [
-    ...[
-      `Uid:${ids}`,
-      `Gid:${ids}`,
-      'Groups:',
-      `CapPrm:${none}`,
-      `CapEff:${none}`,
-      `CapAmb:${none}`,
-    ],
-    ...['canary=', 'environment=', `directory=${directory}`, 'files=config,before,65534'],
+    `Uid:${ids}`,
+    `Gid:${ids}`,
+    'Groups:',
+    `CapPrm:${none}`,
+    `CapEff:${none}`,
+    `CapAmb:${none}`,
+    'canary=',
+    'environment=',
+    `directory=${directory}`,
+    'files=config,before,65534',
   ];
   expect(log().trim().split('\n')).toEqual([...facts, 'starts=1', ...facts, 'starts=2']);
   expect(await system.stop()).toEqual({ left: [] });

@@ -147,7 +147,8 @@ function addQdisc(
     kernel.root = true;
     return undefined;
   }
-  const [handle, parent] = [after('handle'), after('parent')];
+  const handle = after('handle');
+  const parent = after('parent');
   if (kernel.qdiscs.has(handle)) return 'Error: Exclusivity flag on, cannot modify.';
   if (!kernel.classes.has(parent) && !kernel.qdiscs.has(parent)) return 'Error: Parent not found.';
   const what = line.slice(line.indexOf(handle) + handle.length + 1);

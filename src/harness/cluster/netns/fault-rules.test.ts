@@ -180,7 +180,8 @@ test('moves a fault to the new network of a node, and keeps its counters', async
   const site = new FakeIptables();
   const rules = new FaultRules(site);
   await rules.apply(1, [['n1', 'n2']], { type: 'cut' });
-  const [sender, receiver] = [site.rules('n1'), site.rules('n2')];
+  const sender = site.rules('n1');
+  const receiver = site.rules('n2');
   site.reset('n2');
   site.addresses = (node) => [node === 'n2' ? '10.0.0.9' : '10.0.0.1'];
   expect([await rules.reapply('n2'), await rules.reapply('n3')]).toEqual([true, false]);

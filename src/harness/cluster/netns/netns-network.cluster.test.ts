@@ -246,7 +246,8 @@ describe.skipIf(privilege === null).each(WAYS)(
       await lab.connect('n2', NETNS.node('n1'));
       await lab.connect('n1', NETNS.node('n3'));
       expect(await lab.ask({ do: 'disconnect', links: [['n1', 'n2']] })).toBe(2);
-      const [n1, n2] = [NETNS.node('n1'), NETNS.node('n2')];
+      const n1 = NETNS.node('n1');
+      const n2 = NETNS.node('n2');
       const both = [`${n1} at ${n2}`, `${n1} to ${n2}`, `${n2} at ${n1}`, `${n2} to ${n1}`];
       expect((await lab.closed(5)).toSorted()).toEqual(both);
     });

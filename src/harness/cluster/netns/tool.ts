@@ -67,7 +67,8 @@ export function runTool(
       timeout: timeoutMs,
       killSignal: 'SIGKILL',
     });
-    let [stdout, stderr] = ['', ''];
+    let stdout = '';
+    let stderr = '';
     const fail = (status: string): void => reject(new ToolError(command, status, stderr));
     child.stdout?.setEncoding('utf8').on('data', (text: string) => (stdout += text));
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));

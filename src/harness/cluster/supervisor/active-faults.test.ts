@@ -13,7 +13,8 @@ afterEach(() => rmSync(dir, { recursive: true }));
 test('keeps an active fault when another run uses the same id', async () => {
   const file = join(dir, 'faults.json');
   const faults = new ActiveFaults(new FaultEngine(new Lab()), file, new AbortController().signal);
-  const [first, second] = [{}, {}];
+  const first = {};
+  const second = {};
   const pause = buildFault(1, { kind: 'pause', nodes: ['n1'] });
   expect(await faults.inject(pause, first)).toMatchObject({ bitten: true });
   expect(await faults.inject(pause, second)).toMatchObject({ error: 'fault 1 is already active' });

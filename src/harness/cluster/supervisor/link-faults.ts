@@ -61,8 +61,14 @@ export class LinkFaults {
   /** Delays a link until the cluster stops. Faults add to this delay. */
   async delayPermanently(link: Link, delayMs: number): Promise<void> {
     const fault: Fault = {
-      ...{ id: --this.#lastPermanentId, kind: 'link', shape: 'delay', atNs: 0, forNs: 0 },
-      ...{ nodes: [], links: [link], params: { delayMs, jitterMs: 0 } },
+      id: --this.#lastPermanentId,
+      kind: 'link',
+      shape: 'delay',
+      atNs: 0,
+      forNs: 0,
+      nodes: [],
+      links: [link],
+      params: { delayMs, jitterMs: 0 },
     };
     // The proxy is preferred, because it behaves the same on every kernel.
     if (this.#proxy === undefined) await this.inject(fault);

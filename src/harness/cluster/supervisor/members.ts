@@ -34,8 +34,13 @@ export function createMember(
   return {
     ...spec,
     ...(placements.find(({ node }) => node === spec.node) as Placement),
-    ...{ proxies: new Map(), pauses: new Set(), state: 'down', starts: 0 },
-    ...{ starting: false, lost: false, removed: false },
+    proxies: new Map(),
+    pauses: new Set(),
+    state: 'down',
+    starts: 0,
+    starting: false,
+    lost: false,
+    removed: false,
   };
 }
 
@@ -58,11 +63,18 @@ export function toNodeInfos(
   const places = members
     .filter(({ node }) => endpoints?.some(({ name }) => name === node) ?? true)
     .map(({ node, host, ports }) => ({
-      ...{ name: node, host, outside: LOOPBACK },
+      name: node,
+      host,
+      outside: LOOPBACK,
       ports: Object.fromEntries(ports.map((port, i) => [names?.[i - 1] ?? 'client', port])),
     }));
   return members.map(({ node, host, ports: [port = 0], peerPort, socket, dataDir, proxies }) => ({
-    ...{ name: node, run, host: LOOPBACK, port, listen: { host, port, peerPort }, dataDir },
+    name: node,
+    run,
+    host: LOOPBACK,
+    port,
+    listen: { host, port, peerPort },
+    dataDir,
     ...given({ cluster, socket, endpoints, places: (names ?? endpoints) && places }),
     peers: members
       .filter((peer) => peer.node !== node)
@@ -82,7 +94,10 @@ export function describeMembers(
 ): MemberDescription[] {
   return members.map(({ state, pid = null, starts, addresses, machine, lost }, i) => ({
     ...(infos[i] as NodeInfo),
-    ...{ state, pid, starts, addresses },
+    state,
+    pid,
+    starts,
+    addresses,
     ...given({ machine, lost: lost || undefined }),
   }));
 }

@@ -66,7 +66,11 @@ export class ProgramFaults {
     if (fault.kind === 'clock' && (await this.#context.target()).faults === undefined)
       return this.#clocks.inject(fault);
     const applied: ActiveProgramFault = {
-      ...{ fault, nodes, counters: {}, ended: new Set<NodeName>(), healing: false },
+      fault,
+      nodes,
+      counters: {},
+      ended: new Set<NodeName>(),
+      healing: false,
       done: Promise.resolve(),
     };
     this.#applied.set(fault.id, applied);

@@ -42,7 +42,8 @@ export class Supervisor {
     const cluster = new Cluster(config, driver, signal);
     const target = (): Promise<Target> => (this.#target ??= this.#loadTarget(config.secret));
     const programs = new ProgramFaults({
-      ...{ target, signal },
+      target,
+      signal,
       infos: () => cluster.infos,
       down: async (node) => cluster.isDown(node),
       setClocks: async (node, errors) => driver.setClocks?.(node, errors) ?? {},
@@ -175,19 +176,23 @@ export class Supervisor {
       this.#config;
     const { basePort, founders, left } = this.#cluster;
     return {
-      ...{
-        name,
-        runtime,
-        location,
-        links,
-        target,
-        capabilities,
-        dir,
-        logDir,
-        ...given({ layout }),
-      },
-      ...{ pid: process.pid, startedAt: this.#startedAt, kept: this.kept, basePort },
-      ...{ nodes: this.#cluster.describe(), founders, left: [...left], faults: this.#faults.list },
+      name,
+      runtime,
+      location,
+      links,
+      target,
+      capabilities,
+      dir,
+      logDir,
+      ...given({ layout }),
+      pid: process.pid,
+      startedAt: this.#startedAt,
+      kept: this.kept,
+      basePort,
+      nodes: this.#cluster.describe(),
+      founders,
+      left: [...left],
+      faults: this.#faults.list,
     };
   }
 

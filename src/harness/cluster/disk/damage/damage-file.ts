@@ -89,7 +89,8 @@ function* readCopy(copy: SavedCopy): Generator<Chunk> {
 /** Returns the number of bytes that differ, and the offset of the first. */
 export function compareWithCopy(file: DataFile, copy: SavedCopy): { bytes: number; first: number } {
   const { size } = statSync(file.path);
-  let [bytes, first] = [Math.max(0, copy.size - size), size];
+  let bytes = Math.max(0, copy.size - size);
+  let first = size;
   for (const { offset, bytes: current } of readChunks(file)) {
     const old = copy.read(offset).subarray(0, current.length);
     if (current.equals(old)) continue;

@@ -68,7 +68,8 @@ describe('file contents', () => {
       const rng = random(`${TEST_SEED}/${loss}`);
       const disk = new Fixture();
       const inode = disk.file('file', '');
-      let [current, durable]: [Buffer, Buffer] = [Buffer.alloc(0), Buffer.alloc(0)];
+      let current: Buffer = Buffer.alloc(0);
+      let durable: Buffer = Buffer.alloc(0);
       const seen = new Set<string>();
 
       for (let step = 0; step < cases(1500); step++) {
@@ -174,9 +175,12 @@ describe('directory entries', () => {
 
       for (let step = 0; step < 60; step++) {
         const directories = reachable(fs.root).filter((inode) => inode.isDirectory);
-        const [from, to] = [rng.pick(directories), rng.pick(directories)];
-        const [name, newName] = [rng.pick(['a', 'b', 'c']), rng.pick(['a', 'b', 'c'])];
-        const [inode, target] = [from.entries.get(name), to.entries.get(newName)];
+        const from = rng.pick(directories);
+        const to = rng.pick(directories);
+        const name = rng.pick(['a', 'b', 'c']);
+        const newName = rng.pick(['a', 'b', 'c']);
+        const inode = from.entries.get(name);
+        const target = to.entries.get(newName);
         const action = rng.pick(['rename', 'rename', 'link', 'remove', 'sync']);
         if (step === 20) {
           fs.flush();

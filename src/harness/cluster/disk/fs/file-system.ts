@@ -105,7 +105,8 @@ export class FileSystem {
   }
 
   rename(parent: Inode, name: string, newParent: Inode, newName: string): void {
-    const [inode, replaced] = [this.lookup(parent, name), newParent.entries.get(newName)];
+    const inode = this.lookup(parent, name);
+    const replaced = newParent.entries.get(newName);
     if (inode === replaced) return;
     const source: Entry = [parent, name, undefined];
     this.#change([source, [newParent, newName, inode]], replaced);

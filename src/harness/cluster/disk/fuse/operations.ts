@@ -124,7 +124,8 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
       return struct([], [length, 0]);
     },
     fallocate: (request, inode) => {
-      const [end, mode] = [request.u64(8) + request.u64(16), request.u32(24)];
+      const end = request.u64(8) + request.u64(16);
+      const mode = request.u32(24);
       if (mode & ~FALLOC_FL_KEEP_SIZE) return EOPNOTSUPP;
       const errno = failures.checkWrite(request);
       if (errno === OK && mode === 0 && end > inode.size) fs.truncate(inode, end);
@@ -134,7 +135,8 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
 
     opendir: () => struct([++lastHandle, 0]),
     readdir: (request, inode) => {
-      const [handle, start] = [request.u64(0), request.u64(8)];
+      const handle = request.u64(0);
+      const start = request.u64(8);
       // Offsets refer to a snapshot, so that removing entries while reading does not skip others.
       if (start === 0 || !listings.has(handle))
         listings.set(handle, [['.', inode], ['..', inode], ...inode.entries]);

@@ -92,7 +92,10 @@ export function struct(wide: readonly (number | bigint)[], narrow: readonly numb
  * every synchronous write with an fsync. Without the flags for locks, it implements them itself.
  */
 export function encodeInit(): Buffer {
-  const [asyncRead, bigWrites, parallelDirops, maxPages] = [1, 1 << 5, 1 << 18, 1 << 22];
+  const asyncRead = 1;
+  const bigWrites = 1 << 5;
+  const parallelDirops = 1 << 18;
+  const maxPages = 1 << 22;
   const flags = asyncRead | bigWrites | parallelDirops | maxPages;
   const backgroundLimits = 1024 | (1024 << 16);
   const fields = [7, 31, MAX_WRITE_BYTES, flags, backgroundLimits, MAX_WRITE_BYTES, 1];

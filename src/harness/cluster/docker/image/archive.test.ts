@@ -46,7 +46,8 @@ test('gives the same bytes for the same files in any order', async () => {
 });
 
 test('keeps names and link targets that exceed the ustar limit of 100 bytes', async () => {
-  const [path, link] = ['x'.repeat(101), 'y'.repeat(101)];
+  const path = 'x'.repeat(101);
+  const link = 'y'.repeat(101);
   const input = await bytesOf([{ path, content: { link } }]);
   const listed = execFileSync('tar', ['-tvf', '-'], { input, encoding: 'utf8' });
   expect(listed).toContain(`${path} -> ${link}`);

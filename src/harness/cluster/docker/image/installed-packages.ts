@@ -102,7 +102,8 @@ function toTarEntries(path: string): TarEntry[] {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   // Top-level symlinks such as `/lib` are added by `usrMergeLinks`.
   if (stats === undefined || (stats.isSymbolicLink() && path.indexOf('/', 1) < 0)) return [];
-  const [imagePath, mode] = [resolveParent(path).slice(1), stats.mode & 0o1777];
+  const imagePath = resolveParent(path).slice(1);
+  const mode = stats.mode & 0o1777;
   if (stats.isSymbolicLink()) return [{ path: imagePath, content: { link: readlinkSync(path) } }];
   if (stats.isDirectory()) return [{ path: imagePath, content: { directory: true }, mode }];
   return stats.isFile()

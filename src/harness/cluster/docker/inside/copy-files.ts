@@ -23,7 +23,8 @@ let bytes = 0;
 
 /** Sockets, pipes and devices are skipped, because they belong to the processes of the host. */
 function copy(path: string, root: string): void {
-  const [from, to] = [`/from${path}`, `/to${path}`];
+  const from = `/from${path}`;
+  const to = `/to${path}`;
   try {
     const stats = lstatSync(from);
     bytes += stats.size;
