@@ -7,16 +7,23 @@ import { formatDiagnosis } from './hunt/diagnosis-text.ts';
 const MAX_DIAGRAM_OPERATIONS = 50;
 
 /** The recipes come last, because they are the main result and a diagram may fill the screen. */
-export function formatShrink(result: ShrinkResult, hasReducedOperations: boolean): string {
+export function formatShrink(result: ShrinkResult, reducesOperations: boolean): string {
   const { diagnosis } = result;
   if (diagnosis === undefined) return [result.diagram, ...listPlanLines(result)].join('\n');
-  const diagram = result.after.operations <= MAX_DIAGRAM_OPERATIONS ? [result.diagram] : [];
-  return [
-    hasReducedOperations ? [...diagram, ...listPlanLines(result)] : [],
-    ...formatDiagnosis(diagnosis, false),
-  ]
+  return [reducesOperations ? describeReduction(result) : [], ...formatDiagnosis(diagnosis, false)]
     .flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n')))
     .join('\n\n');
+}
+
+/** The reduction starts from a run of the recipe, which may be longer than the original. */
+function describeReduction(result: ShrinkResult): string[] {
+  const { before, after, diagram, diagnosis } = result;
+  if (diagnosis?.recipes.length !== 0 && after.operations > before.operations)
+    return ['No failing run with fewer operations was found.'];
+  return [
+    ...(after.operations <= MAX_DIAGRAM_OPERATIONS ? [diagram] : []),
+    ...listPlanLines(result),
+  ];
 }
 
 function listPlanLines({

@@ -16,7 +16,7 @@ import type { Recipe } from './recipe.ts';
 import { getSymptom } from './symptom.ts';
 
 const FORMAT = 'hermes-recipe/1';
-const FILE = 'recipe.json';
+export const RECIPE_FILE = 'recipe.json';
 
 export interface StoredRecipe {
   readonly report: RecipeReport;
@@ -25,7 +25,7 @@ export interface StoredRecipe {
 
 export function writeRecipe({ report, recipe }: StoredRecipe): Promise<void> {
   const text = JSON.stringify({ format: FORMAT, report, recipe }, null, 2);
-  return writeAtomically(join(report.dir, FILE), [`${text}\n`]);
+  return writeAtomically(join(report.dir, RECIPE_FILE), [`${text}\n`]);
 }
 
 /** Replaces the directory's contents with a failed trial, the recipe, and the trial's report and diagram. */
@@ -47,15 +47,15 @@ export async function writeExample(
 
 /** Returns the recipes of a hunt or of a run. A directory that only has a similar name is not one. */
 export function listRecipeDirectories(dir: string): string[] {
-  return globSync(`recipe-[0-9]*/${FILE}`, { cwd: dir })
+  return globSync(`recipe-[0-9]*/${RECIPE_FILE}`, { cwd: dir })
     .map((file) => join(dir, dirname(file)))
     .toSorted();
 }
 
 /** Returns undefined unless the path is a recipe's directory or file. Throws a `UserError` if that file is damaged. */
 export async function readRecipe(path: string): Promise<StoredRecipe | undefined> {
-  const dir = basename(path) === FILE ? dirname(path) : path;
-  const file = join(dir, FILE);
+  const dir = basename(path) === RECIPE_FILE ? dirname(path) : path;
+  const file = join(dir, RECIPE_FILE);
   if (!existsSync(file)) return undefined;
   const { format, report, recipe } =
     (await readDocument<Partial<StoredRecipe> & { format?: string }>(file)) ?? {};

@@ -61,7 +61,7 @@ export async function weaken(
     if (sample.failures >= needed) onChange((best = sample));
     return best === sample;
   };
-  // A weaker recipe could not be told from one that rarely fails, so such a recipe is amplified first.
+  // A weaker recipe could not be distinguished from one that rarely fails, so such a recipe is amplified first.
   if (first.recipe.steps.length <= MAX_STEPS)
     for (const level of [0, 1, 2])
       if (!hasTime() || (await adopt(amplify(first.recipe, level)))) break;

@@ -41,6 +41,7 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the r
   expect(diagnosis?.recipes).toMatchObject([{ title: 'rmw, without faults', confirmed: false }]);
   expect(existsSync(join(dir, 'recipe-1/recipe.json'))).toBe(true);
   expect(existsSync(join(dir, '.trials'))).toBe(false);
+  expect(existsSync(join(dir, 'shrunk/recipe.json'))).toBe(false);
   expect(diagram).toContain('✘');
   expect(readFileSync(files['report'] ?? '', 'utf8')).toContain('● started');
   expect(notes).toEqual([]);

@@ -2,10 +2,12 @@
  * Runs the candidates of the shrinker on real clusters, where a failing plan does not fail every time.
  */
 import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { mapConcurrently } from '../../base/map-concurrently.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import { RECIPE_FILE } from '../diagnosis/recipe-files.ts';
 import { getSymptom, isInternal } from '../diagnosis/symptom.ts';
 import { keepSnapshot } from '../exact/exact-record.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -131,6 +133,8 @@ export class RealTrial implements Trial {
     if (this.#failed === undefined) throw new Error('no failed run to show');
     const { directory, history, results } = this.#failed.result;
     await copyRun(directory, into);
+    // The run may be the example of a recipe, but hermes replay must treat the copy as a single run.
+    await rm(join(into.dir, RECIPE_FILE), { force: true });
     await attempts.try('keeping the snapshot', () => keepSnapshot(into.dir));
     const reproduction = { failures: 1, tries: this.#failed.tries };
     const runs = plan.exact ? MEASURED_EXACT_RUNS : MEASURED_RUNS;
