@@ -88,6 +88,8 @@ export interface Plan {
     readonly warnings?: readonly string[];
     /** Set if the services have fixed addresses, so that only one copy can run at a time. */
     readonly hasFixedSubnet?: true;
+    /** The images that the files name. Plans of earlier versions have none. */
+    readonly images?: readonly string[];
   };
   /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
   readonly nodes: readonly NodeName[];

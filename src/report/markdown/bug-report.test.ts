@@ -47,6 +47,12 @@ test('has the settings, the counts and the log lines around the failure', () => 
   expect(report).not.toMatch(/line [17]00\n/);
 });
 
+test('lists the images of services as their versions', () => {
+  const roles = { groups: [['db']], aimed: ['db'], spared: [], jobs: [], copied: [] };
+  const { plan } = createRun([], 1, { services: { ...roles, images: ['redis:7.2'] } });
+  expect(formatCrash('', { plan })).toMatch(/images +redis:7\.2\n/);
+});
+
 test('a run without a recipe gets its repeat command', () => {
   expect(formatCrash('', { recipe: undefined })).toContain('```text\nhermes fuzz --seed 1\n```');
 });

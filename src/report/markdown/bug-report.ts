@@ -85,6 +85,7 @@ function listVersions(plan: Plan): Line[] {
   return withText([
     ['system', nameSystem(plan)],
     ['sha256', build?.sha256],
+    ['images', services?.images?.join(', ') || undefined],
     ['cluster', `${members} (${runtime} runtime)`],
     ['address', flags?.address],
     ['settings', listSettings(plan).join(' ') || 'the defaults'],

@@ -210,6 +210,7 @@ describe('layout', () => {
       reasons: { grafana: 'bystander' },
       data: ['cache-1', 'cache-2', 'db2', 'db10'],
       warnings: [],
+      images: [],
       jobs: ['init'],
       endpoints: ['db2', 'db10'].map((name) => ({ name, host: name, port: 1 })),
     });

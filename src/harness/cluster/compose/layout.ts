@@ -16,6 +16,8 @@ export interface Layout extends NodeGroups {
   readonly jobs: readonly string[];
   readonly warnings: readonly string[];
   readonly hasFixedSubnet?: true;
+  /** The distinct images of the nodes, which a bug report lists as their versions. */
+  readonly images: readonly string[];
   /** The services that clients connect to, each with the host name that the user gave. */
   readonly endpoints: readonly (HostPort & { readonly name: NodeName })[];
 }
@@ -61,6 +63,7 @@ export function planLayout(
     ...applyScope(inferred, scope, jobs),
     jobs,
     endpoints,
+    images: [...new Set(running.flatMap(([, { image }]) => image ?? []))],
     warnings: warnOfIpv6(project),
     ...(hasFixedSubnet(project) && { hasFixedSubnet: true }),
   };

@@ -41,7 +41,16 @@ export function planLayout(inventory: Inventory, scope: FaultScope, address = ''
   const warnings = describeContainers(
     inventory.members.filter(({ name }) => roles.aimed.includes(name)),
   );
-  return { ...roles, spared: [...roles.spared, ...services], endpoints, jobs: [], warnings };
+  const containers = inventory.members.flatMap(({ template }) => template.spec.containers);
+  const images = [...new Set(containers.flatMap(({ image }) => image ?? []))];
+  return {
+    ...roles,
+    spared: [...roles.spared, ...services],
+    endpoints,
+    images,
+    jobs: [],
+    warnings,
+  };
 }
 
 /** The main container is inferred, so the user must be able to check the choice. */
