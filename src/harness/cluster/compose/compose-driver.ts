@@ -47,6 +47,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   #copy: Project | undefined;
   #tunnel: Tunnel | undefined;
   #gateway: Server | undefined;
+  #opened: Promise<void> | undefined;
   #started: Promise<void> | undefined;
 
   async create(members: readonly MemberSpec[]): Promise<readonly Placement[]> {
@@ -118,7 +119,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   override destroy(): Promise<readonly string[]> {
     for (const container of this.containers.values()) container.abandon();
     this.#gateway?.close();
-    return super.destroy(this.#gateway === undefined);
+    return super.destroy(this.#opened === undefined);
   }
 
   protected sandbox(service: string): string {
@@ -138,6 +139,13 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       await this.#compose('build the images', ['build']);
     await this.#createContainers();
     await this.#startSandboxes(this.#copy);
+    // No client connects before the services have started, so the gateway opens in the meantime.
+    this.#opened = this.track(() => this.#openGateway());
+    this.#opened.catch(() => {});
+    if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
+  }
+
+  async #openGateway(): Promise<void> {
     const exec = [
       'exec',
       '--interactive',
@@ -148,7 +156,6 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     this.#tunnel = await this.openTunnel(this.own(this.engine.spawn(exec)));
     this.#gateway = createGateway(this.#tunnel);
     await once(this.#gateway.listen(FILES.gateway(this.config.dir)), 'listening');
-    if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
   }
 
   async #createContainers(): Promise<void> {
@@ -263,6 +270,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
 
   async #startProject(): Promise<void> {
     await this.#compose('start the services', ['up', '--detach', '--no-recreate', '--no-build']);
+    await this.#opened;
     const { options, dir } = this.config;
     if (options.setup === undefined) return;
     const argv = ['/bin/sh', '-c', options.setup];
