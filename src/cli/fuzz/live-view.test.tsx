@@ -92,6 +92,11 @@ test('shows the verdict while the cluster is being removed', () => {
   expect(frame).not.toContain('checking the history');
 });
 
+test('shows the share of the time limit if the operations are unlimited', () => {
+  const plan = { ...PLAN, ops: 1_000_000, timeLimitMs: (progress().timeNs / 1e6) * 2 };
+  expect(frameOf({ plan, getProgress: progress })).toMatch(/600 invoked {2}█{10}░{10} {2}50 %/);
+});
+
 test('no line is wider than 80 columns', () => {
   const frame = frameOf({ getProgress: progress, checking: true });
   for (const line of frame.split('\n').slice(2)) expect(line.length).toBeLessThanOrEqual(80);

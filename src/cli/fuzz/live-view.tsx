@@ -160,7 +160,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   const share =
     plan.upgrade === undefined && plan.untilHealed === undefined
-      ? tally.invoked / plan.ops
+      ? Math.max(tally.invoked / plan.ops, progress.timeNs / 1e6 / plan.timeLimitMs)
       : healedFaults / progress.faults.length;
   const percent = Math.min(100, Math.floor(100 * share));
   const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;

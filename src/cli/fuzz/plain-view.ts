@@ -12,6 +12,7 @@ import type { FuzzObserver } from '../../harness/runner/fuzz-run.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
+import { UNLIMITED_OPS } from '../../harness/plan/plan-limits.ts';
 import { describeUserCluster, headline } from './headline.ts';
 
 const PROGRESS_INTERVAL_MS = 3000;
@@ -178,7 +179,7 @@ export function formatInvoked(
   { ops, upgrade, untilHealed, suite }: Plan,
   { tally }: Progress,
 ): string {
-  const isCounted =
-    upgrade === undefined && untilHealed === undefined && suite?.mode !== 'commands';
+  const endsWithFaults = upgrade !== undefined || untilHealed !== undefined;
+  const isCounted = !endsWithFaults && ops !== UNLIMITED_OPS && suite?.mode !== 'commands';
   return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;
 }
