@@ -6,9 +6,10 @@ import type { Plan } from '../plan/plan.ts';
 import { cutRun } from './cut-run.ts';
 import { Diagnosis } from './diagnosis.ts';
 import type { DiagnosisResult } from './diagnosis-result.ts';
+import { listWeakenings } from './ingredients.ts';
 import { planTrial } from './plan-trial.ts';
 import { createCut, createRun, parseFaults } from './recipe.case.ts';
-import type { CutRun } from './recipe.ts';
+import type { CutRun, Step } from './recipe.ts';
 import type { TrialRunner } from './trials.ts';
 
 const dir = testDirectory();
@@ -20,6 +21,7 @@ async function diagnose(
   cuts: readonly CutRun[],
   system: System,
   stop = new AbortController().signal,
+  getRemainingMs = (): number => 1,
 ): Promise<DiagnosisResult> {
   const diagnosis = new Diagnosis({
     dir,
@@ -27,7 +29,7 @@ async function diagnose(
     tries: 3,
     width: 4,
     seeds: random(1),
-    getRemainingMs: () => 1,
+    getRemainingMs,
     drawFailure: async () => ({ why: '', diagram: '', files: {} }),
     onRecipe: () => {},
   });
@@ -134,6 +136,23 @@ test('reduces a long sequence whose faults are needed far apart', async () => {
   );
   const result = await diagnose([cut], (plan) => has(plan, 'kill') && has(plan, 'partition'));
   expect(result.recipes[0]?.title).toBe('kill:one, then partition:one');
+});
+
+test('shortens a long recipe even if that leaves no time to confirm it', async () => {
+  const pauses = Array<string>(6).fill('pause:one n2');
+  const cuts = [createCut('kill:one n1', ...pauses, 'partition:one n3')];
+  const system: System = (plan) => has(plan, 'kill') && has(plan, 'partition');
+  const result = await diagnose(cuts, system, undefined, () => 0);
+  expect(result.recipes[0]?.faults).toHaveLength(3);
+});
+
+test('both halves of a long recipe keep its background fault', () => {
+  const { recipe } = createCut('kill:one n1', 'kill:one n2', 'kill:one n3', 'pause:one n1');
+  const steps = recipe.steps.map((step, i): Step =>
+    i > 0 ? step : { ...step, isBackground: true },
+  );
+  const halves = listWeakenings({ ...recipe, steps }).slice(0, 2);
+  expect(halves.map((half) => half.recipe.steps[0]?.isBackground)).toEqual([true, true]);
 });
 
 test('raises the load and adds a later fault if the cut alone passes', async () => {

@@ -2,7 +2,7 @@
 import { joinList } from '../../base/format.ts';
 import { aimAtOneNode } from '../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
-import type { Recipe, Step } from './recipe.ts';
+import { listRepeated, type Recipe, type Step } from './recipe.ts';
 import { nameStep } from './recipe-text.ts';
 
 export interface Variant {
@@ -35,9 +35,11 @@ export function listControls(recipe: Recipe): Variant[] {
 /** Returns the weaker recipes in the order in which they are worth trying. */
 export function listWeakenings(recipe: Recipe): Variant[] {
   const { steps, knobs } = recipe;
-  const half = Math.floor(steps.length / 2);
+  // A background fault may be needed by either half, so both keep it.
+  const repeated = listRepeated(steps);
+  const half = Math.floor(repeated.length / 2);
   const isLong = steps.length > MAX_STEPS;
-  const halves = isLong ? [steps.slice(0, half), steps.slice(half)] : [];
+  const halves = isLong && half > 0 ? [repeated.slice(0, half), repeated.slice(half)] : [];
   const fewer = [...halves, ...steps.map((step) => [step])].flatMap((removed) => {
     const rest = steps.filter((step) => !removed.includes(step));
     // Added faults alone would be a recipe for another failure.

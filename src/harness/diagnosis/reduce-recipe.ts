@@ -53,16 +53,19 @@ export async function weaken(
   onChange: (sample: Sample) => void,
 ): Promise<Sample> {
   const reservedMs = (1 - WEAKENING_SHARE) * options.getRemainingMs();
-  const hasTime = (): boolean => !options.stop.aborted && options.getRemainingMs() > reservedMs;
   let best = first;
+  const isLong = (): boolean => best.recipe.steps.length > MAX_STEPS;
+  // A long recipe explains little, so shortening it is worth more than confirming it.
+  const hasTime = (): boolean =>
+    !options.stop.aborted && (isLong() || options.getRemainingMs() > reservedMs);
   const adopt = async (recipe: Recipe): Promise<boolean> => {
-    const needed = best.recipe.steps.length > MAX_STEPS ? 1 : FAILURES_TO_ACCEPT;
+    const needed = isLong() ? 1 : FAILURES_TO_ACCEPT;
     const sample = await test(recipe, needed, options);
     if (sample.failures >= needed) onChange((best = sample));
     return best === sample;
   };
   // A weaker recipe could not be distinguished from one that rarely fails, so such a recipe is amplified first.
-  if (first.recipe.steps.length <= MAX_STEPS)
+  if (!isLong())
     for (const level of [0, 1, 2])
       if (!hasTime() || (await adopt(amplify(first.recipe, level)))) break;
   const tried = new Set<string>();
@@ -103,7 +106,9 @@ export async function confirm(
     ...(i < CONTROL_TRIALS ? controls.map((control) => control.sample) : []),
   ]);
   await runBatch(batch.flat(), options, () => {
-    if (sample.tries >= best.tries) onChange({ sample, controls, isConfirmed: false });
+    // Fewer trials than these would say less than the counts of the search.
+    if (sample.tries >= Math.max(best.tries, options.tries))
+      onChange({ sample, controls, isConfirmed: false });
     return false;
   });
   if (options.stop.aborted || sample.tries === 0) return;
