@@ -13,15 +13,15 @@ export interface ProcessMemory {
 /** Calls `use` with a process's memory. Returns undefined if the process has no vDSO, exits or calls exec. */
 export function withMemory<T>(pid: number, use: (memory: ProcessMemory) => T): T | undefined {
   return unlessExited(() => {
+    const vdso = findVdso(pid);
+    if (vdso === undefined) return undefined;
     // The descriptor refers to one address space, so it can never write to a program that is executed later.
     const fd = openSync(`/proc/${pid}/mem`, 'r+');
     try {
-      const maps = readFileSync(`/proc/${pid}/maps`, 'latin1');
-      const [, start, end] = /^(\w+)-(\w+) \S+ \S+ \S+ 0 +\[vdso\]$/m.exec(maps) ?? [];
-      if (start === undefined || end === undefined) return undefined;
-      const address = parseInt(start, 16);
+      // After an exec, the map describes another address space than the descriptor, which a vfork parent keeps alive.
+      if (findVdso(pid)?.address !== vdso.address) return undefined;
       return use({
-        vdso: { address, size: parseInt(end, 16) - address },
+        vdso,
         read(position, length) {
           const bytes = Buffer.alloc(length);
           return bytes.subarray(0, requireProgress(readSync(fd, bytes, 0, length, position)));
@@ -33,6 +33,14 @@ export function withMemory<T>(pid: number, use: (memory: ProcessMemory) => T): T
       closeSync(fd);
     }
   });
+}
+
+function findVdso(pid: number): ProcessMemory['vdso'] | undefined {
+  const maps = readFileSync(`/proc/${pid}/maps`, 'latin1');
+  const [, start, end] = /^(\w+)-(\w+) \S+ \S+ \S+ 0 +\[vdso\]$/m.exec(maps) ?? [];
+  if (start === undefined || end === undefined) return undefined;
+  const address = parseInt(start, 16);
+  return { address, size: parseInt(end, 16) - address };
 }
 
 /** The kernel transfers no bytes once the address space is gone. */
