@@ -78,8 +78,8 @@ const VERIFY_MAX = 12;
 /** The maximum number of operations on a key whose result is recomputed for the self-check instead of being kept. */
 const RECOMPUTE_MAX = 1000;
 
-/** The maximum number of operations on a key that is prefetched as a whole. */
-const PREFETCHED_MAX = 1000;
+/** A key is prefetched as a whole if its operations span at most this many events. More would not stay in the cache. */
+const PREFETCHED_EVENTS_MAX = 16_000;
 
 /** The progress of a check. */
 export interface CheckProgress {
@@ -164,7 +164,7 @@ class LinearizabilityCheck {
 
   #checkPart(part: KeyCalls, i: number, unkeyed: readonly Unreadable[]): void {
     const { key, calls, names } = part;
-    if (calls.length <= PREFETCHED_MAX) this.#prefetcher.reach(calls.at(-1) as Call);
+    this.#prefetch(calls);
     this.#sum.operations += calls.length;
     const wrong = this.#sum.anomalies.length;
     const unreadable = this.#findUnreadable(calls, names);
@@ -179,6 +179,13 @@ class LinearizabilityCheck {
     const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
     const more = found?.valid === false && { found };
     this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
+  }
+
+  #prefetch(calls: readonly Call[]): void {
+    const last = calls.at(-1);
+    if (last === undefined) return;
+    const span = last.invoke.index - (calls[0] as Call).invoke.index;
+    if (span <= PREFETCHED_EVENTS_MAX) this.#prefetcher.reach(last);
   }
 
   verdict(): Verdict {
