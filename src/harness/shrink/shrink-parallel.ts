@@ -95,6 +95,8 @@ export function followEvidence({ plan, events, anomalies }: Failure<Plan>): Expl
  * could fail only through the final reads, which makes the example less reliable and no shorter.
  */
 function isOnlyEvidence({ plan, events, anomalies }: Failure): boolean {
+  // An assertion cites every call on its key, because the checker cannot tell which of them matter.
+  if (anomalies.some(({ type }) => type === 'assertion')) return false;
   const evidence = sortByTime(anomalies, events)[0]?.evidence ?? [];
   return plan.operations.length <= evidence.filter(({ type }) => type === 'invoke').length;
 }
