@@ -1,4 +1,4 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -90,7 +90,7 @@ const NEEDS_ISOLATION = [
   'src/base/{invocation,secrets,modules/import-file}',
   'src/checkers/online/memory',
   'src/history/scratch-file',
-  'src/checkers/analyze/{external*,check-in-worker,user-modules}',
+  'src/checkers/analyze/{check-in-worker,user-modules}',
   'src/harness/plan/test-setup',
   'src/kv/bugs/finding-arguments',
 ].map((name) => `${name}.test.ts`);
@@ -135,7 +135,10 @@ function selectTests(
     if (mode === 'rest') return isSlow(file) && !isNightly(file);
     return mode !== 'nightly' || isNightly(file) || reduced.includes(file);
   });
-  const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION));
+  // The directory of `external.case.ts` is removed after the first file that imports it.
+  const canShare = (file: string): boolean =>
+    !readFileSync(new URL(file, import.meta.url), 'utf8').includes('/external.case.ts');
+  const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION).filter(canShare));
   const unit = files.filter((file) => !isCluster(file));
   return {
     isolated: unit.filter((file) => !shared.has(file) && !NEEDS_VITE.includes(file)),
