@@ -3,14 +3,12 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { findCompose } from '../src/harness/cluster/compose/compose-command.ts';
-import { dockerSkipReason } from '../src/harness/cluster/lab.case.ts';
+import { composeSkipReason } from '../src/harness/cluster/compose/lab.case.ts';
 import { findTool } from '../src/harness/cluster/netns/tool.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const dir = testDirectory();
-const problem =
-  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+const problem = await composeSkipReason();
 
 describe.skipIf(problem !== undefined)(
   `--print-plan${problem ? ` (skipped: ${problem})` : ''}`,

@@ -5,15 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
-import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
-import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
+import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 import { installApplications, useLocalImages } from './applications.case.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/run.js', import.meta.url));
 const TIMEOUT_MS = 900_000;
-const problem =
-  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+const problem = await composeSkipReason();
 const state = usePrivateStateDirectory();
 const root = testDirectory();
 afterAll(() => state.remove());

@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
 import { IS_THOROUGH } from '../../src/base/cases.case.ts';
-import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
+import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
 import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
 import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
-import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
 import type { Results } from '../../src/harness/runner/results.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
@@ -23,8 +23,7 @@ const names =
   selection === 'all'
     ? readdirSync(source).filter((name) => existsSync(join(source, name, 'compose.yaml')))
     : (selection ?? (IS_THOROUGH ? 'etcd,consul,garage,rabbitmq' : 'etcd')).split(',');
-const problem =
-  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+const problem = await composeSkipReason();
 const state = usePrivateStateDirectory();
 const root = testDirectory();
 const TIMEOUT_MS = 600_000;

@@ -7,8 +7,8 @@ import {
   installApplications,
   useLocalImages,
 } from '../../examples/applications/applications.case.ts';
-import { findCompose } from '../../src/harness/cluster/compose/compose-command.ts';
-import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
+import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
 import { freePorts, LOOPBACK } from '../../src/harness/cluster/ports.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 import { type Block, executableBlocks } from './fenced-blocks.ts';
@@ -17,8 +17,7 @@ import { ROOT } from './paths.ts';
 const [port] = await freePorts(LOOPBACK, 1);
 const guide = readFileSync(join(ROOT, 'docs/guides/test-files.md'), 'utf8');
 const blocks = executableBlocks(guide.replaceAll(/\b3000\b/g, String(port)));
-const problem =
-  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+const problem = await composeSkipReason();
 const state = usePrivateStateDirectory();
 const root = testDirectory();
 let project: string;

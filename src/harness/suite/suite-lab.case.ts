@@ -3,17 +3,16 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
 import { type Ended, start } from '../../cli/start.case.ts';
-import { findCompose } from '../cluster/compose/compose-command.ts';
+import { composeSkipReason } from '../cluster/compose/lab.case.ts';
 import { resolveEngine } from '../cluster/docker/engine.ts';
 import { systemImage } from '../cluster/docker/image/system-image.ts';
-import { dockerSkipReason, usePrivateStateDirectory } from '../cluster/lab.case.ts';
+import { usePrivateStateDirectory } from '../cluster/lab.case.ts';
 import type { Results } from '../runner/results.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 
 export const TIMEOUT_MS = 600_000;
 
-export const skipReason: string | undefined =
-  (await dockerSkipReason()) ?? ((await findCompose()) ? undefined : 'needs Docker Compose');
+export const skipReason: string | undefined = await composeSkipReason();
 
 const PACKAGES = ['redis-server', 'redis-tools', 'coreutils'];
 
