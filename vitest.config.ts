@@ -93,6 +93,7 @@ const NEEDS_ISOLATION = [
   'src/checkers/analyze/{check-in-worker,user-modules}',
   'src/harness/plan/test-setup',
   'src/kv/bugs/finding-arguments',
+  'src/report/markdown/bug-report',
 ].map((name) => `${name}.test.ts`);
 
 /**
