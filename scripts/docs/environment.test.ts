@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readDoc, ROOT } from './paths.ts';
 
-/** hermes uses these as any program does, so they need no documentation. */
+/** The operating system and other tools define these variables, so they are not settings of hermes. */
 const STANDARD = new Set([
   'KUBERNETES_SERVICE_HOST',
   'NODE_ENV',

@@ -64,7 +64,7 @@ function findFirstViolation(
   return { evidence: first?.evidence ?? [], endNs };
 }
 
-/** Returns the plan without its faults. It lasts until the violation, and has the rate of operations that the run had. */
+/** Returns a plan without faults that ends at the violation and sends operations at the run's measured rate. */
 function toTemplate(plan: Plan, history: History, endNs: number): Plan {
   const { adaptive: _, untilHealed: __, ...rest } = plan;
   const { pacing } = plan.clients;
@@ -88,7 +88,7 @@ function toTemplate(plan: Plan, history: History, endNs: number): Plan {
   };
 }
 
-/** The faults of a test file or of a user's nemesis may avoid nodes on purpose, so they move only among their own. */
+/** A test file or a user's nemesis may avoid some nodes on purpose, so trials fault only the nodes that it faulted. */
 function listPeers({ services, nodes, faults, nemesis, workload }: Plan): NodeName[][] {
   const isUserDefined = workload.isTest === true || nemesis.some((word) => isPath(word));
   const allowed = isUserDefined ? faults.flatMap((fault) => fault.nodes) : services?.aimed;

@@ -46,7 +46,7 @@ interface Entry extends Finding {
   readonly example: FailedTrial;
 }
 
-/** A symptom may have hundreds of failures that do not reproduce, so its search gives up after the attempts for this many. */
+/** A symptom may have hundreds of failures that do not reproduce, so the search tries at most this many of them. */
 const MAX_FAILURES_TRIED = 4;
 
 export class Diagnosis {

@@ -10,6 +10,7 @@ import { LIBRARY } from './library.ts';
 import { SUITE_DIRECTORY, SUITE_FILES } from './suite-files.ts';
 
 const directory = testDirectory();
+// The library is x86-64 machine code for Linux. CI installs binutils and Python, and fails if these tests are skipped.
 const isNative = process.platform === 'linux' && process.arch === 'x64';
 
 function splitMix(seed: bigint, count: number): bigint[] {

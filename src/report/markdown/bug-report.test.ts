@@ -9,6 +9,7 @@ import { type BugReportInput, formatBugReport } from './bug-report.ts';
 function formatCrash(text: string, changes: Partial<BugReportInput> = {}): string {
   const { plan, history } = createRun([], 1, { system: 'db', args: ['--sync=always'] });
   const anomalies = [{ type: 'crash', why: text, operations: [] }];
+  // The report of a crash needs only these fields, whereas a complete `Results` would need a real run.
   const results = {
     valid: false,
     anomalies,

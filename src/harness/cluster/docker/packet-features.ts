@@ -63,8 +63,8 @@ export async function probePacketFeatures(
 }
 
 /**
- * Returns the cached result, unless it lacks a fault and may be outdated. A given `ttlMs` alone decides when it is.
- * Throws a `UserError` if no engine responds.
+ * Returns the cached result, unless it has expired. Only a result with an unsupported fault expires: after `ttlMs` if
+ * that is given, and otherwise when the kernel modules may have changed. Throws a `UserError` if no engine responds.
  */
 export async function cachedPacketFeatures(
   engine: Engine,
