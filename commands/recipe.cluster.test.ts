@@ -49,6 +49,20 @@ test('replay stops at the first failure, and passes once the source is fixed', a
   expect(fixed.code).toBe(0);
 });
 
+test('replay continues after another failure, which still makes the verdict invalid', async () => {
+  const stored = JSON.parse(readFileSync(join(recipe, 'recipe.json'), 'utf8'));
+  stored.recipe = { ...stored.recipe, symptom: 'crash', stopsEarly: false };
+  stored.report.shows = ['crash'];
+  const other = join(store, 'other');
+  mkdirSync(other);
+  writeFileSync(join(other, 'recipe.json'), JSON.stringify(stored));
+  const { code, stdout } = await hermes(`replay ${other} --tries 3`);
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /did not show crash, but [1-3] of 3 runs had another failure by chance Without a fix/,
+  );
+  expect(code).toBe(1);
+});
+
 test('replay says what is wrong with its arguments', async () => {
   const damaged = join(store, 'damaged');
   mkdirSync(damaged);

@@ -1,7 +1,7 @@
 /** Presents the result of replaying a recipe. */
 import { plural } from '../base/format.ts';
 import type { RecipeReport } from '../harness/diagnosis/diagnosis-result.ts';
-import type { Repetition } from '../harness/diagnosis/repeat-recipe.ts';
+import { listInvalid, type Repetition } from '../harness/diagnosis/repeat-recipe.ts';
 import { estimateMissProbability } from '../harness/diagnosis/statistics.ts';
 import { formatCounts } from './hunt/recipe-lines.ts';
 import { formatLines } from './hunt/safe-lines.ts';
@@ -19,11 +19,18 @@ export function formatRepetition(
   options: SummaryOptions,
 ): string {
   const { valid, passes, hasSymptom, runs } = repetition;
-  const last = runs.at(-1);
-  if (valid === false && last !== undefined) {
-    const difference = hasSymptom ? '' : `, but did not show ${report.shows.join(' or ')}`;
-    const line = `${report.title} failed in run ${runs.length}${difference}`;
-    return [formatRun(last, options), ...formatLines([['recipe', line]])].join('\n');
+  const invalid = listInvalid(runs);
+  const last = invalid.at(-1);
+  const chance = hasSymptom || passes === 0 ? undefined : describeChance(report, passes);
+  if (last !== undefined) {
+    const line = hasSymptom
+      ? `${report.title} failed in run ${runs.length}`
+      : `${report.title} did not show ${report.shows.join(' or ')}, but ${invalid.length} of ${plural(runs.length, 'run')} had another failure`;
+    const lines = withText([
+      ['recipe', line],
+      ['by chance', chance],
+    ]);
+    return [formatRun(last, options), ...formatLines(lines)].join('\n');
   }
   const inconclusive =
     runs.length > passes ? `, and ${runs.length - passes} more were inconclusive` : '';
@@ -32,7 +39,7 @@ export function formatRepetition(
       'recipe',
       `${report.title} had failed in ${formatCounts(report)}${report.confirmed ? '' : ' (not confirmed)'}`,
     ],
-    ['by chance', passes === 0 ? undefined : describeChance(report, passes)],
+    ['by chance', chance],
   ]);
   return [
     `${verdictSign(valid).word}   ${plural(passes, 'run')} passed${inconclusive}`,
@@ -55,9 +62,9 @@ function describeChance(report: RecipeReport, passes: number): string {
 
 /** Formats the table of `--against`, with a column for each build. */
 export function compareRepetitions(repetitions: readonly Repetition[]): string {
-  const columns = repetitions.map(({ valid, passes, runs }) => {
+  const columns = repetitions.map(({ valid, passes, hasSymptom, runs }) => {
     const { build } = runs[0]?.plan ?? {};
-    const failures = Number(valid === false);
+    const failures = Number(hasSymptom);
     const counts = formatCounts({ failures, tries: passes + failures });
     return [
       build?.path,
@@ -67,7 +74,7 @@ export function compareRepetitions(repetitions: readonly Repetition[]): string {
       counts,
     ];
   });
-  const labels = ['', 'version', 'sha256', 'verdict', 'failed in'];
+  const labels = ['', 'version', 'sha256', 'verdict', 'reproduced in'];
   return aligned(
     labels.map((label, row) => [label, ...columns.map((cells) => cells[row] ?? '-')]),
   ).join('\n');
@@ -82,7 +89,7 @@ export function toRepetitionDocument(
     recipe: report,
     reproduced: hasSymptom,
     passes,
-    missProbability: valid === false ? null : estimateMissProbability(report, passes),
+    missProbability: hasSymptom ? null : estimateMissProbability(report, passes),
     results: runs.map(({ results }) => results),
   };
 }

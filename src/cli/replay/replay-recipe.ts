@@ -55,7 +55,7 @@ export async function replayRecipe(
       abort: signals.abort,
       onRun: (run, trial) =>
         note(
-          trial.outcome === 'inconclusive'
+          trial.outcome === 'inconclusive' && run.verdict.valid !== false
             ? `  seed ${run.plan.seed}   ? inconclusive   ${trial.why}`
             : `  ${formatRunLine(run)}`,
         ),

@@ -114,7 +114,7 @@ test('weakens the fault, the workload and the knobs, but keeps the other argumen
   });
 });
 
-test('confirms a recipe before its later controls run, which claim nothing if they are cut short', async () => {
+test('confirms a recipe before its later controls run, and omits one that is cut short', async () => {
   const cuts = [createCut('kill:one n1', 'partition:one n2')];
   const system: System = (plan) => has(plan, 'kill') && has(plan, 'partition');
   const { trials } = await diagnose(cuts, system);
@@ -126,6 +126,7 @@ test('confirms a recipe before its later controls run, which claim nothing if th
   );
   expect(result.recipes[0]?.confirmed).toBe(true);
   expect(listClaims(result)).toEqual([['kill:one, then partition:one', ['partition:one']]]);
+  expect(result.recipes[0]?.controls).toHaveLength(1);
 });
 
 test('reduces a long sequence whose faults are needed far apart', async () => {

@@ -117,6 +117,7 @@ export async function confirm(
   for (const [i, control] of all.entries()) {
     if (i === 0 || !isConfirmed) continue;
     await runBatch(Array<Sample>(CONTROL_TRIALS).fill(control.sample), options, () => false);
+    if (options.stop.aborted) return;
     onChange({ sample, controls: all.slice(0, i + 1), isConfirmed });
   }
 }

@@ -1,4 +1,4 @@
-/** Repeats a stored recipe with new seeds until it fails. */
+/** Repeats a stored recipe with new seeds until it shows its symptom. */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import type { FuzzResult } from '../runner/fuzz-run.ts';
@@ -15,13 +15,17 @@ export interface RepeatOptions extends RecipeRunOptions {
 export interface Repetition {
   /** It is false after any invalid run, and true only if `tries` runs were conclusive and passed. */
   readonly valid: Verdict['valid'];
+  /** The number of conclusive runs without the recipe's symptom. They may have had other anomalies. */
   readonly passes: number;
   /** Whether the last run showed the recipe's own symptom. */
   readonly hasSymptom: boolean;
   readonly runs: readonly FuzzResult[];
 }
 
-/** An inconclusive run is replaced, up to as many times as there are tries. */
+/**
+ * An inconclusive run is replaced, up to as many times as there are tries. Another failure does not end the repetition,
+ * because it does not say whether the recipe's own failure has been fixed.
+ */
 export async function repeatRecipe(
   setup: TestSetup,
   recipe: Recipe,
@@ -45,9 +49,13 @@ export async function repeatRecipe(
     const trial = classifyTrial(recipe, run);
     runs.push(run);
     onRun(run, trial);
-    if (run.verdict.valid === false)
-      return { valid: false, passes, hasSymptom: trial.outcome === 'failed', runs };
+    if (trial.outcome === 'failed') return { valid: false, passes, hasSymptom: true, runs };
     if (trial.outcome === 'passed') passes++;
   }
-  return { valid: passes === tries || 'unknown', passes, hasSymptom: false, runs };
+  const valid = listInvalid(runs).length === 0 && (passes === tries || 'unknown');
+  return { valid, passes, hasSymptom: false, runs };
+}
+
+export function listInvalid(runs: readonly FuzzResult[]): FuzzResult[] {
+  return runs.filter(({ verdict }) => verdict.valid === false);
 }
