@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { type Ended, start } from '../src/cli/start.case.ts';
+import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const store = testDirectory();
@@ -61,6 +62,19 @@ test('replay continues after another failure, which still makes the verdict inva
     /did not show crash, but [1-3] of 3 runs had another failure by chance Without a fix/,
   );
   expect(code).toBe(1);
+});
+
+test('a hunt does not diagnose the failures that --known lists', async () => {
+  const known = join(store, 'known.txt');
+  writeFileSync(known, 'nonlinearizable\nnonlinearizable-updates\n');
+  const flags = `--runtime process --nodes 1 --workload rmw --nemesis none --known ${known}`;
+  const { code, stdout } = await hermes(
+    `hunt --target examples/counter/target.ts ${flags} --for 20s --json`,
+  );
+  const { groups, diagnosis } = JSON.parse(stdout) as HuntResult;
+  expect(new Set(groups.map(({ status }) => status))).toEqual(new Set(['known']));
+  expect(diagnosis).toBeUndefined();
+  expect(code).not.toBe(1);
 });
 
 test('replay says what is wrong with its arguments', async () => {

@@ -23,9 +23,10 @@ export interface PlanSize {
   readonly nodes: number;
 }
 
-/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
+/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. A suite's commands have no keys. */
 export function describeSize(size: PlanSize): string {
   return Object.entries(size)
+    .filter(([names, n]) => names !== 'keys' || n > 0)
     .map(([names, n]: [string, number]) => plural(n, names.slice(0, -1)))
     .join(', ');
 }
