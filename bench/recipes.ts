@@ -5,7 +5,7 @@
  *   --dir DIR          keeps the failed runs and the results                     (default: hermes-recipes in the temporary directory)
  *   --only lock,…      measures these cases, even if DIR has their results       (default: those that it lacks)
  *   --checkout DIR     also measures the shrinker of this built checkout, on the runs for which DIR lacks its result
- *   --jobs N           the number of clusters that run at the same time          (default: 2 per core)
+ *   --jobs N           the number of clusters that run at the same time          (default: as each command chooses)
  *   --repeats 10       how often each recipe's repeat command runs               (default 10)
  *
  * It prints a table of all results in DIR, and exits with 1 if one misses its aim.
@@ -57,12 +57,12 @@ const { values: flags } = parseArgs({
     dir: { type: 'string', default: join(tmpdir(), 'hermes-recipes') },
     only: { type: 'string' },
     checkout: { type: 'string' },
-    jobs: { type: 'string', default: String(2 * availableParallelism()) },
+    jobs: { type: 'string' },
     repeats: { type: 'string', default: '10' },
   },
 });
 const DIR = resolve(flags.dir);
-const JOBS = ['--jobs', flags.jobs];
+const JOBS = flags.jobs === undefined ? [] : ['--jobs', flags.jobs];
 const LOCK = join(DIR, 'examples/applications/lock');
 const ETCD = ['--target', 'etcd'];
 const CASES: Readonly<Record<string, Case>> = {
@@ -176,7 +176,8 @@ async function reproduces({ dir }: RecipeReport, env = {}): Promise<boolean> {
 async function repeat(recipe: RecipeReport, env: object): Promise<Measurement['repeated']> {
   const repeats = Array<RecipeReport>(Number(flags.repeats)).fill(recipe);
   let failures = 0;
-  const results = mapConcurrently(repeats, Number(flags.jobs), (each) => reproduces(each, env));
+  const jobs = Number(flags.jobs ?? 2 * availableParallelism());
+  const results = mapConcurrently(repeats, jobs, (each) => reproduces(each, env));
   for await (const hasFailed of results) failures += Number(hasFailed);
   return [failures, repeats.length];
 }

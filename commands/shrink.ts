@@ -22,7 +22,7 @@ export default class ShrinkCommand extends HermesCommand {
     jobs: Flags.integer({
       min: 1,
       description:
-        'real clusters: number of candidates that run in parallel (default: two per core, up to 8)',
+        'real clusters: number of candidates that run in parallel (default: two per core, up to 8, and twice as many for recipes while processors are idle)',
     }),
     for: Flags.string({
       aliases: ['time-limit'],

@@ -11,21 +11,27 @@ import { describeCut, nameStep, summarizeRecipe } from '../diagnosis/recipe-text
 import { runTrial } from '../diagnosis/run-trial.ts';
 import { getSymptom } from '../diagnosis/symptom.ts';
 import type { TrialRunner } from '../diagnosis/trials.ts';
+import { JobLimit } from '../hunt/job-limit.ts';
 import { listKnobs, selectKnobs } from '../hunt/knobs.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { freshSeed } from '../runner/fuzz-batch.ts';
 import type { FuzzResult } from '../runner/fuzz-run.ts';
 import { readRun } from '../runner/read-run.ts';
-import { Semaphore } from './semaphore.ts';
+import { JobQueue } from './job-queue.ts';
 import type { Search } from './shrink-search.ts';
 
 /** A failed trial of a recipe, with an anomaly that the original run also had. */
 type Example = Omit<FuzzResult, 'verdict'> & { readonly anomaly: Anomaly };
 
+interface Options extends Pick<DiagnosisOptions, 'width' | 'stop' | 'getRemainingMs'> {
+  /** The number of clusters that run at first. It rises up to `width` while processors are idle. */
+  readonly initialJobs: number;
+}
+
 export async function diagnoseRun(
   search: Search,
   setup: TestSetup,
-  options: Pick<DiagnosisOptions, 'width' | 'stop' | 'getRemainingMs'>,
+  { initialJobs, ...options }: Options,
 ): Promise<{ readonly diagnosis?: DiagnosisResult; readonly example?: Example | undefined }> {
   const { request, run, attempts } = search;
   const { plan, dir } = run;
@@ -44,7 +50,7 @@ export async function diagnoseRun(
     drawFailure: request.tools.drawFailure,
     onRecipe: (report) => print(summarizeRecipe(report)),
   });
-  const jobs = new Semaphore(options.width);
+  const jobs = new JobQueue(new JobLimit(initialJobs, options.width));
   const runner: TrialRunner = (recipe, seed, stop) =>
     jobs.run(async () =>
       stop.aborted

@@ -20,6 +20,8 @@ const SEARCH_SHARE = 0.85;
 /** Fixed operations rarely meet a fault at the same moment again, so their reduction gets only this share of the limit. */
 const FAULTY_SHARE = 0.2;
 const MAX_DEFAULT_JOBS = 8;
+/** Without `--jobs`, the search for recipes may multiply its clusters by this factor, because its trials are independent. */
+const JOBS_GROWTH = 2;
 
 export async function searchReal(search: Search, anomalyType: string): Promise<Found> {
   const { request, recorded, output } = search;
@@ -30,9 +32,11 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
   const stopAfter = (ms: number): AbortSignal => AbortSignal.any([interrupt, abort, deadline(ms)]);
   const setup = request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes));
   const jobs = chooseJobs(search);
+  const mayGrow = request.jobs === undefined && canRunInParallel(recorded.plan);
+  const width = mayGrow ? JOBS_GROWTH * jobs : jobs;
   const stop = stopAfter(getRemainingMs());
   const { diagnosis, example } = canDiagnose(recorded.plan)
-    ? await diagnoseRun(search, setup, { width: jobs, stop, getRemainingMs })
+    ? await diagnoseRun(search, setup, { initialJobs: jobs, width, stop, getRemainingMs })
     : {};
   const anomaly =
     example?.anomaly ?? (recorded.anomalies.find(({ type }) => type === anomalyType) as Anomaly);
