@@ -1,10 +1,21 @@
 /** Proposes the recipes that may reproduce a failure, and makes them more likely to fail. */
+import { MAX_STEPS } from './ingredients.ts';
+import { matchesRecipe } from './match-recipe.ts';
 import { withSteps } from './plan-trial.ts';
-import { type CutRun, listRepeated, type Recipe, type Step, withDuration } from './recipe.ts';
+import {
+  type CutRun,
+  findCommonNode,
+  listRepeated,
+  type Recipe,
+  type Step,
+  withDuration,
+} from './recipe.ts';
 import { nameStep } from './recipe-text.ts';
 
 /** The number of single faults, and of pairs, that one attempt tries. */
 const MAX_SUSPECTS = 3;
+/** The number of longer candidates that may replace one that rarely fails. */
+const MAX_LONGER = 2;
 const LOAD_FACTOR = 3;
 /** The clients of several trials share one machine, so the load is not raised beyond this rate. */
 const MAX_OPS_PER_SECOND = 300;
@@ -21,19 +32,30 @@ export function listCandidates({ recipe, suspects, later }: CutRun, attempt: num
   const pairs = selectDistinct(
     positions
       .flatMap((i) => [steps.slice(Math.max(0, i - 1), i + 1), steps.slice(i, i + 2)])
-      .filter(({ length }) => length === 2),
+      .filter(({ length }) => length === 2)
+      // Two faults of one node are the most likely to interact, through the state that the first leaves there.
+      .toSorted((a, b) => Number(hasCommonNode(b)) - Number(hasCommonNode(a))),
   );
   const [nearest = []] = singles;
   const added = attempt < 2 ? [] : selectDistinct(later.map((step) => append(nearest, step)));
-  const short = [...singles.flatMap((single, i) => [single, ...pairs.slice(i, i + 1)]), ...added];
+  const alternating = singles.flatMap((single, i) => [single, ...pairs.slice(i, i + 1)]);
+  const short = [...alternating, ...pairs.slice(singles.length), ...added];
   const lists = [...short, ...(steps.length > 2 || short.length === 0 ? [steps] : [])]
     .map((list) => [...background, ...list])
     .toSpliced(2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
   return lists.map((list) => amplify(withSteps(recipe, list), attempt));
 }
 
+/** Returns the recipes that may fail more often than this one: with more load, with another fault, or for longer. */
+export function listStronger(recipe: Recipe, candidates: readonly Recipe[]): Recipe[] {
+  const longer = candidates
+    .filter(({ steps }) => steps.length > recipe.steps.length && steps.length <= MAX_STEPS)
+    .filter((candidate) => matchesRecipe(recipe, candidate));
+  return [amplify(recipe, 1), ...longer.slice(0, MAX_LONGER), amplify(recipe, 2)];
+}
+
 /** Level 1 raises the load, and level 2 also doubles the duration. */
-export function amplify(recipe: Recipe, level: number): Recipe {
+function amplify(recipe: Recipe, level: number): Recipe {
   if (level === 0) return recipe;
   const { plan } = recipe;
   const { pacing } = plan.clients;
@@ -54,6 +76,10 @@ export function amplify(recipe: Recipe, level: number): Recipe {
 function append(steps: readonly Step[], step: Step): Step[] {
   const endNs = Math.max(0, ...steps.map(({ atNs, forNs, healNs }) => atNs + forNs + healNs));
   return [...steps, { ...step, atNs: endNs, isAdded: true }];
+}
+
+function hasCommonNode(steps: readonly Step[]): boolean {
+  return findCommonNode(steps) !== undefined;
 }
 
 function selectDistinct(lists: readonly Step[][]): Step[][] {

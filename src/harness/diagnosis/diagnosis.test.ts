@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { Plan } from '../plan/plan.ts';
+import { listCandidates } from './candidates.ts';
 import { cutRun } from './cut-run.ts';
 import { Diagnosis } from './diagnosis.ts';
 import type { DiagnosisResult } from './diagnosis-result.ts';
@@ -10,6 +11,7 @@ import { listWeakenings } from './ingredients.ts';
 import { planTrial } from './plan-trial.ts';
 import { createCut, createRun, parseFaults } from './recipe.case.ts';
 import type { CutRun, Step } from './recipe.ts';
+import { describeRecipe } from './recipe-text.ts';
 import type { TrialRunner } from './trials.ts';
 
 const dir = testDirectory();
@@ -79,6 +81,26 @@ test('finds the pair of faults that a flaky defect needs, and confirms both', as
     ['kill:one, then power:one on the same node', ['power:one', 'kill:one']],
   ]);
   expect(result.recipes[0]).toMatchObject({ confirmed: true, tries: 9, matches: 1 });
+});
+
+test('tries more pairs than there are kinds of faults, and those on one node first', () => {
+  const cut = createCut('kill:one n1', 'power:one n1', 'kill:one n2', 'kill:one n3');
+  const titles = listCandidates(cut, 0).map((recipe) => describeRecipe(recipe).title);
+  expect(titles.filter((title) => title.split('then').length === 2)).toEqual([
+    'kill:one, then power:one on the same node',
+    'kill:one, then kill:one',
+    'power:one, then kill:one',
+  ]);
+});
+
+test('prefers a reliable pair to a single fault that failed first, but rarely fails', async () => {
+  let singles = 0;
+  const result = await diagnose(
+    [createCut('pause:one n1', 'partition:one n2')],
+    // Alone, the partition fails in the race, and again after two tests have rejected it.
+    (plan) => has(plan, 'partition') && (has(plan, 'pause') || ++singles === 1 || singles > 9),
+  );
+  expect(result.recipes.map(({ title }) => title)).toEqual(['pause:one, then partition:one']);
 });
 
 test('gives two defects two recipes, and lists the failure that neither explains', async () => {

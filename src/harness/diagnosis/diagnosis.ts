@@ -10,9 +10,10 @@ import { quantile } from '../../base/quantile.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { BestEffort } from '../runner/best-effort.ts';
 import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import { listCandidates } from './candidates.ts';
 import type { DiagnosisResult, RecipeReport, Unexplained } from './diagnosis-result.ts';
 import { matchesRecipe } from './match-recipe.ts';
-import type { CutRun } from './recipe.ts';
+import type { CutRun, Recipe } from './recipe.ts';
 import { writeExample, writeRecipe } from './recipe-files.ts';
 import { describeRecipe, nameStep } from './recipe-text.ts';
 import {
@@ -126,20 +127,25 @@ export class Diagnosis {
     this.#searching.add(symptom);
     for (let failure; !this.#options.stop.aborted && (failure = this.#chooseFailure(symptom));) {
       const options = { ...this.#options, run: failure.run };
-      const first = await reproduce(failure, failure.attempts, options);
-      if (first !== undefined) await this.#refine(first, options);
+      const candidates = listCandidates(failure, failure.attempts);
+      const first = await reproduce(candidates, options);
+      if (first !== undefined) await this.#refine(first, candidates, options);
       if (!options.stop.aborted) failure.attempts += first === undefined ? 1 : options.tries;
     }
     this.#searching.delete(symptom);
   }
 
   /** The confirmation runs in the background, so that the next failure need not wait for it. */
-  async #refine(first: Sample, options: ReductionOptions): Promise<void> {
+  async #refine(
+    first: Sample,
+    candidates: readonly Recipe[],
+    options: ReductionOptions,
+  ): Promise<void> {
     const dir = join(this.#options.dir, `recipe-${this.#entries.size + 1}`);
     const adopt = (sample: Sample): void =>
       this.#update(dir, { sample, controls: [], isConfirmed: false });
     adopt(first);
-    const best = await weaken(first, options, adopt);
+    const best = await weaken(first, candidates, options, adopt);
     this.#start(() => confirm(best, options, (finding) => this.#update(dir, finding)));
   }
 

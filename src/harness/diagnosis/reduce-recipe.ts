@@ -1,7 +1,8 @@
 /** Finds a recipe for one failure, weakens it, and confirms it with new trials and controls. */
-import { amplify, listCandidates } from './candidates.ts';
+import { listStronger } from './candidates.ts';
 import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
-import { type CutRun, type Recipe, withDuration } from './recipe.ts';
+import { type Recipe, withDuration } from './recipe.ts';
+import { nameStep } from './recipe-text.ts';
 import { runBatch, Sample, type TrialOptions } from './trials.ts';
 
 export interface ReductionOptions extends TrialOptions {
@@ -31,11 +32,10 @@ const WEAKENING_SHARE = 0.5;
 
 /** Races the candidates of one attempt, and returns the shortest one that failed. */
 export async function reproduce(
-  cut: CutRun,
-  attempt: number,
+  candidates: readonly Recipe[],
   options: ReductionOptions,
 ): Promise<Sample | undefined> {
-  const samples = listCandidates(cut, attempt).map((recipe) => new Sample(recipe));
+  const samples = candidates.map((recipe) => new Sample(recipe));
   const rounds = Math.ceil(options.tries / samples.length);
   const listFailed = (): Sample[] => samples.filter(({ failures }) => failures > 0);
   await runBatch(
@@ -49,6 +49,7 @@ export async function reproduce(
 /** Returns the weakest recipe that still fails reliably. `onChange` receives each recipe that replaces the previous one. */
 export async function weaken(
   first: Sample,
+  candidates: readonly Recipe[],
   options: ReductionOptions,
   onChange: (sample: Sample) => void,
 ): Promise<Sample> {
@@ -64,18 +65,27 @@ export async function weaken(
     if (sample.failures >= needed) onChange((best = sample));
     return best === sample;
   };
-  // A weaker recipe could not be distinguished from one that rarely fails, so such a recipe is amplified first.
+  // A weaker recipe could not be distinguished from one that rarely fails, so such a recipe is replaced first.
   if (!isLong())
-    for (const level of [0, 1, 2])
-      if (!hasTime() || (await adopt(amplify(first.recipe, level)))) break;
+    for (const recipe of [first.recipe, ...listStronger(first.recipe, candidates)])
+      if (!hasTime() || (await adopt(recipe))) break;
+  // Faults that failed too rarely could otherwise be accepted by chance when the longer recipe is weakened.
+  const unreliable =
+    best.recipe.steps.length > first.recipe.steps.length ? nameFaults(first.recipe) : undefined;
   const tried = new Set<string>();
   while (hasTime()) {
-    const next = listWeakenings(best.recipe).find(({ name }) => !tried.has(name));
+    const next = listWeakenings(best.recipe).find(
+      ({ name, recipe }) => !tried.has(name) && nameFaults(recipe) !== unreliable,
+    );
     if (next === undefined) break;
     tried.add(next.name);
     await adopt(next.recipe);
   }
   return best;
+}
+
+function nameFaults({ steps }: Recipe): string {
+  return steps.map(nameStep).join();
 }
 
 async function test(recipe: Recipe, needed: number, options: ReductionOptions): Promise<Sample> {
