@@ -339,6 +339,28 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     });
   });
 
+  test('a stale read is reduced to a recipe, which repeats it', async () => {
+    const { files } = await fuzz(
+      dir,
+      `${ADDRESS} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --keys 2 --rate 50 --seed 2`,
+      ETCD,
+    );
+    const startWithManifests = (command: string): ReturnType<typeof start> => {
+      const started = start([...command.split(' '), '--store', dir]);
+      started.child.stdin.end(ETCD);
+      return started;
+    };
+    const { child, ended } = startWithManifests(`shrink ${files['dir']} --no-operations --jobs 2`);
+    child.stderr.on('data', (text: string) => {
+      if (!child.killed && text.includes('recipe 1')) child.kill('SIGINT');
+    });
+    expect((await ended).stdout).toContain('1 recipe matches 1 of 1 failure');
+    const { code, stdout } = await startWithManifests(`replay ${files['dir']}/recipe-1 --json`)
+      .ended;
+    expect([code, JSON.parse(stdout).reproduced]).toEqual([1, true]);
+    expect(await listOwnNamespaces()).toEqual([]);
+  });
+
   test('faults expire without a heartbeat, and the namespace is reported', async () => {
     const namespace = freshName();
     const env = { HERMES_STATE: join(dir, 'stopped') };
