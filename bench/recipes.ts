@@ -27,10 +27,13 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
+import { plural } from '../src/base/format.ts';
 import { mapConcurrently } from '../src/base/map-concurrently.ts';
+import { getSignature } from '../src/checkers/signature.ts';
 import type { RecipeReport } from '../src/harness/diagnosis/diagnosis-result.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
 import { readDocument } from '../src/harness/runner/read-run.ts';
+import type { Results } from '../src/harness/runner/results.ts';
 import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
 
 interface Case {
@@ -189,7 +192,12 @@ async function measureCheckout(name: string, root: string): Promise<string> {
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   const { after, reproduction } = JSON.parse(stdout || '{}') as Partial<ShrinkResult>;
   if (after === undefined || reproduction === undefined) return `nothing in ${seconds} s`;
-  return `${seconds} s, ${after.faults} faults, fails ${reproduction.failures} of ${reproduction.tries}`;
+  // A run may have several bugs, and a shrinker may end with another one than it began with.
+  const { anomalies = [] } = (await readDocument<Results>(join(dir, 'shrunk/results.json'))) ?? {};
+  const { signature } = CASES[name] as Case;
+  if (!anomalies.some((anomaly) => signature.test(getSignature(anomaly))))
+    return `another failure in ${seconds} s`;
+  return `${seconds} s, ${plural(after.faults, 'fault')}, fails ${reproduction.failures} of ${reproduction.tries}`;
 }
 
 /** The diagnosis is interrupted once the case's recipe is confirmed, because the rest does not affect the result. */
