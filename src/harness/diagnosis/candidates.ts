@@ -10,7 +10,7 @@ import {
   type Step,
   withDuration,
 } from './recipe.ts';
-import { nameStep } from './recipe-text.ts';
+import { nameSequence } from './recipe-text.ts';
 
 /** The number of single faults, and of pairs, that one attempt tries. */
 const MAX_SUSPECTS = 3;
@@ -83,6 +83,6 @@ function hasCommonNode(steps: readonly Step[]): boolean {
 }
 
 function selectDistinct(lists: readonly Step[][]): Step[][] {
-  const names = lists.map((list) => list.map(nameStep).join());
+  const names = lists.map(nameSequence);
   return lists.filter((_, i) => names.indexOf(names[i] as string) === i).slice(0, MAX_SUSPECTS);
 }

@@ -11,6 +11,11 @@ export function nameStep({ kind, shape, role }: Step): string {
   return role === undefined ? name : `${name} of ${role}`;
 }
 
+/** Returns a name that two sequences share if they have the same kinds of faults in the same order. */
+export function nameSequence(steps: readonly Step[]): string {
+  return steps.map(nameStep).join();
+}
+
 export function describeRecipe(
   recipe: Recipe,
 ): Pick<RecipeReport, 'title' | 'faults' | 'workload' | 'settings'> {

@@ -2,7 +2,7 @@
 import { listStronger } from './candidates.ts';
 import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
 import { type Recipe, withDuration } from './recipe.ts';
-import { nameStep } from './recipe-text.ts';
+import { nameSequence } from './recipe-text.ts';
 import { runBatch, Sample, type TrialOptions } from './trials.ts';
 
 export interface ReductionOptions extends TrialOptions {
@@ -69,23 +69,21 @@ export async function weaken(
   if (!isLong())
     for (const recipe of [first.recipe, ...listStronger(first.recipe, candidates)])
       if (!hasTime() || (await adopt(recipe))) break;
-  // Faults that failed too rarely could otherwise be accepted by chance when the longer recipe is weakened.
+  // If a longer recipe replaced the first one, weakening must not return to its faults, which could fail twice by chance.
   const unreliable =
-    best.recipe.steps.length > first.recipe.steps.length ? nameFaults(first.recipe) : undefined;
+    best.recipe.steps.length > first.recipe.steps.length
+      ? nameSequence(first.recipe.steps)
+      : undefined;
   const tried = new Set<string>();
   while (hasTime()) {
     const next = listWeakenings(best.recipe).find(
-      ({ name, recipe }) => !tried.has(name) && nameFaults(recipe) !== unreliable,
+      ({ name, recipe }) => !tried.has(name) && nameSequence(recipe.steps) !== unreliable,
     );
     if (next === undefined) break;
     tried.add(next.name);
     await adopt(next.recipe);
   }
   return best;
-}
-
-function nameFaults({ steps }: Recipe): string {
-  return steps.map(nameStep).join();
 }
 
 async function test(recipe: Recipe, needed: number, options: ReductionOptions): Promise<Sample> {

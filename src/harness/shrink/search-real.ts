@@ -20,7 +20,7 @@ const SEARCH_SHARE = 0.85;
 /** Fixed operations rarely meet a fault at the same moment again, so their reduction gets only this share of the limit. */
 const FAULTY_SHARE = 0.2;
 const MAX_DEFAULT_JOBS = 8;
-/** Without `--jobs`, the search for recipes may multiply its clusters by this factor, because its trials are independent. */
+/** Without `--jobs`, the search for recipes runs up to this many times as many clusters while processors are idle. */
 const JOBS_GROWTH = 2;
 
 export async function searchReal(search: Search, anomalyType: string): Promise<Found> {
