@@ -1,7 +1,7 @@
 /** Runs a test from node start-up to the verdict. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { aborted } from '../base/aborted.ts';
+import { raceAbort } from '../base/aborted.ts';
 import { random } from '../base/random.ts';
 import { Worker } from './clients/worker.ts';
 import type { TestEvent } from './history.ts';
@@ -109,7 +109,7 @@ class Test {
     try {
       this.#bed.log(`Running test: ${JSON.stringify(this.#options.test)}`);
       // An abort does not wait for the requests in flight.
-      return await Promise.race([this.#runPhases(), ...(abort ? [aborted(abort)] : [])]);
+      return await (abort ? raceAbort(this.#runPhases(), abort) : this.#runPhases());
     } finally {
       clearInterval(timer);
       await this.#bed.close();

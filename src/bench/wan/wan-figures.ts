@@ -1,5 +1,5 @@
 /** Compares the latency of protocols across regions, by conflict rate and by locality. */
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import type { NodeStatus } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { fromCallback, runWork, type Work } from '../../harness/nemesis/work.ts';
@@ -83,7 +83,7 @@ async function measureStore(store: WanStore, plan: WanPlan, context: Context): P
       runWork(runWorkloads(system, store, plan, context), finish, reject);
       system.run().catch(reject);
     });
-    return await Promise.race([measured, aborted(context.signal)]);
+    return await raceAbort(measured, context.signal);
   } finally {
     await system.stop();
     if (plan.runtime === 'process') removeTmpfsDirectory();

@@ -1,6 +1,6 @@
 /** Implements `hermes replay` for a run of `--exact`. An identical replay has the run's own files, so it stores none. */
 import { createInterface } from 'node:readline';
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import { duration } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -95,7 +95,7 @@ async function converse(
   try {
     for (show(first); ;) {
       if (isOpen) input.prompt();
-      const { done, value } = await Promise.race([lines.next(), aborted(signal)]);
+      const { done, value } = await raceAbort(lines.next(), signal);
       if (done || value.trim() === 'exit') return;
       await guest.send(value);
       for await (const [frame] of guest.frames(signal)) show(frame);

@@ -191,7 +191,7 @@ async function open(
   onPhase(config.firstPhase ?? `network for ${plural(count, 'node')} ${config.location}`);
   const supervisor = await startSupervisor(config);
   let system: ClusterSystem | undefined;
-  const abortedPromise = aborted(signal);
+  using abortedPromise = aborted(signal);
   abortedPromise.catch(() => {});
   try {
     const { client } = supervisor;

@@ -1,5 +1,5 @@
 /** Opens nodes that hermes did not start (`--address`). Clients can use them, but no fault can be injected. */
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import { nodeName } from '../../base/node-name.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -74,7 +74,7 @@ export async function openUnmanaged(
   const teardown = (): Promise<string[]> => tearDown(target, infos);
   const setup = setUp(target, infos);
   try {
-    await Promise.race([setup, aborted(signal)]);
+    await raceAbort(setup, signal);
   } catch (error) {
     // After an interrupt, `setup` could otherwise create data that `teardown` has already looked for.
     await waitAtMost(SETUP_GRACE_MS, setup);

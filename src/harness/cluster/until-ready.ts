@@ -68,7 +68,7 @@ async function poll(
 ): Promise<unknown> {
   let lastError = 'no response';
   // A target that ignores the signal must not make hermes wait forever.
-  const timeout = aborted(signal);
+  using timeout = aborted(signal);
   timeout.catch(() => {});
   let pauseMs = INITIAL_POLL_MS;
   while (!signal.aborted) {

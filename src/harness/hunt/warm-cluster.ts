@@ -4,7 +4,7 @@
  */
 import { appendFile, copyFile, link, mkdtemp, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import type { SharedSystem } from '../cluster/open-cluster.ts';
 import { killsNodes } from '../nemesis/constraints.ts';
 import { KINDS } from '../nemesis/kinds.ts';
@@ -98,7 +98,7 @@ export class WarmCluster {
       signal,
     };
     const opening = setup.open(plan, { ...options, sharedWith: this.#name });
-    return (await Promise.race([opening, aborted(signal)])) as SharedSystem;
+    return (await raceAbort(opening, signal)) as SharedSystem;
   }
 
   /** Makes the growing logs appear in a run's directory. The returned function replaces them with copies. */

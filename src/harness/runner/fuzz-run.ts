@@ -2,7 +2,7 @@
  * Runs one seed from plan to verdict: starts the system, runs the workload and the faults, checks the history, writes
  * `results.json` and stops the system.
  */
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import { joinVerdicts } from '../../checkers/check.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
@@ -210,7 +210,7 @@ async function conclude(
       () => options.shared?.release().then(() => undefined) ?? system?.stop(),
     );
   const earlyStop = options.keep === 'never' ? stop() : undefined;
-  const checked = await Promise.race([checkRecording(recorded, run), aborted(options.abort)]);
+  const checked = await raceAbort(checkRecording(recorded, run), options.abort);
   const historyVerdict =
     checked.valid === false && explained !== undefined
       ? { ...checked, anomalies: checked.anomalies.with(0, explained) }

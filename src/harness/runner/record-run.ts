@@ -1,6 +1,6 @@
 /** Runs a plan on a started system, and writes its history and its node events. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import type { History } from '../../history/event.ts';
@@ -94,7 +94,7 @@ export async function recordRun(system: System, run: RunToRecord): Promise<Recor
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
   const removeAbortListener = onAbort(options, runner);
   try {
-    const runRecord = await Promise.race([runner.run(), aborted(options.abort)]);
+    const runRecord = await raceAbort(runner.run(), options.abort);
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
     const attempts = new BestEffort();
     const complete = await attempts.succeeds('writing the history', () => recorder.close());
