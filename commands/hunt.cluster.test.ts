@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { HUNT_WORKER } from '../src/cli/hunt/hunt-session.ts';
 import { WorkerPool } from '../src/harness/hunt/worker-pool.ts';
 import { start } from '../src/cli/start.case.ts';
+import type { Recipe } from '../src/harness/diagnosis/recipe.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
@@ -69,6 +70,21 @@ test('finds a bug, keeps three runs of it, and prints commands that repeat it', 
   const shrunk = await pool.perform(task, new AbortController().signal);
   expect(shrunk).toMatchObject({ size: { operations: expect.toSatisfy((count) => count < 10) } });
   expect((await hermes('replay', join(task.dir, 'shrunk'), '--store', store)).code).toBe(1);
+});
+
+test('a worker reports why a trial could not be prepared, and remains usable', async () => {
+  await using pool = new WorkerPool(HUNT_WORKER);
+  const recipe = {} as Recipe;
+  const task = {
+    kind: 'trial',
+    request: { system: './missing.ts' },
+    recipe,
+    seed: 1,
+    store,
+  } as const;
+  const { signal } = new AbortController();
+  await expect(pool.perform(task, signal)).rejects.toThrow('missing.ts');
+  await expect(pool.perform({ kind: 'close' }, signal)).resolves.toEqual([]);
 });
 
 test('known signatures pass, and shards merge', async () => {

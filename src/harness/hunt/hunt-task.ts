@@ -108,5 +108,8 @@ export interface Outcomes {
 
 export type Task = RunTask | ShrinkTask | TrialTask | { readonly kind: 'close' };
 
-/** A worker performs one task at a time, and responds to each with its outcome, or with null if it was aborted. */
+/** A worker performs one task at a time. */
 export type WorkerMessage = Task | { readonly kind: 'abort' };
+
+/** The outcome is null if the task was aborted. */
+export type WorkerResponse = { readonly outcome: unknown } | { readonly error: string };

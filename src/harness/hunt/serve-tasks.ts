@@ -5,7 +5,14 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { runTrial, type TrialResult } from '../diagnosis/run-trial.ts';
 import type { Shrunk } from './hunt-result.ts';
 import { RoundRunner } from './round-runner.ts';
-import type { HuntTools, ShrinkTask, Task, TrialTask, WorkerMessage } from './hunt-task.ts';
+import type {
+  HuntTools,
+  ShrinkTask,
+  Task,
+  TrialTask,
+  WorkerMessage,
+  WorkerResponse,
+} from './hunt-task.ts';
 import { performRound, prepare, type WorkerState } from './run-task.ts';
 
 /** Performs the tasks that the parent process sends. The process cleans up and exits when its parent does. */
@@ -16,7 +23,7 @@ export function serveTasks(tools: HuntTools): void {
   process.on('message', (message: WorkerMessage) => {
     if (message.kind === 'abort') return stop.abort();
     stop = new AbortController();
-    current = respond(perform(message, worker, stop.signal));
+    current = respond(perform(message, worker, stop.signal), stop.signal);
   });
   for (const event of ['disconnect', 'SIGTERM'])
     process.on(event, () => {
@@ -25,9 +32,12 @@ export function serveTasks(tools: HuntTools): void {
     });
 }
 
-async function respond(work: Promise<unknown>): Promise<void> {
-  const outcome = await work.catch(() => null);
-  if (process.connected) process.send?.({ outcome });
+async function respond(work: Promise<unknown>, stop: AbortSignal): Promise<void> {
+  const response: WorkerResponse = await work.then(
+    (outcome) => ({ outcome }),
+    (error: Error) => (stop.aborted ? { outcome: null } : { error: redact(error.message) }),
+  );
+  if (process.connected) process.send?.(response);
 }
 
 function perform(task: Task, worker: WorkerState, signal: AbortSignal): Promise<unknown> {

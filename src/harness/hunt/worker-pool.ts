@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Outcomes, Task, WorkerMessage } from './hunt-task.ts';
+import type { Outcomes, Task, WorkerMessage, WorkerResponse } from './hunt-task.ts';
 
 /** How long a worker may take to remove its cluster. After it is killed, the cluster's supervisor does that. */
 const ABORT_GRACE_MS = 60_000;
@@ -20,12 +20,13 @@ export class WorkerPool implements AsyncDisposable {
     this.#entry = entry;
   }
 
-  /** Resolves with null if `stop` aborted the task, and rejects if its process exited. */
+  /** Resolves with null if `stop` aborted the task, and rejects if it failed or its process exited. */
   async perform<T extends Task>(task: T, stop: AbortSignal): Promise<Outcomes[T['kind']] | null> {
     const worker = this.#idle.pop() ?? new Worker(this.#entry);
-    const outcome = await worker.perform(task, stop);
+    const response = await worker.perform(task, stop);
     this.#idle.push(worker);
-    return outcome as Outcomes[T['kind']] | null;
+    if ('error' in response) throw new Error(response.error);
+    return response.outcome as Outcomes[T['kind']] | null;
   }
 
   /** Ends the idle workers and their clusters. Returns the resources that could not be removed. */
@@ -63,9 +64,9 @@ class Worker {
       });
   }
 
-  async perform(task: Task, stop: AbortSignal): Promise<unknown> {
+  async perform(task: Task, stop: AbortSignal): Promise<WorkerResponse> {
     if (this.#exitError !== undefined) throw this.#exitError;
-    const { promise, resolve, reject } = Promise.withResolvers<{ readonly outcome: unknown }>();
+    const { promise, resolve, reject } = Promise.withResolvers<WorkerResponse>();
     let timer: NodeJS.Timeout | undefined;
     const abort = (): void => {
       this.#send({ kind: 'abort' });
@@ -76,7 +77,7 @@ class Worker {
     this.#send(task);
     stop.addEventListener('abort', abort);
     try {
-      return (await promise).outcome;
+      return await promise;
     } finally {
       clearTimeout(timer);
       stop.removeEventListener('abort', abort);
@@ -84,7 +85,10 @@ class Worker {
   }
 
   async close(): Promise<Outcomes['close']> {
-    const left = await this.perform({ kind: 'close' }, AbortSignal.timeout(0)).catch(() => null);
+    const response = await this.perform({ kind: 'close' }, AbortSignal.timeout(0)).catch(
+      () => null,
+    );
+    const left = response !== null && 'outcome' in response ? response.outcome : null;
     if (this.#child.connected) this.#child.disconnect();
     await this.#exited;
     this.#child.stderr?.destroy();
