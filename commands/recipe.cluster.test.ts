@@ -1,6 +1,6 @@
 /** Follows the counter example's race through the built commands: from a failed run to a recipe, a report and a fix. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { type Ended, start } from '../src/cli/start.case.ts';
 import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
@@ -63,6 +63,29 @@ test('replay continues after another failure, which still makes the verdict inva
   );
   expect(code).toBe(1);
 });
+
+test('a second shrink replaces the recipe only once it has confirmed a new one', async () => {
+  const dir = dirname(recipe);
+  const readFiles = (): string[] =>
+    [
+      'recipe-1/recipe.json',
+      'recipe-1/results.json',
+      'recipe-1/report.html',
+      'shrunk/results.json',
+    ].map((file) => readFileSync(join(dir, file), 'utf8'));
+  const before = readFiles();
+  const failed = await hermes(`shrink ${dir} --for 1s`, { COUNTER_FIXED: '1' });
+  expect(failed.stderr).toContain('The time ran out');
+  expect(readFiles()).toEqual(before);
+
+  const { stdout, stderr } = await hermes(`shrink ${dir} --no-operations --jobs 2 --json`);
+  expect(JSON.parse(stdout).diagnosis.recipes, stderr).toMatchObject([
+    { dir: recipe, confirmed: true },
+  ]);
+  expect(readFiles()[1]).not.toBe(before[1]);
+  expect(readFiles().join()).not.toMatch(/recipe-2|\/\.(recipe|shrunk)/);
+  expect(readdirSync(dir).filter((name) => /^\.|^recipe-\d/.test(name))).toEqual(['recipe-1']);
+}, 120_000);
 
 test('a hunt does not diagnose the failures that --known lists', async () => {
   const known = join(store, 'known.txt');

@@ -5,7 +5,7 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 export default class ShrinkCommand extends HermesCommand {
   static override summary = 'reduce a failing run to a recipe or a minimal example';
   static override description =
-    'On a real cluster, first finds a recipe: a few faults, a workload and the settings that repeat the failure with new seeds. It is written to the "recipe-1" subdirectory of the run, which hermes replay accepts. Then, and for a simulated or exact run, removes everything after the first anomaly, and faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is also reduced step by step. The smallest plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory. Ctrl-C keeps what has been found so far.';
+    'On a real cluster, first finds a recipe: a few faults, a workload and the settings that repeat the failure with new seeds. It is written to the "recipe-1" subdirectory of the run, which hermes replay accepts. Then, and for a simulated or exact run, removes everything after the first anomaly, and faults, operations, keys, clients and nodes for as long as the same anomaly occurs; a simulated run is also reduced step by step. The smallest plan and a sequence diagram (text and SVG) are written to the "shrunk" subdirectory. Ctrl-C keeps what has been found so far. The results of an earlier shrink are replaced only by ones that are at least as good.';
   static override examples = [
     '<%= config.bin %> shrink',
     '<%= config.bin %> shrink histories/rmw/latest --tries 10 --for 15m',
@@ -47,10 +47,8 @@ export default class ShrinkCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ShrinkCommand);
     const { isTestDirectory } = await import('../src/maelstrom/store/stored-test.ts');
-    if (args.run !== undefined && isTestDirectory(args.run)) {
-      const json = this.jsonEnabled() ? ['--json'] : [];
-      return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
-    }
+    if (args.run !== undefined && isTestDirectory(args.run))
+      return this.config.runCommand('maelstrom:shrink', this.argv);
     const { shrinkRun } = await import('../src/harness/shrink/shrink-run.ts');
     const { singleLine } = await import('../src/report/hunt/safe-lines.ts');
     const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');

@@ -188,6 +188,15 @@ test.concurrent('shrinks a message lost in a partition to one request and one fa
   expect(shrunk?.smallest.plan.requests).toHaveLength(1);
   expect(shrunk?.smallest.plan.faults).toHaveLength(1);
   expect(shrunk?.smallest.problems[0]?.kind).toBe('lost');
+
+  const stop = new AbortController();
+  const larger = await shrinkTest(stored, options, {
+    ...hooks,
+    signal: stop.signal,
+    note: () => stop.abort(),
+  });
+  expect(larger?.smallest.dir).toBe(join(lossy.dir, 'shrunk-2'));
+  expect(readTest(join(lossy.dir, 'shrunk')).plan.requests).toHaveLength(1);
 });
 
 /** Returns the source of a minimal node that runs the given code for each message. */

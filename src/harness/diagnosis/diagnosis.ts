@@ -2,6 +2,7 @@
  * Explains failures of real clusters with recipes. Each symptom has its own search, which takes the failure with the
  * fewest kinds of faults, reduces it to a recipe, and continues with the failures that no recipe matches.
  */
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { plural } from '../../base/format.ts';
@@ -141,12 +142,20 @@ export class Diagnosis {
     candidates: readonly Recipe[],
     options: ReductionOptions,
   ): Promise<void> {
-    const dir = join(this.#options.dir, `recipe-${this.#entries.size + 1}`);
+    const dir = this.#chooseDirectory();
     const adopt = (sample: Sample): void =>
       this.#update(dir, { sample, controls: [], isConfirmed: false });
     adopt(first);
     const best = await weaken(first, candidates, options, adopt);
     this.#start(() => confirm(best, options, (finding) => this.#update(dir, finding)));
+  }
+
+  /** The recipes of an earlier diagnosis keep their directories. */
+  #chooseDirectory(): string {
+    for (let number = 1; ; number++) {
+      const dir = join(this.#options.dir, `recipe-${number}`);
+      if (!this.#entries.has(dir) && !existsSync(dir)) return dir;
+    }
   }
 
   #update(dir: string, finding: Finding): void {

@@ -1,9 +1,9 @@
 /** Stores a recipe in a directory, beside one of its failed trials. */
 import { existsSync, globSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { readHistory } from '../../history/read.ts';
+import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { BestEffort } from '../runner/best-effort.ts';
@@ -23,9 +23,12 @@ export interface StoredRecipe {
   readonly recipe: Recipe;
 }
 
-export function writeRecipe({ report, recipe }: StoredRecipe): Promise<void> {
+export function writeRecipe(
+  { report, recipe }: StoredRecipe,
+  dir: string = report.dir,
+): Promise<void> {
   const text = JSON.stringify({ format: FORMAT, report, recipe }, null, 2);
-  return writeAtomically(join(report.dir, RECIPE_FILE), [`${text}\n`]);
+  return writeAtomically(join(dir, RECIPE_FILE), [`${text}\n`]);
 }
 
 /** Replaces the directory's contents with a failed trial, the recipe, and the trial's report and diagram. */
@@ -36,9 +39,10 @@ export async function writeExample(
   attempts: BestEffort,
 ): Promise<void> {
   const run = runDirectory(stored.report.dir);
-  await rm(run.dir, { recursive: true, force: true });
-  await copyRun(runDirectory(trialDir), run);
-  await writeRecipe(stored);
+  await replaceDirectory(run.dir, async (staging) => {
+    await copyRun(runDirectory(trialDir), runDirectory(staging));
+    await writeRecipe(stored, staging);
+  });
   const { history } = await readHistory(run.history);
   const { anomalies = [] } = (await readDocument<Results>(run.results)) ?? {};
   const shown = anomalies.filter((each) => getSymptom(each) === stored.recipe.symptom);

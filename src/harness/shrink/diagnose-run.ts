@@ -1,5 +1,4 @@
 /** The first stage of `hermes shrink` on real clusters, which finds a recipe for each symptom of the run. */
-import { rm } from 'node:fs/promises';
 import { random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
@@ -18,6 +17,7 @@ import { freshSeed } from '../runner/fuzz-batch.ts';
 import type { FuzzResult } from '../runner/fuzz-run.ts';
 import { readRun } from '../runner/read-run.ts';
 import { JobQueue } from './job-queue.ts';
+import { replaceRecipes } from './replace-recipes.ts';
 import type { Search } from './shrink-search.ts';
 
 /** A failed trial of a recipe, with an anomaly that the original run also had. */
@@ -36,7 +36,7 @@ export async function diagnoseRun(
   const { request, run, attempts } = search;
   const { plan, dir } = run;
   const { anomalies } = search.recorded;
-  for (const old of listRecipeDirectories(dir)) await rm(old, { recursive: true });
+  const earlier = listRecipeDirectories(dir);
   const printed = new Set<string>();
   const print = (line: string): void => {
     if (!printed.has(line)) request.note(`  ${line}`);
@@ -75,7 +75,7 @@ export async function diagnoseRun(
   }
   await diagnosis.finish();
   attempts.failed.push(...diagnosis.notes);
-  const { result } = diagnosis;
+  const result = await replaceRecipes(diagnosis.result, earlier, search);
   const example = await attempts.try('reading a trial', () => readExample(result, anomalies));
   return { diagnosis: result, example };
 }

@@ -1,6 +1,5 @@
 /** Searches real clusters for a recipe, and then for the smallest failing plan, within a time limit. */
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
 import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getSymptom } from '../diagnosis/symptom.ts';
@@ -24,7 +23,7 @@ const MAX_DEFAULT_JOBS = 8;
 const JOBS_GROWTH = 2;
 
 export async function searchReal(search: Search, anomalyType: string): Promise<Found> {
-  const { request, recorded, output } = search;
+  const { request, recorded, store } = search;
   const { interrupt, abort, tries, reducesOperations = true } = request;
   const limitMs = request.timeLimitS * 1000;
   const endMs = performance.now() + limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);
@@ -47,7 +46,7 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
     setup,
     signature: request.signature,
     drawFailure: request.tools.drawFailure,
-    store: join(output.dir, 'tries'),
+    store,
     tries,
     jobs,
     stopSearch: stopAfter(stageMs * SEARCH_SHARE),

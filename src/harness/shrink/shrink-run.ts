@@ -3,22 +3,23 @@
  * draws a sequence diagram. A simulated plan fails every time, so it is shrunk to a minimum and then step by step. A
  * real plan fails only sometimes, so it is first reduced to a recipe, and each candidate runs several times.
  */
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
-import { makeDirectory } from '../../history/make-directory.ts';
 import { readHistory } from '../../history/read.ts';
+import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../runner/best-effort.ts';
-import { readRun } from '../runner/read-run.ts';
+import { readDocument, readRun } from '../runner/read-run.ts';
 import { requireReplayable } from '../runner/restore-setup.ts';
 import { searchReal } from './search-real.ts';
-import { makeExplicit, sizeOf, withRecordedFaults } from './shrink-plan.ts';
+import { type ExplicitPlan, makeExplicit, sizeOf, withRecordedFaults } from './shrink-plan.ts';
 import { type Found, mainAnomaly, type Search, type ShrinkRequest } from './shrink-search.ts';
-import type { Presentation, ShrinkResult } from './shrink-trial.ts';
+import type { Presentation, ShrinkResult, Trial } from './shrink-trial.ts';
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
@@ -36,12 +37,10 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
   const first = makeExplicit(plan, events);
-  const output = runDirectory(join(directory.dir, 'shrunk'));
-  await rm(output.dir, { recursive: true, force: true });
-  makeDirectory(output.dir);
+  const store = join(directory.dir, '.candidates');
   const attempts = new BestEffort();
   const run = { dir: directory.dir, plan: stored, history };
-  const search = { request, run, recorded: { plan, events, anomalies }, first, output, attempts };
+  const search = { request, run, recorded: { plan, events, anomalies }, first, store, attempts };
   try {
     const found = await (plan.sim === undefined
       ? searchReal(search, anomalyType)
@@ -49,32 +48,35 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
     request.abort.throwIfAborted();
     return { run: directory.dir, ...(await finish(search, found)) };
   } finally {
-    await rm(join(output.dir, 'tries'), { recursive: true, force: true });
+    await rm(store, { recursive: true, force: true });
   }
 }
 
-/** Writes the smallest plan and its diagram. */
 async function finish(
-  { request, first, output, attempts }: Search,
+  search: Search,
   { anomaly, trial, best, timedOut, diagnosis }: Found,
 ): Promise<Omit<ShrinkResult, 'run'>> {
+  const { request, run, first, attempts } = search;
   const tries = trial.tries + (diagnosis?.trials ?? 0);
   if (best === undefined) {
-    await rm(output.dir, { recursive: true, force: true });
     request.interrupt.throwIfAborted();
     for (const note of attempts.failed) request.note(`warning: ${note}`);
     throw new UserError(
       tries === 0
-        ? `no replay of ${dirname(output.dir)} finished within the time limit.`
-        : `the plan of ${dirname(output.dir)} did not reproduce "${anomaly}" in ${tries} tries.`,
+        ? `no replay of ${run.dir} finished within the time limit.`
+        : `the plan of ${run.dir} did not reproduce "${anomaly}" in ${tries} tries.`,
       timedOut ? 'The time ran out; raise --for.' : 'Allow more runs, for example with --tries 20.',
     );
   }
-  const presentation = await attempts.try('drawing the diagram', () =>
-    trial.present(best, output, attempts),
-  );
-  await attempts.try(`writing ${output.plan}`, () =>
-    writeAtomically(output.plan, [`${JSON.stringify(best, null, 2)}\n`]),
+  const usualDir = join(run.dir, 'shrunk');
+  const earlier = await readDocument<Partial<ExplicitPlan>>(runDirectory(usualDir).plan);
+  // A search that ends early must not replace the result of a longer one.
+  const isLarger = earlier !== undefined && countSteps(best) > countSteps(earlier);
+  const presentation = await writeResult(
+    isLarger ? `${usualDir}-2` : usualDir,
+    best,
+    trial,
+    search,
   );
   return {
     anomaly,
@@ -82,12 +84,40 @@ async function finish(
     after: sizeOf(best),
     tries: trial.tries + (diagnosis?.trials ?? 0),
     ...given({ diagnosis }),
-    ...(presentation ?? NO_DIAGRAM),
+    ...presentation,
     notes: [
       ...attempts.failed,
+      ...(isLarger ? [`${usualDir} is kept, because its plan is smaller than this one`] : []),
       ...(timedOut ? ['the time limit ended the search, so a smaller plan may exist'] : []),
     ],
   };
+}
+
+function countSteps({ operations, faults }: Partial<ExplicitPlan>): number {
+  return (operations?.length ?? Infinity) + (faults?.length ?? 0);
+}
+
+/** Writes the smallest plan and its diagram. A plan without a diagram does not replace an earlier result. */
+function writeResult(
+  dir: string,
+  best: ExplicitPlan,
+  trial: Trial,
+  { request, attempts }: Search,
+): Promise<Presentation> {
+  return replaceDirectory(dir, async (staging) => {
+    const output = runDirectory(staging);
+    const presentation = await attempts.try('drawing the diagram', () =>
+      trial.present(best, output, attempts),
+    );
+    if (presentation === undefined && existsSync(dir)) {
+      request.abort.throwIfAborted();
+      throw new UserError(`${attempts.failed.at(-1)}.`, `The earlier result in ${dir} is kept.`);
+    }
+    await writeAtomically(output.plan, [`${JSON.stringify(best, null, 2)}\n`]);
+    const { files } = presentation ?? NO_DIAGRAM;
+    const moved = Object.entries(files).map(([name, file]) => [name, join(dir, basename(file))]);
+    return { ...(presentation ?? NO_DIAGRAM), files: Object.fromEntries(moved) };
+  });
 }
 
 const NO_DIAGRAM: Presentation = {

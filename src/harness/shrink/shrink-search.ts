@@ -1,6 +1,5 @@
 /** Defines what the searches of `hermes shrink` in the simulator and on real clusters have in common. */
 import type { History, HistoryEvent } from '../../history/event.ts';
-import type { RunDirectory } from '../../history/store.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
@@ -49,7 +48,8 @@ export interface Search {
   readonly recorded: Failure<Plan>;
   readonly run: { readonly dir: string; readonly plan: Plan; readonly history: History };
   readonly first: ExplicitPlan;
-  readonly output: RunDirectory;
+  /** The temporary directory for the runs of the candidates. */
+  readonly store: string;
   readonly attempts: BestEffort;
 }
 

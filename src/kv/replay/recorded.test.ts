@@ -1,5 +1,5 @@
 /** Checks that runs recorded by earlier versions still replay and shrink. */
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -11,6 +11,8 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { replayRun } from './replay-run.ts';
 import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
 import { shrinkRun } from '../../harness/shrink/shrink-run.ts';
+import type { ShrinkRequest } from '../../harness/shrink/shrink-search.ts';
+import type { ShrinkResult } from '../../harness/shrink/shrink-trial.ts';
 
 const store = testDirectory();
 const run = join(store, 'long-values');
@@ -46,8 +48,8 @@ test('a plan that predates short values generates its original values', async ()
   expect(replayed[0]).toBe(2 ** 24);
 }, 60_000);
 
-test('a plan that predates short values can be shrunk', async () => {
-  const { before, after, files } = await shrinkRun({
+function shrink(options: Partial<ShrinkRequest> = {}): Promise<ShrinkResult> {
+  return shrinkRun({
     run,
     store,
     system: undefined,
@@ -57,9 +59,26 @@ test('a plan that predates short values can be shrunk', async () => {
     note: () => undefined,
     interrupt: never,
     abort: never,
+    ...options,
   });
+}
+
+test('a plan that predates short values can be shrunk', async () => {
+  const { before, after, files } = await shrink();
   expect(before.operations).toBe(80);
   expect(after.operations).toBeLessThan(10);
   const plan = JSON.parse(readFileSync(files['plan'] ?? '', 'utf8')) as Plan;
   expect(plan.workload).not.toHaveProperty('shortValues');
+}, 60_000);
+
+test('a shrink that is interrupted or aborted keeps the earlier result', async () => {
+  const { files } = await shrink();
+  const read = (): string[] => Object.values(files).map((file) => readFileSync(file, 'utf8'));
+  const earlier = read();
+  const interrupted = await shrink({ interrupt: AbortSignal.abort() });
+  expect(interrupted.files['plan']).toBe(join(run, 'shrunk-2/plan.json'));
+  expect(interrupted.notes).toEqual([expect.stringContaining('shrunk is kept')]);
+  await expect(shrink({ abort: AbortSignal.abort() })).rejects.toThrow('aborted');
+  expect(read()).toEqual(earlier);
+  expect(readdirSync(run).filter((name) => name.startsWith('.'))).toEqual([]);
 }, 60_000);

@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { plural } from '../../base/format.ts';
 import { reductions } from '../../base/reductions.ts';
 import { UserError } from '../../base/user-error.ts';
+import { readDocument } from '../../harness/runner/read-run.ts';
+import { replaceDirectory } from '../../history/replace-directory.ts';
 import type { TestEvent } from '../history.ts';
 import { readJournal } from '../network/journal.ts';
 import type { TestPlan } from '../plan.ts';
@@ -112,9 +114,10 @@ class Search {
     );
     await this.#try(compressWaits(this.#smallest, latency));
     const best = this.#best as TestResult;
-    const smallest = { ...best, dir: join(dir, 'shrunk') };
-    rmSync(smallest.dir, { recursive: true, force: true });
-    cpSync(best.dir, smallest.dir, { recursive: true });
+    const smallest = { ...best, dir: await chooseDirectory(dir, best.plan) };
+    await replaceDirectory(smallest.dir, (staging) =>
+      cpSync(best.dir, staging, { recursive: true }),
+    );
     return { before: plan, smallest, shows: await this.#repeat(best.plan), runs: this.#runs };
   }
 
@@ -194,6 +197,14 @@ class Search {
       { ...this.#hooks, note: () => {} },
     );
   }
+}
+
+/** A search that ends early must not replace the result of a longer one. */
+async function chooseDirectory(testDir: string, plan: TestPlan): Promise<string> {
+  const dir = join(testDir, 'shrunk');
+  const earlier = await readDocument<TestPlan>(join(dir, 'plan.json'));
+  const measure = ({ requests, faults }: TestPlan): number => requests.length + faults.length;
+  return earlier !== undefined && measure(plan) > measure(earlier) ? `${dir}-2` : dir;
 }
 
 /** Returns the longest gap between two server messages, in ms. */
