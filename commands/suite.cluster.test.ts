@@ -23,6 +23,22 @@ describe.skipIf(skipReason !== undefined)(
       expect(stdout).toContain('rests on its own assertions');
     });
 
+    test('runs a check beside slow drivers, and reads its indented message as Python would', async () => {
+      const fields =
+        '"assert_type": "always",\n"message": "has a row",\n"condition": null,\n"details": {"ratio": NaN}';
+      const message = `{\n  "antithesis_assert": {\n${fields.replaceAll(/^/gm, '    ')}\n  }\n}`;
+      const compose = await create('slow', {
+        ...Object.fromEntries([1, 2, 3, 4].map((i) => [`parallel_driver_${i}`, 'sleep 3'])),
+        anytime_check: `echo '${message}' >> "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"`,
+      });
+      const { code, stdout, results } = await fuzz(
+        compose,
+        '--suite --time-limit 2 --nemesis none',
+      );
+      expect(code, stdout).toBe(1);
+      expect(results.anomalies).toMatchObject([{ type: 'assertion', form: 'has a row' }]);
+    });
+
     test('reports lost data and eight simultaneous failures, also when checked again', async () => {
       const compose = await create('invalid', {
         first_fail: `redis-cli -h redis sadd elements early && echo early >> /tmp/acknowledged

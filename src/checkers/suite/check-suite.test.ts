@@ -9,6 +9,8 @@ type Step = 'fault' | [f: string, value: object];
 const DRIVER = 'parallel_driver_add';
 const ENDING = 'eventually_check';
 const TEMPLATE: Step = ['template', { name: 'main', commands: [DRIVER, ENDING] }];
+const CHECK = 'anytime_check';
+const CHECKED: Step = ['template', { name: 'main', commands: [DRIVER, CHECK] }];
 const IDLE: Step = ['end', { activeNs: 0 }];
 const ACTIVE: Step = ['end', { activeNs: 99e9 }];
 
@@ -57,12 +59,31 @@ test.each<[string, Step[], string]>([
     [TEMPLATE, ok, command(ENDING, 'unstarted'), IDLE],
     'suite-incomplete',
   ],
+  ['a check that ran', [CHECKED, ok, command(CHECK, 'ok'), IDLE], 'valid'],
+  ['a check that never ran', [CHECKED, ok, IDLE], 'weak'],
+  [
+    'a check that was always interrupted',
+    [CHECKED, ok, command(CHECK, 'interrupted'), IDLE],
+    'weak',
+  ],
   ['a truncated history', [TEMPLATE, ok], 'suite-incomplete'],
   ['a failure beside a doubt', [TEMPLATE, doubt, command(DRIVER, 'failed')], 'invalid'],
   ['no commands', ['fault', assertion('always', 'held'), ACTIVE], 'valid'],
   ['no commands and no activity', [assertion('always', 'held'), 'fault', IDLE], 'nothing-to-check'],
-  ['nothing that can fail', ['fault', assertion('sometimes', 'held'), ACTIVE], 'nothing-to-check'],
+  [
+    'no known assertion that can fail',
+    ['fault', assertion('sometimes', 'held'), ACTIVE],
+    'nothing-to-check',
+  ],
 ])('the verdict on %s', (_, steps, expected) => expect(summarize(check(steps))).toBe(expected));
+
+test('a silent suite may have an undeclared "unreachable", which counts once it is declared', () => {
+  expect(check([IDLE])).toMatchObject({
+    valid: 'unknown',
+    why: expect.stringContaining('unless the program declares it'),
+  });
+  expect(summarize(check([assertion('unreachable', 'held'), ACTIVE]))).toBe('valid');
+});
 
 test('beside another workload, the absence of assertions only weakens a pass', () => {
   expect(summarize(check([IDLE], 'assertions'))).toBe('weak');

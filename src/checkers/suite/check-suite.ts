@@ -48,6 +48,11 @@ export function checkSuite(history: History): Verdict {
   const weaknesses = listSuiteEvents(history, 'weakness').map(({ why }) => why);
   if (lacksCompletion(suite))
     weaknesses.push('assertions were evaluated, but no driver completed (raise --time-limit)');
+  const unchecked = listUnfinishedChecks(suite);
+  if (unchecked.length > 0)
+    weaknesses.push(
+      `${unchecked.join(', ')} never ran to completion (raise --time-limit or --concurrency)`,
+    );
   if (base.properties.length === 0) weaknesses.push('no service reported an assertion');
   if (weaknesses.length === 0) return { ...base, valid: true };
   return { ...base, valid: true, weak: true, weakReason: weaknesses.join('; ') };
@@ -94,6 +99,13 @@ function findUnstarted({ commands }: RecordedSuite): Doubt | undefined {
   };
 }
 
+/** The endings do not count, because a run has only one of them. */
+function listUnfinishedChecks({ names, commands }: RecordedSuite): string[] {
+  return names
+    .filter((name) => parseCommandKind(name) === 'anytime')
+    .filter((name) => !commands.some((each) => each.name === name && each.outcome === 'ok'));
+}
+
 /** Returns whether the template has commands that run under faults, of which none completed once the faults had begun. */
 function lacksCompletion({ names, commands, faultNs = 0 }: RecordedSuite): boolean {
   return (
@@ -120,7 +132,7 @@ function findIdleness(suite: RecordedSuite): Doubt | undefined {
   if (mode !== 'commands' || commands.some(({ kind }) => kind !== 'first')) return undefined;
   if (!assertions.some(({ kind }) => kind === 'always' || kind === 'unreachable'))
     return nothing(
-      'No service has a command in /opt/antithesis/test/v1/TEMPLATE/ or reported an "always" or "unreachable" assertion, so nothing could have failed.',
+      'No service has a command in /opt/antithesis/test/v1/TEMPLATE/ or reported an "always" or "unreachable" assertion, so the run may have checked nothing. An "unreachable" is invisible until it is reached, unless the program declares it with "hit": false.',
     );
   if (wasActive) return undefined;
   return nothing(

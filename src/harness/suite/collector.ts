@@ -72,7 +72,7 @@ export class Collector {
       case 'unreadable':
         return this.#doubt(
           'unreadable',
-          `${service} wrote a message that hermes cannot read, so an assertion may be lost. Each must be one line of JSON, but this was: ${truncate(redact(message.line), MAX_LINE_LENGTH)}`,
+          `${service} wrote a message that hermes cannot read, so an assertion may be lost. Each must be a JSON object on a line of its own, but this was: ${truncate(redact(message.line), MAX_LINE_LENGTH)}`,
         );
       case 'assert': {
         const { type: _, ...assertion } = message;

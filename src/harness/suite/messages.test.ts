@@ -40,9 +40,34 @@ test('a violation keeps its location and details, and its message becomes one li
   });
 });
 
-test.each([{ assert_type: 'always', condition: 'false' }, { assert_type: 'never' }, {}])(
-  'the assertion %j is unreadable rather than passed',
-  (fields) => expect(parseAssertion(fields)).toMatchObject({ type: 'unreadable' }),
+const parseRaw = (fields: string): unknown =>
+  parseMessage(`{"antithesis_assert": {"message": "m", "assert_type": "always", ${fields}}}`, 'db');
+
+test.each([
+  ['violated', ['null', '0', '0.0', '-0.0', '""', '[]', '{}']],
+  ['held', ['1', '-1', '"0"', '[0]', '{"ok": false}', 'NaN', '-Infinity']],
+])(
+  "by Python's rules of truth, an assertion is %s if its condition is in %j",
+  (outcome, conditions) => {
+    for (const condition of conditions)
+      expect(parseRaw(`"condition": ${condition}`), condition).toMatchObject({ outcome });
+  },
+);
+
+test('non-finite numbers are read, and strings that mention them are unchanged', () => {
+  const details = String.raw`{"a": [NaN, Infinity, -Infinity], "b": "\"NaN\\", "NaN": 1}`;
+  expect(parseRaw(`"condition": false, "details": ${details}`)).toMatchObject({
+    details: String.raw`{"a":["NaN","Infinity","-Infinity"],"b":"\"NaN\\","NaN":1}`,
+  });
+});
+
+test.each([
+  { assert_type: 'always', condition: 'false' },
+  { assert_type: 'always' },
+  { assert_type: 'never' },
+  {},
+])('the assertion %j is unreadable rather than passed', (fields) =>
+  expect(parseAssertion(fields)).toMatchObject({ type: 'unreadable' }),
 );
 
 test.each([
@@ -59,7 +84,7 @@ test('no damaged violation becomes a pass or throws', () => {
   const line = '{"antithesis_assert":{"message":"m","assert_type":"always","condition":false}}';
   for (let i = 0; i < cases(2000); i++) {
     const at = source.below(line.length);
-    const junk = source.pick(['', '"', 'null', '{', '}', '[]', ',', '\0', ':1']);
+    const junk = source.pick(['', '"', 'null', '{', '}', '[]', ',', '\0', ':0']);
     const damaged = line.slice(0, at) + junk + line.slice(at + source.below(12));
     expect(parseMessage(damaged, 'db') ?? {}, damaged).not.toMatchObject({ outcome: 'held' });
   }

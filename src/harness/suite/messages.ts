@@ -1,4 +1,4 @@
-/** Parses the JSON lines that the Antithesis SDKs write. Other programs write them by hand, so any field may be missing. */
+/** Parses the JSON messages that the Antithesis SDKs write. Other programs write them by hand, so any field may be missing. */
 import { truncate } from '../../base/truncate.ts';
 import type { ReportedAssertion } from '../../checkers/suite/suite-events.ts';
 
@@ -16,11 +16,17 @@ type Fields = Readonly<Record<string, unknown>>;
 const MAX_TEXT_LENGTH = 8192;
 /** These messages are hints for another search, and the version of the SDK. */
 const IGNORED = ['antithesis_guidance', 'antithesis_sdk'];
+/** Strings are matched too, so that their contents are skipped. */
+const STRING_OR_NON_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"|NaN|-?Infinity/g;
 
 /** Returns undefined for a line that does not concern hermes. */
 export function parseMessage(line: string, service: string): Message | undefined {
   if (line.trim() === '') return undefined;
-  const unreadable: Message = { type: 'unreadable', service, line: shorten(line) };
+  const unreadable: Message = {
+    type: 'unreadable',
+    service,
+    line: shorten(line.replaceAll(/\n\s*/g, ' ')),
+  };
   const message = parseObject(line);
   if (message === undefined) return unreadable;
   if ('antithesis_assert' in message) {
@@ -39,17 +45,37 @@ export function parseMessage(line: string, service: string): Message | undefined
 
 export function parseObject(line: string): Fields | undefined {
   try {
-    const value: unknown = JSON.parse(line);
+    const value: unknown = JSON.parse(quoteNonFinite(line));
     return value === toFields(value) ? toFields(value) : undefined;
   } catch {
     return undefined;
   }
 }
 
+/** Python writes `NaN` and `Infinity`, which JSON does not allow. */
+function quoteNonFinite(text: string): string {
+  if (!/NaN|Infinity/.test(text)) return text;
+  return text.replaceAll(STRING_OR_NON_FINITE, (token) =>
+    token.startsWith('"') ? token : `"${token}"`,
+  );
+}
+
+/** The Python SDK passes on any value as the condition, so Python's rules of truth apply. */
+function readCondition(condition: unknown): boolean | undefined {
+  // Python considers this string true, but a script that has quoted its boolean means the opposite.
+  if (condition === undefined || (typeof condition === 'string' && /^false$/i.test(condition)))
+    return undefined;
+  return typeof condition === 'object'
+    ? Object.keys(condition ?? {}).length > 0
+    : Boolean(condition);
+}
+
 function isAssertion({ assert_type: type, message, id, hit = true, condition }: Fields): boolean {
   if (typeof (message ?? id) !== 'string' || typeof hit !== 'boolean') return false;
   if (type === 'reachability') return true;
-  return (type === 'always' || type === 'sometimes') && (!hit || typeof condition === 'boolean');
+  return (
+    (type === 'always' || type === 'sometimes') && (!hit || readCondition(condition) !== undefined)
+  );
 }
 
 function toAssertion(fields: Fields, service: string): Message | undefined {
@@ -63,7 +89,7 @@ function toAssertion(fields: Fields, service: string): Message | undefined {
       .replaceAll(/\s+/g, ' ')
       .trim(),
   );
-  const outcome = decideOutcome(kind, hit === true, condition === true);
+  const outcome = decideOutcome(kind, hit === true, readCondition(condition) === true);
   const assertion = { type: 'assert', service, kind, message, outcome } as const;
   if (outcome !== 'violated') return assertion;
   const { file, begin_line: line } = toFields(fields['location']);

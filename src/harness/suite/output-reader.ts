@@ -9,6 +9,8 @@ interface Position {
   offset: number;
   /** The start of a line whose end has not been written yet. */
   partial: string;
+  /** The lines so far of a message that spans several. */
+  pending: string;
   readonly decoder: StringDecoder;
 }
 
@@ -42,20 +44,21 @@ export class OutputReader {
     }
   }
 
-  /** Yields the new messages in batches. With `isFinal`, a line without an end is reported instead of awaited. */
+  /** Yields the new messages in batches. With `isFinal`, an incomplete message is reported instead of awaited. */
   *read(isFinal: boolean): Generator<Message[]> {
     this.rotate();
     const service = this.#service;
     if (this.#rotations > 0) yield [{ type: 'local', service }];
     for (const name of this.#list().filter((each) => MESSAGE_FILE.test(each)))
-      for (const lines of this.#readLines(name, isFinal))
-        yield lines.flatMap((line) => parseMessage(line, service) ?? []);
+      for (const texts of this.#readMessages(name, isFinal))
+        yield texts.flatMap((text) => parseMessage(text, service) ?? []);
   }
 
-  *#readLines(name: string, isFinal: boolean): Generator<string[]> {
+  *#readMessages(name: string, isFinal: boolean): Generator<string[]> {
     const position = getOrCreate(this.#positions, name, () => ({
       offset: 0,
       partial: '',
+      pending: '',
       decoder: new StringDecoder(),
     }));
     const size = statSync(this.#locate(name), { throwIfNoEntry: false })?.size ?? 0;
@@ -67,13 +70,14 @@ export class OutputReader {
       position.offset += chunk.length;
       const lines = (position.partial + position.decoder.write(chunk)).split('\n');
       position.partial = lines.pop() as string;
-      yield lines;
+      yield [...joinLines(lines, position)];
     }
-    const { partial } = position;
+    const rest = position.pending + position.partial;
     // A script may omit the newline after its message.
-    if (partial === '' || (!isFinal && parseObject(partial) === undefined)) return;
+    if (rest === '' || (!isFinal && parseObject(rest) === undefined)) return;
+    position.pending = '';
     position.partial = '';
-    yield [partial];
+    yield [rest];
   }
 
   #list(): string[] {
@@ -83,6 +87,23 @@ export class OutputReader {
 
   #locate(name: string): string {
     return join(this.#directory, name);
+  }
+}
+
+/**
+ * Yields the text of each complete message. The Python SDK up to 0.1.17 indents a message over several lines, also in
+ * its local file, so the library cannot mark the boundaries. Only the outermost braces are not indented.
+ */
+function* joinLines(lines: readonly string[], position: Position): Generator<string> {
+  for (const line of lines) {
+    // A message that was cut short must not hide the next one.
+    if (position.pending !== '' && line.startsWith('{')) {
+      yield position.pending;
+      position.pending = '';
+    }
+    const isLast = position.pending === '' ? !line.trimEnd().endsWith('{') : line.startsWith('}');
+    if (isLast) yield position.pending + line;
+    position.pending = isLast ? '' : `${position.pending}${line}\n`;
   }
 }
 

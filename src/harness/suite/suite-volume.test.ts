@@ -16,9 +16,14 @@ import { SuiteVolume, VOLUME } from './suite-volume.ts';
 
 const directory = testDirectory();
 
-function violate(message: string): string {
-  const fields = { message, assert_type: 'always', condition: false };
-  return `${JSON.stringify({ antithesis_assert: fields })}\n`;
+function violate(message: string, indent = 0): string {
+  const fields = {
+    message,
+    assert_type: 'always',
+    condition: false,
+    details: { rows: [{}, { a: '}' }] },
+  };
+  return `${JSON.stringify({ antithesis_assert: fields }, null, indent)}\n`;
 }
 
 function openVolume() {
@@ -33,11 +38,13 @@ function openVolume() {
   return { read, locate: (name: string) => join(root, VOLUME.service('db'), name) };
 }
 
-test('every violation is read once, wherever the writes and the batches end', () => {
+test('every violation is read once, whether indented or not, and wherever the writes and the batches end', () => {
   const source = random(TEST_SEED);
   const { read, locate } = openVolume();
   const expected = Array.from({ length: 3000 }, () => 'é'.repeat(source.between(1, 500)));
-  const bytes = Buffer.from(expected.map(violate).join(''));
+  const bytes = Buffer.from(
+    expected.map((message) => violate(message, source.pick([0, 2]))).join(''),
+  );
   const actual: string[] = [];
   for (let at = 0; at < bytes.length;) {
     const end = at + (at < 50_000 ? source.between(1, 300) : 1_500_000);
@@ -64,6 +71,17 @@ test('a script may use sdk.json, omit the newline and overwrite its file', () =>
   expect(read()).toEqual(['a long message']);
   writeFileSync(locate('sdk.json'), violate('short'));
   expect(read()).toEqual(['short']);
+});
+
+test('a malformed or truncated message is unreadable, and does not hide the next one', () => {
+  const { read, locate } = openVolume();
+  appendFileSync(locate(SUITE_FILES.sdk), '{antithesis_setup: {status: complete}}\n');
+  expect(read()).toEqual(['unreadable']);
+  appendFileSync(
+    locate(SUITE_FILES.sdk),
+    `${violate('cut', 2).slice(0, 50)}\n${violate('next', 2)}`,
+  );
+  expect(read()).toEqual(['unreadable', 'next']);
 });
 
 test('an incomplete line is unreadable only at the end', () => {

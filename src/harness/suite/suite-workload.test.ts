@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
+import type { Op } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { COMMAND_KINDS } from '../../checkers/suite/suite-events.ts';
 import { classifyExit } from './command-runner.ts';
@@ -39,6 +40,27 @@ test('commands overlap only as their prefixes allow, and every driver runs', () 
     const drivers = started.filter(({ kind }) => kind !== 'anytime');
     const hasSingleton = drivers.some(({ kind }) => kind === 'singleton_driver');
     expect(!hasSingleton || drivers.length === 1).toBe(true);
+  }
+});
+
+test('every check runs although the drivers never finish', () => {
+  const drivers = [1, 2, 3, 4].map((i) => `main/parallel_driver_${i}`);
+  const commands = listCommands(
+    toFiles(...drivers, 'main/anytime_a', 'main/anytime_b', 'main/anytime_c'),
+  );
+  for (let seed = TEST_SEED; seed < TEST_SEED + cases(50); seed++) {
+    const source = random(seed);
+    const running: Command[] = [];
+    const started = new Set<string>();
+    const next = createGenerator(drawTemplate(commands, undefined, source), source, () => running);
+    const threads = source.between(2, 5);
+    for (let step = 0; step < 200 && running.length < threads; step++) {
+      const { f } = next({ threads, random: source }) as Op;
+      started.add(f);
+      running.push(...commands.filter(({ name, kind }) => name === f && kind !== 'anytime'));
+    }
+    expect([...started].filter((name) => name.startsWith('anytime'))).toHaveLength(3);
+    expect(running).toHaveLength(threads);
   }
 });
 

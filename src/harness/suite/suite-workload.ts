@@ -60,7 +60,9 @@ export function createGenerator(
     const limit = drivers.length === 0 ? threads : threads / 2;
     const mayCheck =
       anytime.length > 0 && running.filter(({ kind }) => kind === 'anytime').length < limit;
-    if (mayCheck && (!isDriverDue || (id > 0 && source.chance(1, 4))))
+    // Each check takes precedence once, because slow drivers might otherwise hold every client until the end.
+    const isCheckDue = (): boolean => id > 0 && (checks < anytime.length || source.chance(1, 4));
+    if (mayCheck && (!isDriverDue || isCheckDue()))
       return toOperation(anytime[checks++ % anytime.length] as Command);
     if (driver === undefined && drivers.length > 0 && anytime.length === 0) return 'done';
     if (!isDriverDue) return 'wait';
