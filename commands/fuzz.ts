@@ -1,6 +1,5 @@
-import type { Batch } from '../src/cli/fuzz/fuzz-session.ts';
-import type { Results } from '../src/harness/runner/results.ts';
 import { FUZZ_FLAGS, TEST_ARGUMENT } from '../src/cli/fuzz/flags.ts';
+import type { SessionOptions } from '../src/cli/fuzz/fuzz-session.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
 export default class FuzzCommand extends HermesCommand {
@@ -43,64 +42,31 @@ export default class FuzzCommand extends HermesCommand {
   static override flags = FUZZ_FLAGS;
   protected override readonly acceptsTestFile = true;
 
-  /** Runs the build given by `--against` with the same seed, and therefore the same plan, and compares the results. */
-  async #against(first: Results, run: () => Promise<Batch>): Promise<object> {
-    const { sideBySide } = await import('../src/report/side-by-side.ts');
-    const second = (await run()).runs.at(-1)?.results ?? first;
-    this.log(`\n${sideBySide([first, second])}`);
-    const verdicts = [first.valid, second.valid];
-    const valid = !verdicts.includes(false) && (verdicts.includes('unknown') ? 'unknown' : true);
-    this.exitWith(valid);
-    return { valid, results: [first, second] };
-  }
-
   async run(): Promise<object> {
     const { args, flags } = await this.parse(FuzzCommand);
-    const { runFuzzSession, printPlan } = await import('../src/cli/fuzz/fuzz-session.ts');
     const { toPlanRequest, toSessionOptions } = await import('../src/cli/fuzz/fuzz-flags.ts');
-    const options = {
-      ...toSessionOptions(flags),
-      request: toPlanRequest(flags, args.test),
-      quiet: this.jsonEnabled(),
-      verbosity: this.verbosity,
-      print: (line: string) => this.log(line),
-      note: (line: string) => this.note(line),
+    const { warnOfUnusedFlags } = await import('../src/cli/fuzz/unused-flags.ts');
+    const readOptions = (): SessionOptions => {
+      const request = toPlanRequest(flags, args.test);
+      for (const warning of warnOfUnusedFlags(flags, request)) this.note(warning);
+      return {
+        ...toSessionOptions(flags),
+        request,
+        quiet: this.jsonEnabled(),
+        verbosity: this.verbosity,
+        print: (line) => this.log(line),
+        note: (line) => this.note(line),
+      };
     };
-    if (flags['print-plan']) return printPlan(options);
-    const modes = flags.mode?.split(',') ?? [];
-    if (modes.length > 1) {
-      const { compareModes } = await import('../src/cli/fuzz/compare-modes.ts');
-      const comparison = await compareModes(options, modes);
-      this.exitWith(
-        comparison.valid === 'unknown' && flags['unknown-ok'] ? true : comparison.valid,
-      );
-      return comparison;
-    }
-    const againstRequest = {
-      ...options.request,
-      [flags.image === undefined ? 'bin' : 'image']: flags.against,
-    };
-    if (flags.against !== undefined) {
-      const { prepareTest } = await import('../src/harness/plan/test-setup.ts');
-      // Preparing the `--against` build now reports a missing one before the first run starts.
-      await prepareTest(againstRequest);
-    }
-    const { valid, toothless, runs, simulated, shard } = await runFuzzSession(options);
-    const first = runs.at(-1)?.results;
-    if (flags.against !== undefined && first !== undefined)
-      return await this.#against(first, () =>
-        runFuzzSession({ ...options, seed: first.seed, request: againstRequest }),
-      );
-    this.exitWith(valid === 'unknown' && flags['unknown-ok'] ? true : valid);
-    const page = runs.at(-1)?.results.files['report'];
+    if (flags['print-plan'])
+      return (await import('../src/cli/fuzz/fuzz-session.ts')).printPlans(readOptions());
+    const { reportVerdict } = await import('../src/cli/report-verdict.ts');
+    const { runVariants } = await import('../src/cli/fuzz/run-variants.ts');
+    const { document, page } = await reportVerdict(this, flags, async () =>
+      runVariants(readOptions()),
+    );
     if (flags.open && page !== undefined) await this.browse(page);
-    if (simulated !== undefined) {
-      const { seeds, ...batch } = simulated;
-      return { shard, ...batch, results: seeds };
-    }
-    const results = runs.map((run) => run.results);
-    return flags.runs === 1 && flags.seeds === undefined
-      ? (results[0] ?? {})
-      : { shard, valid, toothless, results };
+    else if (flags.open) this.note('warning: --open has no effect, because no report was written');
+    return document;
   }
 }

@@ -39,20 +39,21 @@ export default class HuntCommand extends HermesCommand {
     const { toHuntOptions } = await import('../src/cli/hunt/hunt-flags.ts');
     const { runHunt } = await import('../src/cli/hunt/hunt-session.ts');
     const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
-    const { huntJunitXml } = await import('../src/report/hunt/hunt-junit.ts');
-    const { writeAtomically } = await import('../src/history/write-atomically.ts');
-    const options = await toHuntOptions(
-      { ...flags, test: args.test },
-      {
-        json: this.jsonEnabled(),
-        verbosity: this.verbosity,
-        note: (line) => this.note(line),
-      },
-    );
-    const result = await runHunt(options);
-    this.log(formatHunt(result, options));
-    this.exitWith(result.valid === 'unknown' && flags['unknown-ok'] ? true : result.valid);
-    if (flags.junit !== undefined) await writeAtomically(flags.junit, [huntJunitXml(result)]);
+    const { toHuntSuite } = await import('../src/report/hunt/hunt-junit.ts');
+    const { reportVerdict } = await import('../src/cli/report-verdict.ts');
+    const { result } = await reportVerdict(this, flags, async () => {
+      const options = await toHuntOptions(
+        { ...flags, test: args.test },
+        {
+          json: this.jsonEnabled(),
+          verbosity: this.verbosity,
+          note: (line) => this.note(line),
+        },
+      );
+      const hunt = await runHunt(options);
+      this.log(formatHunt(hunt, options));
+      return { result: hunt, suite: toHuntSuite(hunt) };
+    });
     if (flags.open) await this.browse(result.files['report'] ?? '');
     return result;
   }

@@ -1,11 +1,10 @@
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 import type { Shards } from '../src/cli/merge/read-shards.ts';
+import type { TestSuite } from '../src/report/junit.ts';
 
 interface Merged {
-  readonly valid: boolean | 'unknown';
-  readonly text: readonly string[];
-  readonly junit: () => string;
+  readonly suite: TestSuite;
   readonly document: object;
 }
 
@@ -29,40 +28,32 @@ export default class MergeCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(MergeCommand);
     const { readShards } = await import('../src/cli/merge/read-shards.ts');
-    const { writeAtomically } = await import('../src/history/write-atomically.ts');
-    const shards = await readShards(args.file);
-    const { valid, text, junit, document } = await (shards.hunts.length > 0
-      ? this.#mergeHunts(shards)
-      : this.#mergeBatches(shards));
-    for (const line of text) this.log(line);
-    this.exitWith(valid === 'unknown' && flags['unknown-ok'] ? true : valid);
-    if (flags.junit !== undefined) await writeAtomically(flags.junit, [junit()]);
+    const { reportVerdict } = await import('../src/cli/report-verdict.ts');
+    const { document } = await reportVerdict(this, flags, async () => {
+      const shards = await readShards(args.file);
+      return shards.hunts.length > 0 ? this.#mergeHunts(shards) : this.#mergeBatches(shards);
+    });
     return document;
   }
 
   async #mergeBatches({ found, unread }: Shards): Promise<Merged> {
     const { mergeShards } = await import('../src/cli/merge/merge-shards.ts');
-    const { mergedDocument, mergedLines } = await import('../src/cli/fuzz/merged-text.ts');
-    const { junitXml } = await import('../src/report/junit.ts');
+    const { mergedDocument, mergedLines, mergedSuite } =
+      await import('../src/cli/fuzz/merged-text.ts');
     const merged = mergeShards(found, unread);
-    const junit = (): string => junitXml(merged.results);
-    return {
-      valid: merged.valid,
-      text: mergedLines(merged),
-      junit,
-      document: mergedDocument(merged),
-    };
+    for (const line of mergedLines(merged)) this.log(line);
+    return { suite: mergedSuite(merged), document: mergedDocument(merged) };
   }
 
   async #mergeHunts({ hunts, unread }: Shards): Promise<Merged> {
     const { mergeHunts } = await import('../src/harness/hunt/merge-hunts.ts');
     const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
-    const { huntJunitXml } = await import('../src/report/hunt/hunt-junit.ts');
+    const { toHuntSuite } = await import('../src/report/hunt/hunt-junit.ts');
     const merged = mergeHunts(
       hunts,
       unread.map(({ file, why }) => `${file} ${why}`),
     );
-    const text = [formatHunt(merged, { verbose: this.verbosity === 'verbose' })];
-    return { valid: merged.valid, text, junit: () => huntJunitXml(merged), document: merged };
+    this.log(formatHunt(merged, { verbose: this.verbosity === 'verbose' }));
+    return { suite: toHuntSuite(merged), document: merged };
   }
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../harness/runner/results.ts';
-import { junitXml } from './junit.ts';
+import { junitXml, skipErrors, type TestSuite, toTestCase } from './junit.ts';
 
 const base = { system: 'hermes', workload: 'rmw', durationMs: 1500, anomalies: [] };
 const runs = [
@@ -22,8 +22,22 @@ const runs = [
   },
 ] as unknown as Results[];
 
+function toSuite(valid: TestSuite['valid'], results: readonly Results[]): TestSuite {
+  return { name: 'hermes fuzz', valid, why: 'why', cases: results.map((run) => toTestCase(run)) };
+}
+
+test('adds a test case for a verdict that no run shows, and skips it if it is accepted', () => {
+  const suite = toSuite('unknown', runs.slice(0, 1));
+  expect(junitXml(suite)).toMatch(
+    /tests="2" failures="0" errors="1"[^]*<error type="unknown" message="why"/,
+  );
+  expect(junitXml(skipErrors(suite))).toMatch(
+    /tests="2" failures="0" errors="0"[^]*<skipped message="why"/,
+  );
+});
+
 test('writes one escaped test case per run, with invalid as a failure and unknown as an error', () => {
-  expect(junitXml(runs)).toMatchInlineSnapshot(`
+  expect(junitXml(toSuite(false, runs))).toMatchInlineSnapshot(`
     "<?xml version="1.0" encoding="UTF-8"?>
     <testsuites name="hermes fuzz" tests="3" failures="1" errors="1" time="4.500">
       <testsuite name="hermes fuzz" tests="3" failures="1" errors="1" time="4.500">

@@ -1,6 +1,15 @@
 /** Formats runs as JUnit XML for CI systems. */
+import type { Verdict } from '../checkers/verdict.ts';
 import type { RunOutcome } from '../harness/runner/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
+
+export interface TestSuite {
+  readonly name: string;
+  readonly valid: Verdict['valid'];
+  /** The reason for the verdict, which is reported if no test case shows it. */
+  readonly why: string;
+  readonly cases: readonly TestCase[];
+}
 
 export interface TestCase {
   readonly classname: string;
@@ -17,27 +26,42 @@ export interface TestOutcome {
   readonly text: string;
 }
 
-/**
- * Formats runs as JUnit XML, with a test case per run. An invalid verdict is a failure, and an unknown one is an error.
- */
-export function junitXml(runs: readonly RunOutcome[]): string {
-  return junitSuite(
-    'hermes fuzz',
-    runs.map((run) => ({
-      classname: `${run.system}.${run.workload}`,
-      name: `seed ${run.seed}`,
-      durationMs: run.durationMs,
-      outcome: runOutcome(run),
-    })),
+/** An invalid verdict is a failure, and an unknown one is an error. `variant` distinguishes runs with the same seed. */
+export function toTestCase(run: RunOutcome, variant = ''): TestCase {
+  return {
+    classname: `${run.system}.${run.workload}`,
+    name: variant === '' ? `seed ${run.seed}` : `seed ${run.seed}, ${variant}`,
+    durationMs: run.durationMs,
+    outcome: runOutcome(run),
+  };
+}
+
+/** Makes an unknown suite pass, as `--unknown-ok` does. */
+export function skipErrors(suite: TestSuite): TestSuite {
+  const cases = listCases(suite).map((each): TestCase =>
+    each.outcome === undefined
+      ? each
+      : { ...each, outcome: { ...each.outcome, element: 'skipped' } },
   );
+  return { ...suite, valid: true, cases };
+}
+
+/** Adds a test case for a verdict that no single run explains, as when a shard is missing. */
+function listCases({ name, valid, why, cases }: TestSuite): readonly TestCase[] {
+  const element = valid === false ? 'failure' : 'error';
+  if (valid === true || cases.some(({ outcome }) => outcome?.element === element)) return cases;
+  const type = valid === false ? 'invalid' : 'unknown';
+  const outcome = { element, type, message: why, text: why } as const;
+  return [...cases, { classname: name, name: 'verdict', durationMs: 0, outcome }];
 }
 
 /** Formats a JUnit document with one test suite. */
-export function junitSuite(name: string, cases: readonly TestCase[]): string {
+export function junitXml(suite: TestSuite): string {
+  const cases = listCases(suite);
   const count = (element: TestOutcome['element']): number =>
     cases.filter(({ outcome }) => outcome?.element === element).length;
   const seconds = cases.reduce((sum, { durationMs }) => sum + durationMs / 1000, 0);
-  const totals = `name="${escapeXml(name)}" tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${seconds.toFixed(3)}"`;
+  const totals = `name="${escapeXml(suite.name)}" tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${seconds.toFixed(3)}"`;
   const skipped = count('skipped') > 0 ? ` skipped="${count('skipped')}"` : '';
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',

@@ -57,7 +57,7 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
   ];
 }
 
-function describeIneffective(ineffective: readonly string[]): string {
+export function describeIneffective(ineffective: readonly string[]): string {
   return `${ineffective.join(', ')} never took effect (--allow-missing-faults permits this)`;
 }
 

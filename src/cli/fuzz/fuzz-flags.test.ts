@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { FuzzFlags } from './flags.ts';
 import { toPlanRequest, toSessionOptions } from './fuzz-flags.ts';
+import { warnOfUnusedFlags } from './unused-flags.ts';
 
 const NONE: FuzzFlags = { runs: 1, store: 'histories' };
 const wrong = (flags: Partial<FuzzFlags>) => () => toPlanRequest({ ...NONE, ...flags });
@@ -56,4 +57,22 @@ test('passes the keep and check flags to the session', () => {
   expect(
     toSessionOptions({ ...NONE, 'allow-missing-faults': true, 'check-time-limit': 5 }),
   ).toMatchObject({ allowMissingFaults: true, check: { timeLimitS: 5 } });
+});
+
+test.each<[Partial<FuzzFlags>, string[]]>([
+  [{ 'print-plan': true, junit: 'a.xml' }, ['--junit']],
+  [{ runtime: 'sim', keep: true, trace: true }, ['--keep']],
+  [{ runtime: 'sim', seeds: '1..5', trace: true }, ['--trace']],
+  [
+    { target: 'etcd', protocol: 'raft', 'allow-outbound': true },
+    ['--protocol', '--allow-outbound'],
+  ],
+  [{ address: 'redis://db', cpus: '1', adaptive: true }, ['--cpus', '--adaptive']],
+  [{ nemesis: ['none'], 'nemesis-after': 'read' }, ['--nemesis-after']],
+  [{ compose: ['c.yaml'], address: 'redis://db', adaptive: true, 'allow-outbound': true }, []],
+  [{ target: 'hermes', protocol: 'raft', keep: true, runs: 3, trace: true }, []],
+])('%j warns of %j', (given, unused) => {
+  const flags = { ...NONE, ...given };
+  const warnings = warnOfUnusedFlags(flags, toPlanRequest(flags));
+  expect(warnings.map((warning) => warning.split(' ')[1])).toEqual(unused);
 });

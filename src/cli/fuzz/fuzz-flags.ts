@@ -53,7 +53,7 @@ export function toSessionOptions(flags: FuzzFlags) {
     stopOnViolation: flags['stop-on-violation'] === true,
     check: toCheckLimits(flags),
     logPatterns: flags['log-pattern'],
-    junit: flags.junit,
+    against: flags.against,
     trace: flags.trace,
     draw: flags.chart ? runFigure : undefined,
     page: flags.report ? pageOfRun : undefined,

@@ -1,59 +1,41 @@
-/** Runs `hermes fuzz` with parsed flags: prepares the runs, shows their progress and prints the results. */
+/** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatSchedule } from '../../harness/nemesis/fault-text.ts';
-import { checkStoreWritable, runsIn } from '../../history/store.ts';
-import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
-import { junitXml } from '../../report/junit.ts';
+import { runsIn } from '../../history/store.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
-import { BestEffort } from '../../harness/runner/best-effort.ts';
-import {
-  type Batch as RecordedBatch,
-  freshSeed,
-  fuzzBatch,
-  parseSeeds,
-} from '../../harness/runner/fuzz-batch.ts';
+import { type BatchVerdict, fuzzBatch } from '../../harness/runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../harness/runner/fuzz-run.ts';
+import type { RunOutcome } from '../../harness/runner/results.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import {
-  type Shard,
-  type ShardInfo,
-  selectShardSeeds,
-  shardInfo,
-} from '../../harness/plan/shard.ts';
+import { type ShardInfo, shardInfo } from '../../harness/plan/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { isSimulated } from '../../harness/plan/deployment.ts';
 import { listWarnings } from '../../harness/plan/plan-warnings.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import { plainView, type View, warningLine } from './plain-view.ts';
-import { listenToSignals } from './signals.ts';
+import { listenToSignals, type Signals } from './signals.ts';
+import { prepareVariants, type Variant, type VariantOptions } from './variants.ts';
 
-export interface SessionOptions extends Pick<
-  FuzzRunOptions,
-  | 'store'
-  | 'keep'
-  | 'allowMissingFaults'
-  | 'stopOnViolation'
-  | 'check'
-  | 'logPatterns'
-  | 'draw'
-  | 'page'
-  | 'trace'
-> {
-  readonly request: PlanRequest;
-  readonly seed: number | undefined;
-  /** A range `a..b`, which replaces `seed` and `runs`. */
-  readonly seeds: string | undefined;
-  /** The shard of the seed range to run (`--shard`). */
-  readonly shard: Shard | undefined;
-  readonly runs: number;
-  readonly junit: string | undefined;
+export interface SessionOptions
+  extends
+    VariantOptions,
+    Pick<
+      FuzzRunOptions,
+      | 'store'
+      | 'keep'
+      | 'allowMissingFaults'
+      | 'stopOnViolation'
+      | 'check'
+      | 'logPatterns'
+      | 'draw'
+      | 'page'
+      | 'trace'
+    > {
   /** Suppresses all text output, for `--json`. */
   readonly quiet: boolean;
   readonly verbosity: 'quiet' | 'normal' | 'verbose';
@@ -63,93 +45,123 @@ export interface SessionOptions extends Pick<
   note(line: string): void;
 }
 
-export interface Batch extends RecordedBatch {
-  /** The result of each seed of a simulated batch. In that case `runs` holds only the run that failed, if any. */
+export interface Batch extends BatchVerdict {
+  /** The results in seed order. */
+  readonly results: readonly RunOutcome[];
+  /** The last recorded run. A simulated batch records only the seed that failed, if any. */
+  readonly last: FuzzResult | undefined;
   readonly simulated?: SimulatedBatch;
+  readonly shard?: ShardInfo;
 }
 
-/** Prints the plan of the first seed without starting anything (`--print-plan`). */
-export async function printPlan(
-  options: Pick<SessionOptions, 'request' | 'seed' | 'seeds' | 'shard' | 'print'>,
-): Promise<Plan> {
-  const setup = await prepareTest({ ...options.request, dryRun: true });
-  const [seed = 0] = selectSeeds({ ...options, runs: 1 }).own;
-  const plan = makePlan(setup.request, seed, setup.context);
-  for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
-  for (const warning of listWarnings(plan, setup.context.subject))
-    options.print(warningLine(warning));
-  for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
-  if (plan.faults.length === 0) options.print('  no faults');
-  return plan;
+/** Prints the plan of each variant's first seed without starting anything (`--print-plan`), and returns the first. */
+export async function printPlans(options: SessionOptions): Promise<Plan> {
+  const request = { ...options.request, dryRun: true };
+  const plans = (await prepareVariants({ ...options, request })).map(({ label, setup, seeds }) => {
+    if (label !== '') options.print(label);
+    const plan = makePlan(setup.request, seeds[0] as number, setup.context);
+    for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
+    for (const warning of listWarnings(plan, setup.context.subject))
+      options.print(warningLine(warning));
+    for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
+    if (plan.faults.length === 0) options.print('  no faults');
+    return plan;
+  });
+  return plans[0] as Plan;
 }
 
-/** Runs all seeds. Throws `EndedBySignal` if a signal arrives before there is a verdict. */
-export async function runFuzzSession(options: SessionOptions): Promise<Batch> {
-  const { all, own: seeds } = selectSeeds(options);
-  const isBatch = all.length > 1;
-  checkStoreWritable(options.store);
-  await expectWritable(options.junit);
-  const setup = await prepareTest(options.request);
-  let view: View | undefined;
-  using signals = listenToSignals(() =>
-    (view?.say ?? options.note)(
-      'stopping: checking the history so far (press Ctrl-C again to skip the check)',
-    ),
-  );
-  try {
+/** Handles the signals until it is disposed of. */
+export class FuzzSession implements Disposable {
+  readonly #options: SessionOptions;
+  readonly #signals: Signals;
+  #view: View | undefined;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+    this.#signals = listenToSignals(() =>
+      (this.#view?.say ?? options.note)(
+        'stopping: checking the history so far (press Ctrl-C again to skip the check)',
+      ),
+    );
+  }
+
+  /** Returns a batch for each variant. Ctrl-C omits the remaining ones. */
+  async run(variants: readonly Variant[]): Promise<Batch[]> {
+    const { interrupt } = this.#signals;
+    const batches: Batch[] = [];
+    try {
+      for (const variant of variants) {
+        batches.push(await this.#runBatch(variant));
+        if (interrupt.aborted) break;
+      }
+    } catch (error) {
+      // Ctrl-C during the start of a cluster must not discard the earlier verdicts.
+      if (error !== interrupt.reason || batches.length === 0) throw error;
+    } finally {
+      this.#view?.close();
+    }
+    return batches;
+  }
+
+  [Symbol.dispose](): void {
+    this.#signals[Symbol.dispose]();
+  }
+
+  async #runBatch(variant: Variant): Promise<Batch> {
+    const options = this.#options;
+    const { setup, allSeeds } = variant;
+    const lines: string[] = [];
+    const batch = await (allSeeds.length > 1 && isSimulated(setup.request)
+      ? this.#simulate(variant, lines)
+      : this.#record(variant, lines));
+    if (!options.quiet) await printSummary(options, batch);
+    if (options.shard === undefined) return batch;
+    // `hermes merge` sees only the shard's JSON document, so that includes the text.
+    const text = batch.last === undefined ? '' : formatRun(batch.last);
+    const shard = { ...shardInfo(options.shard, allSeeds, setup, options), lines, text };
+    return { ...batch, shard };
+  }
+
+  async #simulate(variant: Variant, lines: string[]): Promise<Batch> {
+    const options = { ...this.#options, silent: isSilent(this.#options) };
+    const { simulateSeeds } = await import('./simulated-session.ts');
+    const simulated = await simulateSeeds(variant.setup, variant.seeds, options, this.#signals);
+    const last = await this.#record({ ...variant, seeds: toRecord(simulated) }, lines).then(
+      (batch) => batch.last,
+      (error: unknown) => reportUnrecorded(error, simulated, this.#signals.abort, options),
+    );
+    const { valid, toothless, seeds: results } = simulated;
+    return { valid, toothless, results, last, simulated };
+  }
+
+  /** Adds a summary line for each run to `lines`. */
+  async #record({ setup, seeds, allSeeds }: Variant, lines: string[]): Promise<Batch> {
+    const options = this.#options;
+    const { interrupt, abort } = this.#signals;
     const makeView = await chooseView(options);
-    const simulated =
-      isBatch && isSimulated(options.request)
-        ? await (
-            await import('./simulated-session.ts')
-          ).simulateSeeds(setup, seeds, { ...options, silent: isSilent(options) }, signals)
-        : undefined;
-    const recorded = simulated === undefined ? seeds : toRecord(simulated);
-    const recording = fuzzBatch(
+    return fuzzBatch(
       setup,
-      recorded,
-      { ...options, several: isBatch, interrupt: signals.interrupt, abort: signals.abort },
+      seeds,
+      { ...options, several: allSeeds.length > 1, interrupt, abort },
       () => {
-        view?.close();
-        view = makeView();
-        return view;
+        this.#view?.close();
+        this.#view = makeView();
+        return this.#view;
       },
-      (result, index) => {
-        view?.close();
-        const last =
-          index === recorded.length - 1 ||
-          result.verdict.valid !== true ||
-          result.results.interrupted;
-        if (!options.quiet && !last) options.print(formatRunLine(result));
+      (result, isLast) => {
+        this.#view?.close();
+        lines.push(formatRunLine(result));
+        if (!options.quiet && !isLast) options.print(formatRunLine(result));
       },
     );
-    const batch: Batch =
-      simulated === undefined
-        ? await recording
-        : {
-            runs: await recording.then(
-              ({ runs }) => runs,
-              (error: unknown) => reportUnrecorded(error, simulated, signals.abort, options),
-            ),
-            valid: simulated.valid,
-            toothless: simulated.toothless,
-            simulated,
-          };
-    await finish(options, batch);
-    if (options.shard === undefined) return batch;
-    const shard = shardInfo(options.shard, all, setup, options);
-    return { ...batch, shard: { ...shard, ...renderRuns(batch) } };
-  } finally {
-    view?.close();
   }
 }
 
-/** Prints the verdict and writes the JUnit report. The verdict comes first, so that no later error can hide it. */
-async function finish(options: SessionOptions, batch: Batch): Promise<void> {
-  const { junit, note, print, quiet, verbosity } = options;
-  const last = batch.runs.at(-1);
+async function printSummary(options: SessionOptions, batch: Batch): Promise<void> {
+  const { print, verbosity } = options;
+  const { last } = batch;
   const brief = verbosity === 'quiet' && last?.verdict.valid === true;
-  if (last !== undefined && !quiet)
+  if (last !== undefined)
     print(
       brief
         ? formatRunLine(last)
@@ -158,31 +170,8 @@ async function finish(options: SessionOptions, batch: Batch): Promise<void> {
             suggestion: await suggestFailingRun(options, last),
           }),
     );
-  if (batch.simulated === undefined && !quiet)
-    for (const line of formatIneffective(batch.toothless, batch.runs.length)) print(line);
-  if (junit === undefined) return;
-  const results = batch.simulated?.seeds ?? batch.runs.map((run) => run.results);
-  const attempts = new BestEffort();
-  await attempts.try(`writing ${junit}`, () => writeAtomically(junit, [junitXml(results)]));
-  for (const failed of attempts.failed) note(`warning: ${failed}`);
-}
-
-/** Renders the runs for `hermes merge`, which sees only the shard's JSON document. */
-function renderRuns({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
-  const last = runs.at(-1);
-  return {
-    lines: runs.map((run) => formatRunLine(run)),
-    text: last === undefined ? '' : formatRun(last),
-  };
-}
-
-/** Returns the seeds of the whole batch and those of this shard. */
-function selectSeeds(
-  options: Pick<SessionOptions, 'seeds' | 'seed' | 'runs' | 'shard'>,
-): Record<'all' | 'own', readonly number[]> {
-  const { seeds, seed = freshSeed(), runs, shard } = options;
-  const all = parseSeeds(seeds, seed, runs);
-  return { all, own: shard === undefined ? all : selectShardSeeds(all, shard) };
+  if (batch.simulated === undefined)
+    for (const line of formatIneffective(batch.toothless, batch.results.length)) print(line);
 }
 
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */
@@ -197,13 +186,11 @@ function reportUnrecorded(
   { seeds }: SimulatedBatch,
   abort: AbortSignal,
   { note, print, quiet }: SessionOptions,
-): [] {
+): undefined {
   const failed = seeds.at(-1);
   if (abort.aborted || failed === undefined) throw error;
   note(`warning: seed ${failed.seed} could not be recorded: ${(error as Error).message}`);
-  if (quiet) return [];
-  for (const line of unrecordedLines(failed)) print(line);
-  return [];
+  if (!quiet) for (const line of unrecordedLines(failed)) print(line);
 }
 
 /**

@@ -3,8 +3,14 @@
  * shards.
  */
 import { count, plural } from '../../base/format.ts';
+import { type TestSuite, toTestCase } from '../../report/junit.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
-import { summarizeBatch, formatIneffective, unrecordedLines } from './batch-text.ts';
+import {
+  describeIneffective,
+  summarizeBatch,
+  formatIneffective,
+  unrecordedLines,
+} from './batch-text.ts';
 
 /** The maximum number of shards or seeds that are listed. */
 const MAX_LISTED = 5;
@@ -44,6 +50,12 @@ export function mergedDocument(merged: MergedBatch): object {
     also,
     results,
   };
+}
+
+export function mergedSuite({ valid, results, missing, toothless }: MergedBatch): TestSuite {
+  const why =
+    missing.length > 0 ? `missing shards: ${missing.join(', ')}` : describeIneffective(toothless);
+  return { name: 'hermes fuzz', valid, why, cases: results.map((run) => toTestCase(run)) };
 }
 
 function problemLines({ also, missing, leftOut, shards }: MergedBatch): string[] {

@@ -7,7 +7,6 @@ import type { HuntView } from '../../harness/hunt/hunt.ts';
 import { formatFlags } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
 import { detectEncoding } from '../../history/encodings.ts';
-import { expectWritable } from '../../history/write-atomically.ts';
 import { toCheckLimits, toPlanRequest } from '../fuzz/fuzz-flags.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { parseBudget } from '../time-budget.ts';
@@ -30,7 +29,6 @@ export async function toHuntOptions(
   { json, verbosity, note }: Output,
 ): Promise<HuntSession> {
   compilePatterns(flags['log-pattern']);
-  await expectWritable(flags.junit);
   const request = toPlanRequest(flags, flags.test);
   const settings = {
     check: toCheckLimits(flags),

@@ -14,7 +14,7 @@ import type { Loaded } from '../../base/modules/user-module.ts';
 import { findSuiteMode, SUITE_TARGET } from './plan-suite.ts';
 
 /** The `--target` names that select the built-in store. `replica` occurs in older plans. */
-const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
+export const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
 
 export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   const { system, protocol, client, address } = request;

@@ -4,13 +4,13 @@ import { UserError } from '../../base/user-error.ts';
 import { type Verdict, worst } from '../../checkers/verdict.ts';
 import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
 import type { Results } from './results.ts';
-import type { ShardInfo } from '../plan/shard.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 
 export interface Batch extends BatchVerdict {
-  /** The runs in seed order. Only the last one can be invalid or unknown. */
-  readonly runs: readonly FuzzResult[];
-  readonly shard?: ShardInfo;
+  /** The results in seed order. Only the last one can be invalid or unknown. */
+  readonly results: readonly Results[];
+  /** Only the last run keeps its history, so that memory does not grow with the number of seeds. */
+  readonly last: FuzzResult | undefined;
 }
 
 /**
@@ -21,24 +21,21 @@ export async function fuzzBatch(
   setup: TestSetup,
   seeds: readonly number[],
   options: FuzzRunOptions & { readonly several: boolean },
-  observe: (seed: number, index: number) => FuzzObserver,
-  onResult: (result: FuzzResult, index: number) => void,
+  observe: () => FuzzObserver,
+  onResult: (result: FuzzResult, isLast: boolean) => void,
 ): Promise<Batch> {
-  const runs: FuzzResult[] = [];
-  for (const [index, seed] of seeds.entries()) {
-    const result = await fuzzRun(setup, seed, options, observe(seed, index));
-    runs.push(result);
-    onResult(result, index);
-    if (result.verdict.valid !== true || result.results.interrupted) break;
+  const results: Results[] = [];
+  let last: FuzzResult | undefined;
+  for (const seed of seeds) {
+    const run = await fuzzRun(setup, seed, options, observe());
+    results.push(run.results);
+    if (results.length === seeds.length || run.verdict.valid !== true || run.results.interrupted)
+      last = run;
+    onResult(run, last !== undefined);
+    if (last !== undefined) break;
   }
   const requireFaults = options.several && !options.allowMissingFaults;
-  return {
-    ...combineRuns(
-      runs.map(({ results }) => results),
-      requireFaults,
-    ),
-    runs,
-  };
+  return { ...combineRuns(results, requireFaults), results, last };
 }
 
 export interface BatchVerdict {

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
-import { huntJunitXml } from './hunt-junit.ts';
+import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { junitXml } from '../junit.ts';
+import { toHuntSuite } from './hunt-junit.ts';
 import { hunt, unsafeHunt } from './hunt.case.ts';
+
+const huntJunitXml = (result: HuntResult): string => junitXml(toHuntSuite(result));
 
 test('has a test case for each group and one for the hunt', () => {
   const xml = huntJunitXml(hunt());

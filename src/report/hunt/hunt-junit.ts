@@ -1,6 +1,6 @@
 /** Formats a hunt as JUnit XML for CI systems. */
 import type { FailureGroup, HuntResult } from '../../harness/hunt/hunt-result.ts';
-import { junitSuite, type TestOutcome } from '../junit.ts';
+import type { TestOutcome, TestSuite } from '../junit.ts';
 import type { Line } from '../text.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { commandLines, groupLines, listRecipes, STATUSES } from './group-lines.ts';
@@ -15,9 +15,9 @@ const ELEMENTS = {
 } as const;
 
 /** Returns a test case per group, and one with the verdict of the hunt. Their names are the same in every hunt. */
-export function huntJunitXml(result: HuntResult): string {
+export function toHuntSuite(result: HuntResult): TestSuite {
   const classname = `${result.system}.hunt`;
-  return junitSuite('hermes hunt', [
+  const cases = [
     ...result.groups.map((group) => ({
       classname,
       name: group.signature,
@@ -25,7 +25,8 @@ export function huntJunitXml(result: HuntResult): string {
       outcome: groupOutcome(group, result),
     })),
     { classname, name: 'hunt', durationMs: result.durationMs, outcome: huntOutcome(result) },
-  ]);
+  ];
+  return { name: 'hermes hunt', valid: result.valid, why: result.why ?? '', cases };
 }
 
 function groupOutcome(group: FailureGroup, result: HuntResult): TestOutcome {

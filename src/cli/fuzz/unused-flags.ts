@@ -1,0 +1,62 @@
+/** Warns of the flags that cannot take effect. They are not rejected, because a config file may set them for all runs. */
+import { isSimulated } from '../../harness/plan/deployment.ts';
+import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { BUILT_IN_STORE } from '../../harness/plan/resolve-subject.ts';
+import type { FuzzFlags } from './flags.ts';
+
+interface Rule {
+  readonly flags: readonly (keyof FuzzFlags)[];
+  readonly applies: (request: PlanRequest, flags: FuzzFlags) => boolean;
+  readonly why: string;
+}
+
+const RULES: readonly Rule[] = [
+  {
+    flags: ['keep', 'keep-on-failure', 'junit', 'open'],
+    applies: (_, flags) => flags['print-plan'] === true,
+    why: '--print-plan starts no run',
+  },
+  {
+    flags: ['keep', 'keep-on-failure'],
+    applies: isSimulated,
+    why: 'a simulated cluster cannot keep running',
+  },
+  {
+    flags: ['trace', 'check-time-limit', 'check-memory'],
+    applies: (request, { runs, seeds }) =>
+      isSimulated(request) && (runs > 1 || seeds !== undefined),
+    why: 'a simulated batch applies it only when it records an invalid seed',
+  },
+  {
+    flags: ['protocol'],
+    applies: ({ system }) => system !== undefined && !BUILT_IN_STORE.includes(system),
+    why: 'only the built-in store has protocols',
+  },
+  {
+    flags: ['allow-outbound'],
+    applies: ({ compose, kubernetes }) => compose === undefined && kubernetes === undefined,
+    why: 'only --compose and --kubernetes start an isolated copy',
+  },
+  {
+    flags: ['docker-host', 'cpus', 'memory'],
+    applies: isUnmanaged,
+    why: 'hermes does not start the nodes of --address',
+  },
+  {
+    flags: ['nemesis-interval', 'nemesis-after', 'adaptive'],
+    applies: (request) => isUnmanaged(request) || request.nemesis?.join() === 'none',
+    why: 'the run has no faults',
+  },
+];
+
+export function warnOfUnusedFlags(flags: FuzzFlags, request: PlanRequest): string[] {
+  return RULES.flatMap((rule) =>
+    rule.flags
+      .filter((name) => flags[name] && rule.applies(request, flags))
+      .map((name) => `warning: --${name} has no effect, because ${rule.why}`),
+  );
+}
+
+function isUnmanaged({ address, compose, context }: PlanRequest): boolean {
+  return address !== undefined && compose === undefined && context === undefined;
+}
