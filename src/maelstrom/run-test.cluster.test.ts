@@ -189,6 +189,8 @@ test.concurrent('shrinks a message lost in a partition to one request and one fa
   expect(shrunk?.smallest.plan.faults).toHaveLength(1);
   expect(shrunk?.smallest.problems[0]?.kind).toBe('lost');
 
+  // No search can reach this size, so the earlier result must be kept.
+  writeFileSync(join(lossy.dir, 'shrunk/plan.json'), '{"requests": [], "faults": []}');
   const stop = new AbortController();
   const larger = await shrinkTest(stored, options, {
     ...hooks,
@@ -196,7 +198,7 @@ test.concurrent('shrinks a message lost in a partition to one request and one fa
     note: () => stop.abort(),
   });
   expect(larger?.smallest.dir).toBe(join(lossy.dir, 'shrunk-2'));
-  expect(readTest(join(lossy.dir, 'shrunk')).plan.requests).toHaveLength(1);
+  expect(readTest(join(lossy.dir, 'shrunk')).plan.requests).toEqual([]);
 });
 
 /** Returns the source of a minimal node that runs the given code for each message. */
