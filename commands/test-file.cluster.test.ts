@@ -95,7 +95,7 @@ describe.concurrent('the command', () => {
     const junit = join(directory, 'racy.xml');
     const { code, stdout, stderr } = await run(file, '--junit', junit);
     expect(code).toBe(1);
-    expect(unwrap(stdout)).toMatch(/"no <element> is lost" was false for \d+ keys?\. These are/);
+    expect(unwrap(stdout)).toMatch(/"no <element> is lost" was false for \d+ keys?\. These calls/);
     expect(unwrap(stdout + stderr)).toContain('will remain in the service');
     expect(readFileSync(junit, 'utf8')).toContain('no &lt;element&gt; is lost');
     const recorded = findRun('racy');
@@ -117,9 +117,9 @@ describe.concurrent('the command', () => {
     );
     const { code, stdout } = await run(file, '--no-report');
     expect(code).toBe(1);
-    expect(unwrap(stdout)).toContain('The nearest fault was "drop writes"');
+    expect(unwrap(stdout)).toContain('and the violation, there was "drop writes"');
     expect(isDropping).toBe(false);
-    const [, prefix] = /\((\S+)-\d+\):/.exec(stdout) as string[];
+    const [, prefix] = /\((\S+)-\d+\)/.exec(stdout) as string[];
     expect([...lists.keys()].filter((key) => key.startsWith(prefix as string))).toEqual([]);
   });
 
@@ -145,7 +145,7 @@ describe.concurrent('the command', () => {
        always: { complete: ${COMPLETE} },`,
     );
     const { code, stdout } = await run(file, '--time-limit', '1', '--json', '--no-report');
-    expect(code).toBe(0);
+    expect(code, stdout).toBe(0);
     expect(JSON.parse(stdout).outcomes.info).toBeGreaterThan(1);
   });
 

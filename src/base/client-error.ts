@@ -19,10 +19,19 @@ export class WorkloadError extends UserError {}
 
 /** Returns the message of the error and of its cause on one line, without secrets. */
 export function describeError(thrown: unknown): string {
+  return formatError(thrown, redact);
+}
+
+/** Returns the text of `describeError` with its secrets, for the user's own code. */
+export function describeErrorUnmasked(thrown: unknown): string {
+  return formatError(thrown, (text) => text);
+}
+
+function formatError(thrown: unknown, mask: (text: string) => string): string {
   const cause = thrown instanceof Error ? thrown.cause : undefined;
   const parts = [thrown, ...(cause instanceof Error ? [cause] : [])].map(message);
   const name = isProgrammingError(thrown) ? `${thrown.name}: ` : '';
-  const text = redact(name + [...new Set(parts)].join(': ')).replaceAll(/\s+/g, ' ');
+  const text = mask(name + [...new Set(parts)].join(': ')).replaceAll(/\s+/g, ' ');
   return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH - 1)}…` : text;
 }
 

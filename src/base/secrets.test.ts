@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
 import {
+  isSecretName,
   redact,
   redactAddresses,
   redactArguments,
   redactFlags,
+  redactValue,
+  rememberCredentials,
   rememberSecrets,
 } from './secrets.ts';
 
@@ -27,6 +30,7 @@ test.each([
   ['--masterauth abc --port 1', '--masterauth *** --port 1'],
   ['-Dssl.keyStore.password=abc', '-Dssl.keyStore.password=***'],
   ['--peer=http://u:abc@host', '--peer=http://u:***@host'],
+  ['--auth=trust --private-key=/etc/db.pem', '--auth=trust --private-key=/etc/db.pem'],
   ['--skip-password --initial-cluster-token=t', '--skip-password --initial-cluster-token=t'],
 ])('masks the arguments %s as %s', (args, shown) => {
   expect(redactArguments(args.split(' ')).join(' ')).toBe(shown);
@@ -53,4 +57,51 @@ test('masks a known secret in free text, including its percent-decoded form', ()
   redactAddresses('postgres://app:top%20secret@db:1');
   rememberSecrets({ PGPASSWORD: 'from-env', HOME: '/home/me', USE_AUTH: 'true' });
   expect(redact('top secret, from-env, /home/me, true')).toBe('***, ***, /home/me, true');
+});
+
+test('recognizes the names of secrets in variables, headers and JSON', () => {
+  const secret = `AWS_SECRET_ACCESS_KEY SECRET_KEY SECRET_KEY_BASE MINIO_SECRET_KEY PRIVATE_KEY MYSQL_PWD DB_PASS
+    client_token SecretAccessKey secret_key private_key sessionId JSESSIONID x-auth-token X-API-Key Set-Cookie`;
+  const plain = `AWS_ACCESS_KEY_ID POSTGRES_PASSWORD_FILE SECRET_NAME secretName PWD OLDPWD DESKTOP_SESSION
+    XDG_SESSION_ID SSH_AUTH_SOCK CACHE_BYPASS author pageToken X-Fencing-Token Idempotency-Key key`;
+  expect(secret.split(/\s+/).filter((name) => !isSecretName(name))).toEqual([]);
+  expect(plain.split(/\s+/).filter(isSecretName)).toEqual([]);
+});
+
+test('masks each line of a private key', () => {
+  rememberSecrets({ PRIVATE_KEY: 'Zmlyc3QgbGluZQ\nc2Vjb25kIGxpbmU' });
+  expect(redact('+ echo c2Vjb25kIGxpbmU')).toBe('+ echo ***');
+});
+
+test.each([
+  [{ Authorization: 'Bearer eyJhbGc.eyJzdWI.c2lnbg' }, 'eyJhbGc.eyJzdWI.c2lnbg'],
+  [{ 'X-API-Key': 'k-12345678' }, 'k-12345678'],
+  [{ cookie: 'theme=x; sid=abcdef123456' }, 'abcdef123456'],
+  [{ 'set-cookie': ['sid=fedcba654321; SameSite=Strict'] }, 'fedcba654321'],
+  [{ user: { password: 'p@ss "w0rd"!' } }, 'p@ss "w0rd"!'],
+])('masks the credential in %j wherever it returns', (sent, secret) => {
+  rememberCredentials(sent);
+  const forms = [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)];
+  for (const form of forms) {
+    expect(redact(`Strict: /users/${form}/x?a=${form}&b.`)).toBe('Strict: /users/***/x?a=***&b.');
+    expect(redactValue({ nested: [form] })).toEqual({
+      nested: [expect.stringMatching(/^\*{3}\d+$/)],
+    });
+  }
+});
+
+test('never takes a key of the run for a credential', () => {
+  rememberCredentials({ 'X-Session': 'fuzz-run-17' }, 'fuzz-run');
+  expect(redact('fuzz-run-17')).toBe('fuzz-run-17');
+});
+
+test('masked values are equal only if the real ones are', () => {
+  const secrets = Array.from({ length: 30 }, (_, i) => `${4000 + i}`);
+  for (const SECRET of secrets) rememberSecrets({ SECRET });
+  const numbers = Array.from({ length: 50_000 }, (_, i) => String(i));
+  const values = [...numbers, ...numbers.slice(3990, 4050).map((n) => `redis://u:${n}@db/`)];
+  const masked = redactValue(values);
+  expect(new Set(masked).size).toBe(values.length);
+  expect(redactValue(values)).toEqual(masked);
+  expect(masked).not.toContain('4001');
 });

@@ -1,33 +1,73 @@
 /**
- * Keeps passwords out of everything that hermes prints or stores. A secret in a URL or in a server's argument is
- * recognized by its position. A secret in free text, such as a log line, is recognized by its value.
+ * Keeps secrets out of everything that hermes prints or stores. A secret is first recognized by its position, in a URL or
+ * under a name such as `DB_PASSWORD`. From then on, it is also recognized by its value in free text, such as a log line.
  */
+import { getOrCreate } from './get-or-create.ts';
 
 /** The placeholder that replaces a secret. */
 export const MASK = '***';
 
 /** The minimum length of a secret that is masked in free text. Shorter strings occur too often by coincidence. */
 const MIN_LENGTH = 4;
+const MIN_CREDENTIAL_LENGTH = 6;
+/** Shorter names of members are part of a value's structure, even if they contain a trivial password such as `user`. */
+const MIN_MASKED_NAME_LENGTH = 16;
 
-const SECRET_NAME = '(?:pass(?:word|wd)?|pwd|secret|masterauth|(?:api|access)[-_]?(?:key|token))';
-const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_NAME}$`, 'i');
-const SECRET_SETTING = new RegExp(`(${SECRET_NAME}=)([^\\s&;'"]+)`, 'gi');
-const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_NAME}[= ])(.+)$`, 'is');
-const SECRET_VARIABLE = /(?:PASSWORD|PASSWD|_PWD|PW|_PASS|_AUTH|SECRET|TOKEN|API_KEY)$/;
+/** These words denote a secret wherever they occur in a name. */
+const SECRET_WORD =
+  '(?:pass(?:word|wd|phrase)|secret|masterauth|(?:api|access|private|secret)[-_]?(?:key|token))';
+const SECRET_ENDING = `(?:${SECRET_WORD}|(?<!by|com)pass|pwd)`;
+/** These endings usually denote a secret too, except in a server's settings such as `--auth=trust`. */
+const CREDENTIAL_ENDING =
+  '(?:pw|auth|authorization|cookie|credentials?|jwt|signature|token|sess(?:ion)?id|^(?:x[-_].*)?session(?:[-_]id)?)';
+const PUBLIC_ENDING =
+  /(?:[-_](?:id|file|name|path|dir)|(?:fenc\w*|page|next|continuation|cluster)[-_]?token)$/;
+
+const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_ENDING}$`);
+const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
+const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
+const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
+const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
 const URL_PASSWORD = /(:\/\/[^\s:/]*:)(?!\d+[,/"'])([^\s"]+?)(?=@[^\s@]*?(?:[\s,/]|$))/g;
 const ADDRESS_PASSWORD = /^(\s*(?:[\w+.-]+:\/\/)?[^:/]*:)(?!\/\/)(.+)(?=@)/s;
 /** A comma separates two addresses only after a port or before a scheme, because a password may contain one. */
 const ADDRESS_SEPARATOR = /(?<=:\d{1,5}(?:\/[^,@]*)?),|,(?=\s*[\w+.-]+:\/\/)/;
+const KEY_FILE = /^\.{0,2}\/\S*\.(?:pem|key)$/;
+const WORD = /[a-z\d]+/gi;
 
+/** The secrets of the configuration. They are few, so every text is searched for each of them. */
 const knownSecrets = new Set<string>();
+/** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
+const credentials = new Map<string, Set<string>>();
+const maskNumbers = new Map<string, number>();
+
+/** Returns whether a variable, header, parameter or JSON member with this name holds a secret. */
+export function isSecretName(name: string): boolean {
+  // The shell keeps its working directory in these variables.
+  if (name === 'PWD' || name === 'OLDPWD') return false;
+  const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase();
+  if (PUBLIC_ENDING.test(words) && !/session[-_]id$/.test(words)) return false;
+  return SECRET_NAME.test(words) || CREDENTIAL_NAME.test(words);
+}
 
 /** Masks the known secrets, and the password of every URL, in free text. */
 export function redact(text: string): string {
-  let masked = text;
-  // One secret may contain another, so the longest is masked first.
-  for (const secret of [...knownSecrets].sort((a, b) => b.length - a.length))
-    masked = masked.replaceAll(secret, MASK);
-  return masked.replaceAll(URL_PASSWORD, `$1${MASK}`);
+  return replaceSecrets(text, () => MASK);
+}
+
+/**
+ * Masks the known secrets in the strings of a JSON value. Each secret gets a number, so that masked values are equal
+ * only if the real ones are.
+ */
+export function redactValue<T>(value: T): T {
+  if (typeof value === 'string') return replaceSecrets(value, numberMask) as T;
+  if (Array.isArray(value)) return value.map(redactValue) as T;
+  if (!isPlainObject(value)) return value;
+  const members = Object.entries(value).map(([name, member]) => [
+    name.length < MIN_MASKED_NAME_LENGTH ? name : redactValue(name),
+    redactValue(member),
+  ]);
+  return Object.fromEntries(members) as T;
 }
 
 /** Masks the passwords in the value of `--address`, and remembers them for `redact`. */
@@ -64,25 +104,90 @@ export function redactFlags(flags: readonly string[]): string[] {
 /** Remembers the values of variables such as `PGPASSWORD`, which a client or a server may repeat in an error. */
 export function rememberSecrets(env: Readonly<Record<string, string | undefined>>): void {
   for (const [name, value = ''] of Object.entries(env))
-    if (SECRET_VARIABLE.test(name) && !/^(?:true|false|none)$/i.test(value)) remember(value);
+    if (isSecretName(name) && !/^(?:true|false|none)$/i.test(value))
+      // Logs are masked line by line, and a private key has several lines.
+      for (const part of [value, ...value.split(/\r?\n/)]) remember(part);
 }
 
-/** Returns the secrets so far, for a child process that must mask them too. */
+/**
+ * Remembers the strings under secret names in what a client has sent or received: headers, parameters or any JSON. Those
+ * that start with `ownPrefix` are the run's keys, which are never secret.
+ */
+export function rememberCredentials(value: unknown, ownPrefix?: string, name = ''): void {
+  if (Array.isArray(value)) for (const each of value) rememberCredentials(each, ownPrefix, name);
+  if (isPlainObject(value))
+    for (const [member, each] of Object.entries(value))
+      rememberCredentials(each, ownPrefix, member);
+  if (typeof value !== 'string' || !isSecretName(name)) return;
+  for (const secret of splitCredential(name, value))
+    if (secret.length >= MIN_CREDENTIAL_LENGTH && !(ownPrefix && secret.startsWith(ownPrefix)))
+      for (const form of listForms(secret)) {
+        const [word = ''] = (form.match(WORD) ?? []).toSorted((a, b) => b.length - a.length);
+        getOrCreate(credentials, word, () => new Set()).add(form);
+      }
+}
+
+/** Returns the secrets of the configuration, for a child process that must mask them too. */
 export function listSecrets(): string[] {
   return [...knownSecrets];
 }
 
-function maskSecret(_match: string, prefix: string, secret: string): string {
+/** Removes what surrounds the secrets in a header: the scheme of an authorization, and the names and attributes of cookies. */
+function splitCredential(name: string, value: string): string[] {
+  if (!/cookie$/i.test(name)) return [value.replace(/^(?:Basic|Bearer|Token) +/i, '')];
+  const cookies = value.split(/; */, /^set/i.test(name) ? 1 : undefined);
+  return cookies.map((cookie) => cookie.replace(/^[^=]*=(?=[^=])/, ''));
+}
+
+function replaceSecrets(text: string, mask: (secret: string, next: string) => string): string {
+  const words = credentials.size === 0 ? [] : new Set(text.match(WORD));
+  const candidates = [...words].flatMap((word) => [...(credentials.get(word) ?? [])]);
+  const found = [...knownSecrets, ...candidates].filter((secret) => text.includes(secret));
+  if (found.length === 0 && !text.includes('://')) return text;
+  // One secret may contain another, so the longest comes first. A single pass keeps a secret from matching within a mask.
+  const sources = found
+    .sort((a, b) => b.length - a.length)
+    .map((secret) => secret.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+  const masked =
+    found.length === 0
+      ? text
+      : text.replaceAll(new RegExp(sources.join('|'), 'g'), (secret, at: number) =>
+          mask(secret, text.charAt(at + secret.length)),
+        );
+  return masked.replaceAll(URL_PASSWORD, (match, prefix: string, password: string) =>
+    /^\*{3}\d*$/.test(password) ? match : prefix + mask(password, ''),
+  );
+}
+
+/** A digit that follows the secret must not become part of its number. */
+function numberMask(secret: string, next: string): string {
+  const number = getOrCreate(maskNumbers, secret, () => maskNumbers.size + 1);
+  return `${MASK}${number}${/\d/.test(next) ? '*' : ''}`;
+}
+
+function maskSecret(match: string, prefix: string, secret: string): string {
+  if (KEY_FILE.test(secret)) return match;
   remember(secret);
   return `${prefix}${MASK}`;
 }
 
 function remember(secret: string): void {
-  if (secret.length < MIN_LENGTH) return;
-  knownSecrets.add(secret);
+  if (secret.trim().length >= MIN_LENGTH)
+    for (const form of listForms(secret)) knownSecrets.add(form);
+}
+
+/** Returns a secret as it may appear in plain text, in a URL and in JSON. */
+function listForms(secret: string): string[] {
+  const forms = [secret, JSON.stringify(secret).slice(1, -1)];
   try {
-    knownSecrets.add(decodeURIComponent(secret));
+    forms.push(encodeURIComponent(secret));
+    forms.push(decodeURIComponent(secret));
   } catch {
-    // The secret is not percent-encoded, so it has no second form.
+    // The secret is not percent-encoded, so it has no decoded form.
   }
+  return forms;
+}
+
+function isPlainObject(value: unknown): value is object {
+  return Object.prototype.toString.call(value) === '[object Object]';
 }

@@ -342,6 +342,10 @@ netns, network namespace
 A runtime that gives each node its own Linux network namespace, connected by a bridge, so that faults act on real packets. It needs root or user namespaces. The command hermes doctor reports whether your machine supports it.
 hermes fuzz --runtime netns
 
+no-recovery
+An anomaly in the run of a test file: an action that succeeded on a fresh key before the faults got only 5xx responses, timeouts or connection errors on fresh keys afterwards, for the whole settling time. The summary quotes the responses and the end of each service's log. Raise settle if the system is allowed to take longer.
+✘ invalid   the system did not recover from the faults
+
 no-response
 A reason for an unknown verdict: no client could connect, or one type of operation got no response in at least 20 attempts. A compare-and-set mismatch and a denied lock count as responses, but errors and timeouts do not.
 ? unknown   write never succeeded in 52 attempts (last error: HTTP 404)

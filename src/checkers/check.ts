@@ -29,6 +29,8 @@ import { findProperty } from './properties/properties.ts';
 import { unknownVerdict } from './undecided.ts';
 import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
 import { checkAssertions } from './assertions/check-assertions.ts';
+import { checkAsserts } from './assertions/check-asserts.ts';
+import { checkRecovery } from './assertions/check-recovery.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
 import { checkSuite } from './suite/check-suite.ts';
 import { SUITE } from './suite/suite-events.ts';
@@ -121,6 +123,11 @@ function listBuiltInChecks(
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
   if (checkers.includes(ASSERTIONS)) checks.push(() => checkAssertions(history));
+  if (history.observer !== undefined)
+    checks.push(
+      () => checkAsserts(history),
+      () => checkRecovery(history),
+    );
   if (checkers.includes(SUITE)) checks.push(() => checkSuite(history));
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
   return checks;

@@ -33,6 +33,8 @@ export interface RecorderOptions {
    * A callback that is invoked once if the history file can no longer be written. Recording then continues in memory.
    */
   onError?(error: UserError): void;
+  /** Converts each event to the form in which it is written. The history in memory keeps the original. */
+  readonly toStored?: ((event: object) => object) | undefined;
   /** Called just before the event with this index is added to the history. */
   readonly beforeEvent?: ((index: number, history: History) => void) | undefined;
 }
@@ -67,6 +69,7 @@ export class Recorder {
   readonly #observer: ObserverEvent[] = [];
   readonly #nowNs: () => number;
   readonly #writer: BatchWriter | undefined;
+  readonly #toStored: RecorderOptions['toStored'];
   readonly #beforeEvent: RecorderOptions['beforeEvent'];
   #index = 0;
   #time = 0;
@@ -74,6 +77,7 @@ export class Recorder {
   constructor(header: HistoryHeader, options: RecorderOptions, writer: BatchWriter | undefined) {
     this.#nowNs = () => options.nowNs();
     this.#writer = writer;
+    this.#toStored = options.toStored;
     this.#beforeEvent = options.beforeEvent;
     this.history = {
       header,
@@ -142,7 +146,7 @@ export class Recorder {
       time: this.#now(),
     };
     this.#nemesis.push(event);
-    this.#writer?.push(event);
+    this.#write(event);
     return event;
   }
 
@@ -158,7 +162,7 @@ export class Recorder {
       time: this.#now(),
     };
     this.#observer.push(event);
-    this.#writer?.push(event);
+    this.#write(event);
   }
 
   /** Records the final value of a key on one replica. */
@@ -172,7 +176,7 @@ export class Recorder {
       time: this.#now(),
     };
     this.#final.push(sample);
-    this.#writer?.push(sample);
+    this.#write(sample);
     return sample;
   }
 
@@ -193,8 +197,12 @@ export class Recorder {
   #client(event: HistoryEvent, node: NodeName | undefined): HistoryEvent {
     const eventWithNode: HistoryEvent = node === undefined ? event : { ...event, node };
     this.#events.push(eventWithNode);
-    this.#writer?.push(eventWithNode);
+    this.#write(eventWithNode);
     return eventWithNode;
+  }
+
+  #write(event: object): void {
+    this.#writer?.push(this.#toStored?.(event) ?? event);
   }
 
   #nextIndex(): number {

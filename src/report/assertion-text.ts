@@ -4,11 +4,14 @@ import type { Json } from '../base/operation.ts';
 import { truncate } from '../base/truncate.ts';
 import { wrap } from '../base/wrap.ts';
 import {
+  type AssertionDetail,
   type CitedCall,
+  type CitedFault,
   findAssertionDetail,
   formatCall,
-  type NearestFault,
+  listFaults,
 } from '../checkers/assertions/evidence.ts';
+import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
 import { ASSERTION_KINDS } from '../checkers/assertions/observations.ts';
 import type { Anomaly, PropertyResult } from '../checkers/verdict.ts';
 import { formatFault } from '../harness/nemesis/fault-text.ts';
@@ -18,6 +21,7 @@ import { verdictSign } from './verdict-sign.ts';
 const MAX_STATE_LINES = 24;
 const MAX_STATE_LENGTH = 600;
 const MAX_CELL_LENGTH = 44;
+const MAX_NAMED_FAULTS = 4;
 const BLOCK_WIDTH = COLUMNS - 4;
 
 export function isAssertion({ demands }: PropertyResult): boolean {
@@ -40,31 +44,47 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
 
 /** Returns no lines for other anomalies. */
 export function assertionLines(anomaly: Anomaly): string[] {
+  if (anomaly.type === NO_RECOVERY) return recoveryLines(anomaly);
   const detail = findAssertionDetail(anomaly);
   if (detail === undefined) return [];
-  const { kind, name, state, observedNs, calls, fault, otherFaults = [] } = detail;
+  const { kind, name, state, observedNs, calls } = detail;
+  if (calls.length === 0) return paragraph(anomaly.why);
   const time = `${formatSeconds(observedNs)} s`;
   const when = kind === 'eventually' ? `from ${time} on` : `at ${time}`;
   const omitted = anomaly.operations.length - calls.length;
-  const faults = [
-    ...(fault === undefined ? [] : [describeNearest(fault, calls)]),
-    ...(otherFaults.length === 0
-      ? []
-      : [`Before the observation, there was also ${joinList(otherFaults.map(describeFault))}.`]),
-  ];
-  const paragraph = (text: string): string[] => wrap(text, COLUMNS - 2).map((line) => `  ${line}`);
-  const block = (lines: readonly string[]): string[] =>
-    lines.map((line) => `    ${line}`.trimEnd());
+  const hasMarks = calls.some(({ outcome }) => outcome === 'indeterminate');
+  const faults = describeFaults(detail);
   return [
-    ...paragraph(`${anomaly.why} These are the operations on key ${anomaly.key} (${name}):`),
+    ...paragraph(`${anomaly.why} These calls on key ${anomaly.key} (${name}) show it:`),
     '',
-    ...block(formatCalls(calls, fault?.inFlight ?? [])),
-    ...block(omitted > 0 ? [`and ${plural(omitted, 'earlier operation')}`] : []),
+    ...block(formatCalls(calls)),
+    ...block(hasMarks ? ['* may have taken effect, at any time after it began'] : []),
+    ...block(omitted > 0 ? [`(${plural(omitted, 'other call')} omitted)`] : []),
     ...(state === undefined
       ? []
       : ['', ...paragraph(`Its state ${when} was:`), ...block(formatState(state))]),
-    ...(faults.length === 0 ? [] : ['', ...paragraph(faults.join(' '))]),
+    ...(faults === undefined ? [] : ['', ...paragraph(faults)]),
   ];
+}
+
+function recoveryLines({ why, detail }: Anomaly): string[] {
+  const { lastOkNs, faults } = detail as { lastOkNs: number; faults: readonly CitedFault[] };
+  const next = faults.map(
+    (fault) => `, ${fault.fromNs < lastOkNs ? 'during' : 'before'} ${describeFault(fault)}`,
+  );
+  return [
+    ...paragraph(why),
+    '',
+    ...paragraph(`The last success was at ${formatSeconds(lastOkNs)} s${next.join('')}.`),
+  ];
+}
+
+function paragraph(text: string): string[] {
+  return wrap(text, COLUMNS - 2).map((line) => `  ${line}`);
+}
+
+function block(lines: readonly string[]): string[] {
+  return lines.map((line) => `    ${line}`.trimEnd());
 }
 
 /** Puts each element of a long list or object on a line of its own. */
@@ -85,10 +105,10 @@ function formatState(state: Json): string[] {
   ];
 }
 
-function formatCalls(calls: readonly CitedCall[], inFlight: readonly number[]): string[] {
+function formatCalls(calls: readonly CitedCall[]): string[] {
   const hasServices = new Set(calls.map(({ service }) => service)).size > 1;
   const rows = calls.map((call) => [
-    `${inFlight.includes(call.index) ? '*' : ''}${call.id ?? ''}`,
+    `${call.outcome === 'indeterminate' ? '*' : ''}${call.id ?? ''}`,
     formatSeconds(call.fromNs),
     call.toNs === null ? '' : formatSeconds(call.toNs),
     call.service,
@@ -101,7 +121,7 @@ function formatCalls(calls: readonly CitedCall[], inFlight: readonly number[]): 
   );
 }
 
-function describeFault({ kind, value, fromNs, toNs }: NearestFault): string {
+function describeFault({ kind, value, fromNs, toNs }: Omit<CitedFault, 'inFlight'>): string {
   const { nodes, links, shape = '', params = {} } = value;
   const fault = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
   const ofOne = shape === 'one' && nodes.length === 1 && `a ${kind} of ${nodes[0]}`;
@@ -110,14 +130,18 @@ function describeFault({ kind, value, fromNs, toNs }: NearestFault): string {
   return `${name} from ${formatSeconds(fromNs)} s${end}`;
 }
 
-function describeNearest(fault: NearestFault, calls: readonly CitedCall[]): string {
-  const { inFlight } = fault;
-  const marked = calls.filter(({ index }) => inFlight.includes(index));
-  const flight =
-    marked.length === 0
-      ? 'No operation on this key was in flight when it began.'
-      : `When it began, ${joinList(marked.map(({ action, id }) => `${action} ${id}`))} ${marked.length === 1 ? 'was' : 'were'} in flight (*).`;
-  return `The nearest fault was ${describeFault(fault)}. ${flight}`;
+/** Lists the faults in the order of their start, because the history does not show which of them is the cause. */
+function describeFaults(detail: AssertionDetail): string | undefined {
+  const { since } = detail;
+  const faults = listFaults(detail);
+  if (since === undefined && faults.length === 0) return undefined;
+  const start =
+    since?.event === 'observation'
+      ? `the last good observation, at ${formatSeconds(since.timeNs)} s,`
+      : 'the first of these calls';
+  const names = faults.slice(0, MAX_NAMED_FAULTS).map(describeFault);
+  if (faults.length > names.length) names.push(plural(faults.length - names.length, 'later fault'));
+  return `Between ${start} and the violation, there was ${joinList(names) || 'no fault'}.`;
 }
 
 function formatSeconds(ns: number): string {

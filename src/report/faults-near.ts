@@ -1,18 +1,9 @@
 /** Finds the faults that were active around an anomaly. */
-import type { History, HistoryEvent, NemesisEvent } from '../history/event.ts';
+import type { History, HistoryEvent } from '../history/event.ts';
+import { type FaultInterval, listFaultIntervals } from '../history/fault-intervals.ts';
 import { asFaults } from '../history/jepsen-faults.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatFault } from '../harness/nemesis/fault-text.ts';
-
-interface Span {
-  readonly kind: string;
-  /**
-   * The fault's description. It may be replaced when the fault ends, because the affected nodes may be known only then.
-   */
-  value: NemesisEvent['value'];
-  readonly from: number;
-  to: number | undefined;
-}
 
 /** A fault is reported with an anomaly if it was active during its evidence, or within this many nanoseconds of it. */
 const NEAR_NS = 500e6;
@@ -34,17 +25,18 @@ export function faultsNear(
   const firstNs = Math.min(...times);
   const lastNs = Math.max(...times);
   const { time = lastNs, node = '' } = response ?? {};
-  const factor = ({ value: { nodes, links } }: Span): number =>
+  const factor = ({ value: { nodes, links } }: FaultInterval): number =>
     (nodes.length > 0 ? nodes : links.flat()).includes(node) ? SAME_NODE_FACTOR : 1;
-  const isNear = (span: Span): boolean =>
-    span.from <= lastNs + NEAR_NS && (span.to ?? Infinity) >= firstNs - NEAR_NS * factor(span);
-  const distance = (span: Span): number =>
-    span.from > time
+  const isNear = (span: FaultInterval): boolean =>
+    span.fromNs <= lastNs + NEAR_NS &&
+    (span.healedNs ?? Infinity) >= firstNs - NEAR_NS * factor(span);
+  const distance = (span: FaultInterval): number =>
+    span.fromNs > time
       ? Number.MAX_VALUE
-      : (NEAR_NS + Math.max(0, time - (span.to ?? time))) / factor(span);
+      : (NEAR_NS + Math.max(0, time - (span.healedNs ?? time))) / factor(span);
   const nemesis = asFaults(history.nemesis);
   const nodes = listNodes({ ...history, nemesis });
-  return faultSpans(nemesis)
+  return listFaultIntervals(nemesis)
     .filter(isNear)
     .toSorted((x, y) => distance(x) - distance(y))
     .slice(0, MAX_FAULTS)
@@ -56,24 +48,14 @@ function listNodes({ header, nemesis }: History): readonly NodeName[] {
   return nodes ?? [...new Set(nemesis.flatMap(({ value }) => value.links.flat()))];
 }
 
-function faultSpans(events: readonly NemesisEvent[]): Span[] {
-  const all: Span[] = [];
-  for (const { f, value, time } of events) {
-    const [phase = '', kind = ''] = f.split(' ');
-    if (phase === 'start') all.push({ kind, value, from: time, to: undefined });
-    const open = all.findLast((span) => span.kind === kind && span.value.id === value.id);
-    if (phase !== 'stop' || open === undefined) continue;
-    open.to = time;
-    if (open.value.nodes.length + open.value.links.length === 0) open.value = value;
-  }
-  return all;
-}
-
-function describeSpan({ kind, value, from, to }: Span, allNodes: readonly NodeName[]): string {
+function describeSpan(
+  { kind, value, fromNs, toNs }: FaultInterval,
+  allNodes: readonly NodeName[],
+): string {
   const { nodes, links, shape = '', params = {} } = value;
   const fault = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
-  const endText = to === undefined ? 'on' : `to ${formatMs(to)}`;
-  return `${formatFault(fault, allNodes)} from ${formatMs(from)} ${endText}`;
+  const endText = toNs === null ? 'on' : `to ${formatMs(toNs)}`;
+  return `${formatFault(fault, allNodes)} from ${formatMs(fromNs)} ${endText}`;
 }
 
 /** Formats a time in nanoseconds as milliseconds with three decimals, to match the timeline of an anomaly. */

@@ -53,6 +53,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', describeOnlineViolation(results)],
     ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
+    ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),

@@ -179,7 +179,11 @@ export function headline({ type, form, key, detail }: Anomaly): string {
     case 'invariant-violation':
       return `the invariant ${form} was violated`;
     case 'assertion':
-      return `the assertion "${form}" was violated`;
+      return detail?.['kind'] === 'assert'
+        ? `the assertion at ${form} failed`
+        : `the assertion "${form}" was violated`;
+    case 'no-recovery':
+      return 'the system did not recover from the faults';
     case 'failed-command':
       return `the command ${form} failed`;
     case 'outage':

@@ -7,6 +7,8 @@ import { UserError } from '../user-error.ts';
 /** A source map attributes the frames of the bundle in `dist` to the sources beside it. */
 const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url)).replace(/dist[\\/]$/, '');
 const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/;
+const ASSERTION_LIBRARY =
+  /\bnode:(?:internal\/)?assert|[\\/]node_modules[\\/](?:@vitest|vitest|@jest|expect|chai|should|@playwright|playwright)[\\/]/;
 
 interface Frame {
   readonly path: string;
@@ -18,6 +20,24 @@ interface Frame {
 export function locateException(thrown: unknown): string | undefined {
   const frame = listFrames(thrown).find(({ owner }) => owner === 'user');
   return frame && `${shortenPath(frame.path)}:${frame.line}`;
+}
+
+/**
+ * Returns the place of the `assert` or `expect` that threw, if the user wrote it. A library's own assertion may fail
+ * because it lost a connection, which says nothing about the system.
+ */
+export function locateAssertion(thrown: unknown): string | undefined {
+  // The errors of Jest and Playwright have a `matcherResult` instead of this name.
+  if (
+    !(thrown instanceof Error) ||
+    (thrown.name !== 'AssertionError' && !('matcherResult' in thrown))
+  )
+    return undefined;
+  const caller = listLines(thrown).find(
+    (line) => FRAME.test(line) && !ASSERTION_LIBRARY.test(line),
+  );
+  const [frame] = parseFrame(caller ?? '');
+  return frame?.owner === 'user' ? `${shortenPath(frame.path)}:${frame.line}` : undefined;
 }
 
 /** Returns the absolute path of the innermost file in the stack trace that the user wrote. */
@@ -43,12 +63,17 @@ export function toUserError(subject: string, thrown: unknown): UserError {
 }
 
 function listFrames(thrown: unknown): Frame[] {
-  const lines = thrown instanceof Error ? (thrown.stack ?? '').split('\n') : [];
-  return lines.flatMap((text) => {
-    const [, place = '', line = ''] = FRAME.exec(text) ?? [];
-    const path = place.startsWith('file:') ? fileURLToPath(place) : place;
-    return isAbsolute(path) ? [{ path, line, owner: findOwner(path) }] : [];
-  });
+  return listLines(thrown).flatMap(parseFrame);
+}
+
+function listLines(thrown: unknown): string[] {
+  return thrown instanceof Error ? (thrown.stack ?? '').split('\n') : [];
+}
+
+function parseFrame(text: string): Frame[] {
+  const [, place = '', line = ''] = FRAME.exec(text) ?? [];
+  const path = place.startsWith('file:') ? fileURLToPath(place) : place;
+  return isAbsolute(path) ? [{ path, line, owner: findOwner(path) }] : [];
 }
 
 function findOwner(path: string): Frame['owner'] {

@@ -40,12 +40,12 @@ function build(
   } as History;
 }
 
-function pause(id: number, from: number, to: number, bitten = true): NemesisEvent[] {
+function pause(id: number, from: number, to: number, bitten = true, counters = {}): NemesisEvent[] {
   const event = { index: 0, process: 'nemesis', type: 'info' } as const;
   const value = { id, nodes: [`n${id}`], links: [] };
   return [
     { ...event, f: 'start pause', time: from * S, value },
-    { ...event, f: 'stop pause', time: to * S, value: { ...value, bitten } },
+    { ...event, f: 'stop pause', time: to * S, value: { ...value, bitten, counters } },
   ];
 }
 
@@ -69,19 +69,33 @@ test.each<[string, Parameters<typeof build>, object]>([
   expect(checkAssertions(build(...parts))).toMatchObject(expected);
 });
 
-test('cites the longest effective fault that overlaps the calls, and those up to the observation', () => {
+function findDetail(history: History) {
+  const verdict = checkAssertions(history);
+  const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
+  return anomaly && findAssertionDetail(anomaly);
+}
+
+test('cites the effective faults from the first call to the violation, each from its start', () => {
   const faults = [
     pause(1, 0, 0.5),
-    pause(2, 1.1, 1.2),
-    pause(3, 1.5, 3),
+    pause(2, 1.1, 1.2, true, { injectionMs: 1000 }),
+    pause(3, 2.5, 3),
     pause(4, 1.6, 8, false),
     pause(5, 10, 11),
   ];
-  const verdict = checkAssertions(build([[9, 'a']], {}, faults.flat()));
-  const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
-  expect(anomaly && findAssertionDetail(anomaly)).toMatchObject({
+  expect(findDetail(build([[9, 'a']], {}, faults.flat()))).toMatchObject({
     calls: [{ id: 7, action: 'send', outcome: 'ok' }],
-    fault: { value: { id: 3 }, inFlight: [0] },
-    otherFaults: [{ value: { id: 2 } }],
+    fault: { value: { id: 2 }, fromNs: 1.1 * S, inFlight: [0] },
+    otherFaults: [{ value: { id: 3 }, inFlight: [] }],
   });
+});
+
+test('cites no fault that was healed before the last good observation', () => {
+  const history = build([[4], [9, 'a']], {}, [...pause(1, 1.5, 3), ...pause(2, 5, 6)]);
+  expect(findDetail(history)).toMatchObject({ fault: { value: { id: 2 } } });
+  expect(findDetail(history)).not.toHaveProperty('otherFaults');
+  // An observation that shows nothing new is not recorded, but the next one has its time.
+  Object.assign(history.observer?.[1]?.value ?? {}, { previousNs: 7 * S });
+  expect(findDetail(history)).toMatchObject({ since: { timeNs: 7 * S, event: 'observation' } });
+  expect(findDetail(history)).not.toHaveProperty('fault');
 });

@@ -127,7 +127,7 @@ function findMissingChecks({ header }: History): Doubt | undefined {
   if (hasOthers || count > 0) return undefined;
   return {
     reason: 'nothing-to-check',
-    why: 'The test has no "always", "eventually" or "checks", so nothing could have failed.',
+    why: 'The test has no "always", "eventually" or "checks", and hermes cannot tell whether its actions assert anything.',
   };
 }
 

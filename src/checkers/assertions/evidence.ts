@@ -1,25 +1,36 @@
 /** Builds and verifies the evidence for a violated assertion. */
 import { duration, plural } from '../../base/format.ts';
 import type { Json } from '../../base/operation.ts';
-import type { History, NemesisEvent } from '../../history/event.ts';
+import type { History } from '../../history/event.ts';
+import { type FaultInterval, listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { Call } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type AssertionKind, findSettlement, type ObserveEvent } from './observations.ts';
+import {
+  type AssertionKind,
+  findSettlement,
+  listObservations,
+  type ObserveEvent,
+} from './observations.ts';
 
 /** The `detail` of an anomaly of the type `assertion`. */
 export type AssertionDetail = {
-  readonly kind: AssertionKind;
+  /** `assert` stands for an `assert` or `expect` inside one of the test's functions. */
+  readonly kind: AssertionKind | 'assert';
   /** The key as the test's functions received it. */
   readonly name: string;
   readonly state?: Json;
   readonly observedNs: number;
   readonly violatingKeys: number;
-  /** The key's last calls, and the earlier ones that were in flight when `fault` began. */
+  /** The calls that the assertion needs, and the indeterminate ones. Of many, only the last are listed. */
   readonly calls: readonly CitedCall[];
-  /** The fault nearest to the key's operations, and those of them that were in flight when it took effect. */
-  readonly fault?: NearestFault;
-  /** The other faults between the key's first operation and the observation, the earliest first. */
-  readonly otherFaults?: readonly NearestFault[];
+  /**
+   * The violation arose after this time: that of the key's last good observation, or else of the first listed call. It
+   * is absent if no fault had begun before the violation.
+   */
+  readonly since?: { readonly timeNs: number; readonly event: 'observation' | 'call' };
+  /** The first fault that was active since then, and the later ones. */
+  readonly fault?: CitedFault;
+  readonly otherFaults?: readonly CitedFault[];
 };
 
 export interface CitedCall {
@@ -35,17 +46,11 @@ export interface CitedCall {
   readonly toNs: number | null;
 }
 
-export interface NearestFault {
-  readonly kind: string;
-  readonly value: NemesisEvent['value'];
-  readonly fromNs: number;
-  readonly toNs: number | null;
+export interface CitedFault extends Omit<FaultInterval, 'healedNs'> {
+  /** The calls that were in flight while it was being injected. */
   readonly inFlight: readonly number[];
 }
 
-/** A background job may be processed, and a fault may be noticed, about this long after its cause. */
-const NEAR_NS = 5e9;
-const MAX_OTHER_FAULTS = 3;
 const MAX_CITED_CALLS = 24;
 
 /** Returns why the observation does not show a key at rest, which is what an assertion may assume. */
@@ -61,6 +66,8 @@ export function verifyObservation(
     : undefined;
 }
 
+type Context = Pick<AssertionDetail, 'observedNs' | 'calls' | 'since' | 'fault' | 'otherFaults'>;
+
 export function describeViolation(
   violation: {
     readonly kind: AssertionKind;
@@ -71,22 +78,29 @@ export function describeViolation(
   history: History,
 ): Anomaly {
   const { kind, name, violations } = violation;
-  const first = violations.reduce((a, b) => (kind === 'eventually' && b.key < a.key ? b : a));
-  const calls = callsOf(first).filter(({ invoke }) => invoke.time <= first.time);
+  const intervals = listFaultIntervals(history.nemesis);
+  const byKey = Map.groupBy(listObservations(history), ({ key }) => key);
+  const { first, calls, context } = violations
+    .map((event) => {
+      const { time, key, value } = event;
+      const own = callsOf(event).filter(({ invoke }) => invoke.time <= time);
+      const goodNs = findLastGood(byKey.get(key) ?? [], event, name);
+      const cited = citeContext(own, intervals, {
+        observedNs: time,
+        goodNs,
+        needed: value.needed?.[name],
+      });
+      return { first: event, calls: own, context: cited };
+    })
+    // A key that fewer faults could have affected shows the cause more clearly.
+    .reduce((a, b) => (listFaults(b.context).length < listFaults(a.context).length ? b : a));
   const { state } = first.value;
-  const faults = findFaults(history.nemesis, calls, first.time);
-  const cited = calls.filter(
-    ({ invoke }, i) =>
-      i >= calls.length - MAX_CITED_CALLS || faults.fault?.inFlight.includes(invoke.index),
-  );
   const detail: AssertionDetail = {
     kind,
     name: first.value.name,
     ...(state !== undefined && { state }),
-    observedNs: first.time,
     violatingKeys: violations.length,
-    calls: cited.map(cite),
-    ...faults,
+    ...context,
   };
   const keys = plural(violations.length, 'key');
   const waited = duration(findSettlement(history)?.waitedMs ?? 0);
@@ -130,44 +144,63 @@ function cite({ invoke, end }: Call): CitedCall {
   return { ...call, outcome, result: end?.error ?? 'no response' };
 }
 
-/** Of the faults that overlap the operations, the longest counts as the nearest. */
-function findFaults(
-  events: readonly NemesisEvent[],
+/** Returns when the assertion was last seen to hold for the key before a violation, if it ever was. */
+function findLastGood(
+  observations: readonly ObserveEvent[],
+  violation: ObserveEvent,
+  name: string,
+): number | undefined {
+  const earlier = observations.slice(0, observations.indexOf(violation) + 1);
+  const at = earlier.findLastIndex(
+    ({ value }) => !value.violated.includes(name) && value.errors?.[name] === undefined,
+  );
+  return at < 0 ? undefined : (earlier[at + 1]?.value.previousNs ?? earlier[at]?.value.startNs);
+}
+
+/** Selects the calls on a key and the faults that can have caused its violation. Without `needed`, all calls can. */
+export function citeContext(
   calls: readonly Call[],
-  observedNs: number,
-): Pick<AssertionDetail, 'fault' | 'otherFaults'> {
-  const firstNs = calls[0]?.invoke.time ?? observedNs;
-  const lastNs = calls.reduce((max, { end }) => Math.max(max, end?.time ?? observedNs), firstNs);
-  const distance = ({ fromNs, toNs }: NearestFault): number =>
-    Math.max(0, fromNs - lastNs, firstNs - (toNs ?? Infinity));
-  const length = ({ fromNs, toNs }: NearestFault): number => (toNs ?? observedNs) - fromNs;
-  const earlier = events
-    .filter(({ f, time }) => f.startsWith('start ') && time <= observedNs)
-    .flatMap((start) => describeFault(start, events, calls) ?? []);
-  const [fault] = earlier
-    .filter((each) => distance(each) <= NEAR_NS)
-    .toSorted((a, b) => distance(a) - distance(b) || length(b) - length(a));
-  const others = earlier.filter((each) => each !== fault && (each.toNs ?? Infinity) >= firstNs);
+  intervals: readonly FaultInterval[],
+  seen: {
+    readonly observedNs: number;
+    readonly goodNs?: number | undefined;
+    readonly needed?: readonly number[] | undefined;
+  },
+): Context {
+  const { observedNs, goodNs, needed } = seen;
+  const ids = new Set(needed);
+  const selected = calls
+    .map(cite)
+    .filter(({ id, outcome }) => ids.has(id ?? 0) || outcome === 'indeterminate');
+  const relevant = ids.size > 0 ? selected : calls.map(cite);
+  const context = { observedNs, calls: relevant.slice(-MAX_CITED_CALLS) };
+  const earlier = intervals.filter(
+    ({ fromNs, value }) => fromNs <= observedNs && value['bitten'] !== false,
+  );
+  if (earlier.length === 0) return context;
+  const timeNs = goodNs ?? relevant[0]?.fromNs ?? observedNs;
+  const [fault, ...otherFaults] = earlier
+    .filter(({ healedNs }) => (healedNs ?? Infinity) >= timeNs)
+    .map((interval) => citeFault(interval, relevant));
   return {
+    ...context,
+    since: { timeNs, event: goodNs === undefined ? 'call' : 'observation' },
     ...(fault && { fault }),
-    ...(others.length > 0 && { otherFaults: others.slice(0, MAX_OTHER_FAULTS) }),
+    ...(otherFaults.length > 0 && { otherFaults }),
   };
 }
 
-/** Returns undefined for a fault that had no effect. */
-function describeFault(
-  start: NemesisEvent,
-  events: readonly NemesisEvent[],
-  calls: readonly Call[],
-): NearestFault | undefined {
-  const stop = events.find(({ f, value }) => f.startsWith('stop ') && value.id === start.value.id);
-  if (stop?.value['bitten'] === false) return undefined;
-  const { value } = stop ?? start;
-  // The event precedes the injection, which takes a container engine some time.
-  const fromNs = start.time + (value.counters?.['injectionMs'] ?? 0) * 1e6;
+export function listFaults({ fault, otherFaults = [] }: Context): CitedFault[] {
+  return fault === undefined ? [] : [fault, ...otherFaults];
+}
+
+function citeFault(
+  { kind, value, fromNs, toNs }: FaultInterval,
+  calls: readonly CitedCall[],
+): CitedFault {
+  const injectedNs = fromNs + (value.counters?.['injectionMs'] ?? 0) * 1e6;
   const inFlight = calls
-    .filter(({ invoke, end }) => invoke.time <= fromNs && (end?.time ?? Infinity) >= fromNs)
-    .map(({ invoke }) => invoke.index);
-  const kind = start.f.slice('start '.length);
-  return { kind, value, fromNs, toNs: stop?.time ?? null, inFlight };
+    .filter((call) => call.fromNs <= injectedNs && (call.toNs ?? Infinity) >= fromNs)
+    .map(({ index }) => index);
+  return { kind, value, fromNs, toNs, inFlight };
 }

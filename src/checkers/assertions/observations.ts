@@ -18,10 +18,14 @@ export interface RecordedObservation {
   /** It is absent if the test observes no state. */
   readonly state?: Json;
   readonly startNs: number;
+  /** When the previous observation of the key began, even if that one was not recorded. */
+  readonly previousNs?: number;
   /** The number of operations on the key that the assertions saw. */
   readonly operations: number;
   /** The `always` and `eventually` assertions that returned false. */
   readonly violated: readonly string[];
+  /** For each of them, the ids of the calls that it needs. */
+  readonly needed?: Readonly<Record<string, readonly number[]>>;
   /** The errors of the assertions that returned no boolean. */
   readonly errors?: Readonly<Record<string, string>>;
 }
@@ -46,6 +50,34 @@ export interface Settlement {
   readonly unobserved?: { readonly keys: readonly number[]; readonly error: string };
   readonly observations: number;
   readonly assertions: Readonly<Record<string, AssertionCounts>>;
+}
+
+/** The value of a `failed-assert` event, which records that an `assert` or `expect` in the test's own code failed. */
+export interface FailedAssert {
+  /** The function that contains it, such as `the action book`. */
+  readonly subject: string;
+  /** The file and line. */
+  readonly place: string;
+  readonly message: string;
+  /** The key as the function received it, and the id of the call. */
+  readonly name?: string;
+  readonly id?: number;
+}
+
+/** The value of the `recovery` event. It lists the actions that succeeded on a fresh key before the faults. */
+export interface Recovery {
+  readonly actions: readonly ActionRecovery[];
+}
+
+export interface ActionRecovery {
+  readonly action: string;
+  /** `unavailable` means that every attempt ended with a 5xx response, a timeout or a connection error. */
+  readonly outcome: 'recovered' | 'unavailable' | 'rejected' | 'interrupted';
+  readonly attempts: number;
+  /** The time from the first attempt until the last one began. */
+  readonly waitedMs: number;
+  /** The most frequent errors. */
+  readonly responses: readonly { readonly text: string; readonly count: number }[];
 }
 
 export type ObserveEvent = Omit<ObserverEvent, 'value'> & {

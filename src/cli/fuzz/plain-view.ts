@@ -164,6 +164,7 @@ export const PHASES = {
   observing: 'observing every key until its state has settled',
   writing: 'waiting until the cluster accepts a write',
   comparing: 'comparing the replicas',
+  probing: 'waiting until the actions succeed again',
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;
 

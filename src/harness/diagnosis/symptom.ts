@@ -4,7 +4,8 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 
 const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern)(?::|$)/;
 /** The types that name one violated property, whatever the workload and the timing. */
-const SPECIFIC_TYPE = /^(?:assertion|failed-command|invariant-violation|outage|\w+-event)$/;
+const SPECIFIC_TYPE =
+  /^(?:assertion|failed-command|invariant-violation|outage|no-recovery|\w+-event)$/;
 
 /**
  * Returns the anomaly's signature, or `consistency`. The workload and the timing decide whether a lost write appears as a

@@ -30,6 +30,8 @@ export interface Fault extends FaultFields {
    * starts when an operation succeeds again, or when this time has passed.
    */
   readonly recoveryNs?: number;
+  /** If set, the fault is left out unless it has started by this time. */
+  readonly deadlineNs?: number;
   /**
    * If set, the fault becomes due this long after the previous one in its sequence was injected, and heals that one when
    * it starts. The network then changes from one partition to the next without being whole in between.

@@ -68,7 +68,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     },
     timing: { scale },
     workload: planWorkload(request, context, mix),
-    clients: planClients(request, context, { count, pacing }, scale),
+    clients: planClients(request, context, { count, pacing }, scale, faults.length > 0),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),

@@ -9,7 +9,7 @@ import type { PlannedFaults } from './plan-faults.ts';
 import { planFailover } from './plan-nemesis.ts';
 import { requireInteger } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { FAULTLESS_TEST_OPS_PER_SECOND, TEST_OPS_PER_SECOND } from './plan-test.ts';
+import { FAULTLESS_TEST_OPS_PER_SECOND, needsSoloCalls, TEST_OPS_PER_SECOND } from './plan-test.ts';
 
 const DEFAULT_CLIENTS = 5;
 const CLIENT_TIMEOUT_MS = 1500;
@@ -22,6 +22,7 @@ export function planClients(
   context: PlanContext,
   { count, pacing }: Pick<Plan['clients'], 'count' | 'pacing'>,
   scale: number,
+  hasFaults: boolean,
 ): Plan['clients'] {
   const isTest = context.test !== undefined;
   return {
@@ -30,6 +31,7 @@ export function planClients(
     pacing,
     ...((request.races ?? isTest) && { races: true }),
     ...(isTest && { colliding: true }),
+    ...(hasFaults && needsSoloCalls(request, context) && { soloCalls: true }),
   };
 }
 

@@ -10,7 +10,7 @@ import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { planTestNemesis } from './plan-test.ts';
+import { planOpeningS, planTestNemesis } from './plan-test.ts';
 
 export interface PlannedFaults extends Schedule {
   /** The requested faults, in the syntax of `--nemesis`. */
@@ -27,10 +27,16 @@ export function planFaults(
   clients: number,
   seed: number,
 ): PlannedFaults {
+  const own = planTestNemesis(request, context, nodes, random(seed));
+  const openingS = own === undefined ? planOpeningS(request, context) : 0;
+  const remainder = { ...request, timeLimitS: request.timeLimitS && request.timeLimitS - openingS };
   const { words, schedule } =
-    planTestNemesis(request, context, nodes, random(seed)) ??
-    planNemesis(request, bugs, context, nodes, clients, random(seed));
-  const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
+    own ?? planNemesis(remainder, bugs, context, nodes, clients, random(seed));
+  const delayed = schedule.faults.map((fault) => ({
+    ...fault,
+    atNs: fault.atNs + Math.round(openingS * 1e9),
+  }));
+  const drawn = applyExclusions(delayed, context.services?.exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
   const untilHealed = (hasPods || context.test !== undefined) && drawn.length > 0 && !hasLimit;

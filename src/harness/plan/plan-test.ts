@@ -2,7 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Schedule } from '../nemesis/fault.ts';
-import { planTestFaults } from '../test-file/test-faults.ts';
+import { openingMs, planTestFaults } from '../test-file/test-faults.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -10,6 +10,27 @@ import type { PlanRequest } from './plan-request.ts';
 /** Actions may queue work for slow workers, so the load is moderate. A run without faults is short, and so gets more. */
 export const TEST_OPS_PER_SECOND = 30;
 export const FAULTLESS_TEST_OPS_PER_SECOND = 100;
+
+/**
+ * The check of a test's recovery must know which of several actions succeed on a fresh key. However, a workload chooses
+ * its own keys, and the assertions on a permanent key may describe the whole system.
+ */
+export function needsSoloCalls({ opsPerKey }: PlanRequest, { test }: PlanContext): boolean {
+  const { actions = {}, generator } = test?.value ?? {};
+  return Object.keys(actions).length > 1 && typeof generator !== 'object' && opsPerKey !== 0;
+}
+
+/** Returns how long a test's clients race before the faults that the flags or the system choose. */
+export function planOpeningS(request: PlanRequest, { test, nemeses }: PlanContext): number {
+  // A user's nemesis times its own faults, and an adaptive schedule may have one that spans the whole run.
+  if (test === undefined || nemeses.size > 0 || request.adaptive === true) return 0;
+  return openingMs(measureLoadMs(request)) / 1000;
+}
+
+function measureLoadMs({ timeLimitS, ops, rate }: PlanRequest): number | undefined {
+  const seconds = timeLimitS ?? (ops && ops / (Number(rate) || TEST_OPS_PER_SECOND));
+  return seconds && seconds * 1000;
+}
 
 /** Returns undefined if the flags or the system choose the faults instead of the test. */
 export function planTestNemesis(
@@ -21,14 +42,13 @@ export function planTestNemesis(
   const { test, services, capabilities } = context;
   if (test === undefined || request.nemesis !== undefined || request.upgradeTo !== undefined)
     return undefined;
-  const { timeLimitS, ops, rate, failoverS, nemesisIntervalS } = request;
-  const seconds = timeLimitS ?? (ops && ops / (Number(rate) || TEST_OPS_PER_SECOND));
+  const { failoverS, nemesisIntervalS } = request;
   const schedule = planTestFaults(test.value, {
     services,
     nodes,
     capabilities,
     failoverMs: failoverS && failoverS * 1000,
-    durationMs: seconds && seconds * 1000,
+    durationMs: measureLoadMs(request),
     intervalMs: nemesisIntervalS && nemesisIntervalS * 1000,
     random: random.split('test faults'),
     draw: (word, source) =>

@@ -120,6 +120,8 @@ export interface Plan {
     readonly races?: true;
     /** If set, the load is arranged to make operations collide with each other and with faults. */
     readonly colliding?: true;
+    /** If set, the first operations of each kind get a key of their own. */
+    readonly soloCalls?: true;
   };
   readonly ops: number;
   readonly timeLimitMs: number;

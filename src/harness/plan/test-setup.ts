@@ -165,7 +165,8 @@ async function createSetup(
         const { openWithTest } = await import('../test-file/open-test.ts');
         const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
         const flags = { ...clusterFlags, ...given(request) };
-        return openWithTest({ test: test.value, flags, services }, clientTarget, open);
+        const proxies = services.filter((name) => plan.services?.reasons?.[name] === 'proxy');
+        return openWithTest({ test: test.value, flags, services, proxies }, clientTarget, open);
       }
       if (workload.script === undefined) return open(clientTarget);
       return (await import('../sql/sql-run.ts')).openWithScript(

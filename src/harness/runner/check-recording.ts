@@ -1,12 +1,13 @@
 /** Checks the history of a run that has just ended. */
 import { runInNewContext } from 'node:vm';
 import { locateException } from '../../base/modules/user-exception.ts';
+import { redactValue } from '../../base/secrets.ts';
 import { type CheckLimits, checkFile, MEMORY_MB } from '../../checkers/analyze/check-in-worker.ts';
 import { hasCustomChecks } from '../../checkers/check-names.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { getCustomChecks } from '../../checkers/custom-checks.ts';
 import { unknownVerdict } from '../../checkers/undecided.ts';
-import type { Limits, Verdict } from '../../checkers/verdict.ts';
+import type { Anomaly, Limits, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Recording, RunToRecord } from './record-run.ts';
@@ -23,11 +24,14 @@ const IN_MEMORY: Limits = { steps: 5_000_000 };
 
 /** Checks the history on disk, or the one in memory if the file is incomplete or the workload has its own checks. */
 export async function checkRecording(
-  { history, complete, attempts }: Recording,
+  { history, unmasked, complete, attempts }: Recording,
   { setup, directory, options }: RunToCheck,
 ): Promise<Verdict> {
-  if (hasCustomChecks(history.header))
-    return checkInThisThread(history, setup.context.workload, options.check);
+  if (hasCustomChecks(history.header)) {
+    // Masks preserve equality, which suffices for the built-in checkers, but a custom one may look inside a value.
+    const verdict = checkInThisThread(unmasked ?? history, setup.context.workload, options.check);
+    return unmasked === undefined ? verdict : redactVerdict(verdict);
+  }
   const result = complete
     ? await attempts.try('reading the history back', () =>
         (options.shared?.checkFile ?? checkFile)(
@@ -37,6 +41,17 @@ export async function checkRecording(
       )
     : undefined;
   return result?.verdict ?? checkHistory(history, { limits: IN_MEMORY });
+}
+
+function redactVerdict(verdict: Verdict): Verdict {
+  if (verdict.valid === true) return verdict;
+  if (verdict.valid === 'unknown') return redactReason(verdict);
+  return { ...verdict, anomalies: verdict.anomalies.map(redactReason) };
+}
+
+function redactReason<T extends Pick<Anomaly, 'why' | 'detail'>>(reason: T): T {
+  const { why, detail } = reason;
+  return { ...reason, ...redactValue({ why, ...(detail && { detail }) }) };
 }
 
 /**

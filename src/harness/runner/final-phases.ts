@@ -27,7 +27,7 @@ export interface EndingRun {
   readonly recorder: Recorder;
   readonly workload: Workload;
   readonly workloadState: unknown;
-  /** If the run has an observer, its final observations replace the remaining phases. */
+  /** If the run has an observer, its final observations may replace the final reads and write. */
   readonly observer?: Observer | undefined;
   readonly independentKeys?: boolean | undefined;
   readonly tally: Tally;
@@ -111,9 +111,9 @@ export class FinalPhases {
   #readAll(): void {
     const run = this.#run;
     if (run.isDone()) return;
-    if (run.observer !== undefined) {
+    if (run.observer?.conclude !== undefined) {
       run.enter('observing');
-      return run.observer.conclude(() => run.finish([]));
+      return run.observer.conclude(() => this.#finish([]));
     }
     run.enter('reading');
     const { recorder, plan, workload, keys } = run;
@@ -174,7 +174,15 @@ export class FinalPhases {
     if (run.isDone()) return;
     run.enter('comparing');
     const { system, recorder, keys } = run;
-    comparePeeks({ system, recorder, nodes, keys, deadline }, () => run.finish(notServed));
+    comparePeeks({ system, recorder, nodes, keys, deadline }, () => this.#finish(notServed));
+  }
+
+  #finish(notServed: readonly FailedRead[]): void {
+    const run = this.#run;
+    // A crash already explains any failure to recover.
+    if (run.observer === undefined || run.isDone() || run.hasCrash()) return run.finish(notServed);
+    run.enter('probing');
+    run.observer.checkRecovery(() => run.finish(notServed));
   }
 
   /** Returns the nodes that did not fail and that recovered. */

@@ -3,6 +3,7 @@
  * `results.json` and stops the system.
  */
 import { raceAbort } from '../../base/aborted.ts';
+import { NO_RECOVERY } from '../../checkers/assertions/check-recovery.ts';
 import { joinVerdicts } from '../../checkers/check.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
@@ -29,7 +30,7 @@ import { DEFAULT_PANIC_PATTERNS, type Panic } from './panics.ts';
 import { type LogExcerpt, readLogExcerpt } from './log-excerpt.ts';
 import { LogWatcher } from './log-times.ts';
 import { explainStartError, explainVerdict } from './start-hints.ts';
-import { findPanics, logTails, redactLogs } from './run-logs.ts';
+import { findPanics, logTails, redactLogs, rejectMaskedPatterns } from './run-logs.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import { makePlan } from '../plan/make-plan.ts';
@@ -41,6 +42,7 @@ import { makeResults, type Results } from './results.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { listWarnings } from '../plan/plan-warnings.ts';
+import { listUntestedFaults } from './untested-faults.ts';
 import { withoutClients } from '../roles/suite-roles.ts';
 
 export interface FuzzRunOptions extends StopSignals {
@@ -117,6 +119,7 @@ export async function fuzzRun(
   observer: FuzzObserver,
 ): Promise<FuzzResult> {
   const plan = options.plan ?? makePlan(setup.request, seed, setup.context);
+  rejectMaskedPatterns(options.logPatterns);
   const { store } = options;
   const directory =
     options.directory ??
@@ -261,7 +264,11 @@ async function conclude(
           )
         : `hermes replay ${directory.dir}`,
     left: stopResult?.left ?? [],
-    logs: verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason) ? tails : undefined,
+    logs: isNotRecovered(verdict) ? tails : undefined,
+    untested:
+      verdict.valid === true
+        ? listUntestedFaults(plan, runRecord.faults, context.capabilities)
+        : undefined,
   });
   const exact = plan.exact && (await import('../exact/verify-run.ts'));
   const needsReplay =
@@ -307,6 +314,11 @@ function decideVerdict(
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
+
+function isNotRecovered(verdict: Verdict): boolean {
+  if (verdict.valid === 'unknown') return NOT_RECOVERED.has(verdict.reason);
+  return !verdict.valid && verdict.anomalies.some(({ type }) => type === NO_RECOVERY);
+}
 
 async function collectPanics(
   { plan, setup, directory }: Run,

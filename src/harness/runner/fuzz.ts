@@ -17,7 +17,7 @@ import { prepareTest } from '../plan/test-setup.ts';
 import type { Target } from '../target.ts';
 import { adoptTest, type LoadedTest } from '../test-file/load-test.ts';
 import type { Test } from '../test-file/test.ts';
-import { releaseStrayErrors } from '../test-file/user-code.ts';
+import { passOnUserErrors } from '../test-file/user-code.ts';
 
 type OneOrMore<T> = T | readonly T[];
 
@@ -61,7 +61,7 @@ export async function fuzz(
 ): Promise<FuzzResult> {
   if (!('actions' in subject)) return fuzzOnce({ ...subject, ...overrides }, undefined);
   const test = await adoptTest(subject);
-  return fuzzOnce(overrides, test).finally(releaseStrayErrors);
+  return passOnUserErrors(() => fuzzOnce(overrides, test));
 }
 
 async function fuzzOnce(given: FuzzOptions, test: LoadedTest | undefined): Promise<FuzzResult> {

@@ -162,6 +162,10 @@ export class NemesisRun {
       if (sequence !== undefined) started.add(sequence);
       this.#scheduleAt(atNs, entry);
     }
+    for (const entry of this.#entries) {
+      const { deadlineNs } = entry.fault;
+      if (deadlineNs !== undefined) this.#at(deadlineNs, () => this.#expire(entry));
+    }
     this.#checkDone();
   }
 
@@ -214,6 +218,13 @@ export class NemesisRun {
     this.#stopped = true;
     this.#done = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
+  }
+
+  #expire(entry: FaultState): void {
+    if (entry.state !== 'planned') return;
+    entry.state = 'off';
+    entry.waits = undefined;
+    this.#checkDone();
   }
 
   #findNext({ sequence }: Fault): FaultState | undefined {

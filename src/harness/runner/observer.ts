@@ -5,8 +5,10 @@ import type { KeyPool } from '../clients/key-pool.ts';
 
 /** The run as its observer sees it. */
 export interface ObservedRun {
-  readonly recorder: Pick<Recorder, 'observe'>;
+  readonly recorder: Pick<Recorder, 'observe' | 'history'>;
   readonly keys: Pick<KeyPool, 'retire'>;
+  /** How long a client waits for a response. */
+  readonly timeoutMs: number;
   /** Returns the time on the history's clock. */
   nowNs(): number;
   /** Returns whether the workload is done with a key. */
@@ -24,8 +26,10 @@ export interface ObservedRun {
 export interface Observer {
   /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
   take(event: HistoryEvent, invocation?: HistoryEvent): void;
-  /** Performs the final observations, after all faults are healed. */
-  conclude(done: () => void): void;
+  /** Performs the final observations, after all faults are healed. They replace the final reads. */
+  readonly conclude?: ((done: () => void) => void) | undefined;
+  /** Tests whether the system has recovered. It may change data, so it comes last. */
+  checkRecovery(done: () => void): void;
   /** Stops at once. Nothing may be recorded afterwards. */
   close(): void;
 }

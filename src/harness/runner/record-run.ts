@@ -5,6 +5,7 @@ import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import type { History } from '../../history/event.ts';
 import { openRecorder, type RecorderOptions } from '../../history/recorder.ts';
+import { redactEvent, redactHistory, rewriteRecording } from '../../history/redact-history.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
@@ -46,6 +47,8 @@ export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
 export interface Recording {
   readonly runRecord: RunRecord;
   readonly history: History;
+  /** The history with its secrets, if `history` masks them. It must never be printed or stored. */
+  readonly unmasked?: History;
   readonly loopDelay: LoopDelay;
   /** The monotonic time at which the run started, in microseconds. */
   readonly beganUs: number;
@@ -59,10 +62,13 @@ export interface Recording {
 export async function recordRun(system: System, run: RunToRecord): Promise<Recording> {
   const { plan, directory, options, observer, setup } = run;
   const clock = new RunClock(system);
+  // The built-in workloads generate all their values, whereas a test records whatever its service returns.
+  const hasUserData = plan.workload.isTest === true;
   const recorder = await openRecorder({
     path: directory.history,
     header: buildHeader(plan, setup.context.workload),
     nowNs: () => clock.nowNs(),
+    toStored: hasUserData ? redactEvent : undefined,
     beforeEvent: run.beforeEvent,
     onError: () => runner.interrupt(),
   });
@@ -92,16 +98,17 @@ export async function recordRun(system: System, run: RunToRecord): Promise<Recor
   const delay = monitorEventLoopDelay({ resolution: 5 });
   if (!run.isGuest) delay.enable();
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
+  const attempts = new BestEffort();
   const removeAbortListener = onAbort(options, runner);
   try {
     const runRecord = await raceAbort(runner.run(), options.abort);
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
-    const attempts = new BestEffort();
     const complete = await attempts.succeeds('writing the history', () => recorder.close());
     await attempts.try('writing the node events', () => events.close());
     return {
       runRecord,
-      history: recorder.history,
+      history: hasUserData ? redactHistory(recorder.history) : recorder.history,
+      ...(hasUserData && { unmasked: recorder.history }),
       traceHash: system.traceHash,
       loopDelay: summarizeDelay(delay),
       beganUs,
@@ -112,6 +119,10 @@ export async function recordRun(system: System, run: RunToRecord): Promise<Recor
     removeAbortListener();
     delay.disable();
     await Promise.allSettled([recorder.close(), events.close()]);
+    if (hasUserData)
+      await attempts.try('masking secrets in the history', () =>
+        rewriteRecording(directory.history, redactHistory(recorder.history)),
+      );
   }
 }
 

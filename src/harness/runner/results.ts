@@ -109,6 +109,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly faults: readonly FaultResult[];
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
+  /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
+  readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
   /** The first and last view epochs that nodes reported, or null if none did. */
   readonly epochs: { readonly first: number; readonly last: number } | null;
@@ -154,6 +156,7 @@ export interface ResultParts {
   readonly again: string;
   readonly left: readonly string[];
   readonly logs?: Results['logs'];
+  readonly untested?: Results['untested'];
 }
 
 export function makeResults(parts: ResultParts): Results {
@@ -207,7 +210,7 @@ export function makeResults(parts: ResultParts): Results {
     judgedLate: runRecord.judgedLate,
     notes: runRecord.notes,
     ...(runRecord.lostHosts !== undefined && { lostHosts: runRecord.lostHosts }),
-    ...given({ logs: parts.logs, reactions: runRecord.reactions }),
+    ...given({ logs: parts.logs, untested: parts.untested, reactions: runRecord.reactions }),
     left: parts.left,
     files: {
       dir: directory.dir,

@@ -2,7 +2,8 @@
 import { createReadStream, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
-import { redact } from '../../base/secrets.ts';
+import { MASK, redact } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
 import { lastLines } from '../cluster/local/node-process.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { findPanic, type Panic } from './panics.ts';
@@ -11,6 +12,7 @@ export const NEWLINE = 0x0a;
 /** The output of the `--client` programs is stored beside the nodes' logs. */
 const CLIENT_LOG = 'clients.log';
 const TAIL_LINES = 5;
+const SCANNED_LINES = 200;
 const MAX_LINE_LENGTH = 300;
 
 /** Returns the first panic of each node. `diskErrors` lists the nodes into which a disk error was injected. */
@@ -33,13 +35,24 @@ export async function findPanics(
   return panics.filter((panic) => panic !== undefined);
 }
 
-/** Returns the last lines of each node's log. */
+/** Returns the last lines of each node's log. The frames of stack traces and repeated lines would hide its last errors. */
 export function logTails(directory: string): Record<NodeName, string[]> {
   const tails = nodeLogs(directory).map(([node, file]) => {
-    const lines = lastLines(file).filter((line) => line !== '');
+    const all = lastLines(file, SCANNED_LINES).filter((line) => !/^\s*$|^\s+at /.test(line));
+    const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
     return [node, lines.slice(-TAIL_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH))];
   });
   return Object.fromEntries(tails) as Record<NodeName, string[]>;
+}
+
+/** Logs are masked before they are searched, so a pattern that contains a secret would never match. */
+export function rejectMaskedPatterns(patterns: readonly string[] = []): void {
+  const masked = patterns.find((pattern) => redact(pattern) !== pattern);
+  if (masked === undefined) return;
+  throw new UserError(
+    `--log-pattern "${redact(masked)}" contains a secret, which is masked in the logs.`,
+    `Write .+ in place of ${MASK}.`,
+  );
 }
 
 /** Rewrites the logs in which a server or a client program has printed a secret. */

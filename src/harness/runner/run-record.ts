@@ -43,6 +43,7 @@ export type Phase =
   | 'observing'
   | 'writing'
   | 'comparing'
+  | 'probing'
   | 'ending'
   | 'done';
 

@@ -171,6 +171,7 @@ export class Runner {
       pacing: plan.clients.pacing,
       races: plan.clients.races,
       colliding: plan.clients.colliding,
+      soloCalls: plan.clients.soloCalls,
       isFaulty: () => this.#isFaulty(),
       faults: plan.faults,
       endNs: scheduleEndNs(plan.faults),
@@ -301,6 +302,7 @@ export class Runner {
     return system.createObserver?.({
       recorder,
       keys: this.#keys,
+      timeoutMs: plan.clients.timeoutMs,
       nowNs: () => clock.nowNs(),
       isRetired: (key) =>
         (lastPlannedNs.get(key) ?? Infinity) < clock.nowNs() ||

@@ -2,6 +2,7 @@
 import { describeError, WorkloadError } from '../../base/client-error.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
+import { redactValue, rememberCredentials } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import { matchNodes } from '../roles/scope.ts';
@@ -118,7 +119,7 @@ export class CustomFaults {
       if (step === 'stop') delete active.error;
       return true;
     } catch (error) {
-      active.error = clients.credentials.maskText(`${subject} failed: ${describeError(error)}`);
+      active.error = `${subject} failed: ${describeError(error)}`;
       if (error instanceof WorkloadError) onMistake(error);
       return error instanceof WorkloadError;
     }
@@ -169,8 +170,8 @@ export class CustomFaults {
   }
 
   #report({ fault, nodes, kills, started, error }: ActiveFault): FaultReport {
-    const { credentials } = this.#environment.clients;
-    const text = JSON.stringify(credentials.maskValue(toJson(started, 'start')));
+    rememberCredentials(started);
+    const text = JSON.stringify(redactValue(started ?? null));
     return {
       id: fault.id,
       nodes: [...nodes],

@@ -10,6 +10,7 @@ import {
 } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { mutateObservation } from './mutate-observation.ts';
+import { findNeededCalls } from './needed-calls.ts';
 import type { Observation, Operation, Test } from './test.ts';
 import { callBounded } from './user-code.ts';
 
@@ -23,6 +24,7 @@ interface Assertion {
 export interface ActionValues {
   readonly input: Json;
   readonly result?: Json;
+  readonly error?: string;
 }
 
 export interface ActionCall {
@@ -32,7 +34,7 @@ export interface ActionCall {
   readonly values?: ActionValues | undefined;
 }
 
-export type Evaluation = Pick<RecordedObservation, 'violated' | 'errors'>;
+export type Evaluation = Pick<RecordedObservation, 'violated' | 'errors' | 'needed'>;
 
 const MUTANTS_PER_OBSERVATION = 10;
 /** An assertion is mutated until it has rejected this many mutants, or has accepted so many that it never will. */
@@ -63,17 +65,25 @@ export class Evaluator {
     const observation = toObservation(calls, state, nowNs);
     const violated: string[] = [];
     const errors: Record<string, string> = {};
+    const needed: Record<string, number[]> = {};
     callBounded('an assertion', () => {
       for (const assertion of this.#assertions) {
         const { kind, name, counts } = assertion;
         const result = apply(assertion, observation);
         if (typeof result === 'string') errors[name] = result;
-        if (result === false && kind !== 'sometimes') violated.push(name);
+        if (result === false && kind !== 'sometimes') {
+          violated.push(name);
+          needed[name] = findNeededCalls(observation, assertion.holds);
+        }
         if (result === true) counts.held += 1;
         if (result === true && kind !== 'sometimes') this.#mutate(assertion, observation);
       }
     });
-    return { violated, ...(Object.keys(errors).length > 0 && { errors }) };
+    return {
+      violated,
+      ...(Object.keys(errors).length > 0 && { errors }),
+      ...(violated.length > 0 && { needed }),
+    };
   }
 
   #mutate(assertion: Assertion, observation: Observation<Json>): void {
@@ -118,7 +128,7 @@ function toObservation(
         input: values?.input ?? invocation.value,
         ...(type === 'ok'
           ? { result: values?.result ?? null }
-          : { error: completion?.error ?? 'no response' }),
+          : { error: values?.error ?? completion?.error ?? 'no response' }),
         startMs: invocation.time / 1e6,
         endMs: (completion?.time ?? nowNs) / 1e6,
       }));

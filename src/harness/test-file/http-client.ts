@@ -21,6 +21,8 @@ export interface HttpRequest {
 const MAX_RESPONSE_BYTES = 16 * 2 ** 20;
 /** This is below the clients' timeout, so that a host that does not respond causes a definite failure. */
 const DIAL_TIMEOUT_MS = 3000;
+/** After a timeout or a cancellation, the server may still apply the request. */
+const INDETERMINATE_STATUSES: ReadonlySet<number> = new Set([408, 499]);
 
 const ownErrors = new WeakSet<object>();
 
@@ -40,7 +42,7 @@ export class HttpClient {
     this.#tls = tls;
   }
 
-  /** Throws `Definite` if no connection could be opened, and for a 4xx status other than 408. */
+  /** Throws `Definite` if no connection could be opened, and for a 4xx status other than 408 and 499. */
   async send(call: HttpRequest): Promise<HttpResponse> {
     try {
       const response = await this.#exchange(call);
@@ -48,7 +50,7 @@ export class HttpClient {
       const { statusCode: status = 0, headers } = response;
       const whole = { status, headers, body };
       if (status >= 200 && status < 300) return whole;
-      const isRejection = status >= 400 && status < 500 && status !== 408;
+      const isRejection = status >= 400 && status < 500 && !INDETERMINATE_STATUSES.has(status);
       throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
     } catch (error) {
       if (error instanceof Error) ownErrors.add(error);
@@ -136,7 +138,6 @@ function encodeBody(
   return { type: 'application/json', bytes: JSON.stringify(body) };
 }
 
-/** Many servers send JSON without declaring it, so every body that parses counts as JSON. */
 async function readBody(response: IncomingMessage): Promise<unknown> {
   const chunks: Buffer[] = [];
   let length = 0;
@@ -145,10 +146,24 @@ async function readBody(response: IncomingMessage): Promise<unknown> {
     if (length > MAX_RESPONSE_BYTES) throw new Error('the response is larger than 16 MiB');
     chunks.push(chunk);
   }
-  const text = Buffer.concat(chunks).toString();
+  return parseBody(Buffer.concat(chunks).toString());
+}
+
+/** Many servers send JSON without declaring it, so every body that parses counts as JSON. */
+export function parseBody(text: string): unknown {
   try {
-    return text === '' ? null : JSON.parse(text);
+    return text === '' ? null : JSON.parse(text, keepLongIntegers);
   } catch {
     return text;
   }
+}
+
+/** A number cannot hold a 64-bit id exactly, so such an integer stays the text that the service sent. */
+function keepLongIntegers(
+  _: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
+  const { source = '' } = context ?? {};
+  return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value;
 }

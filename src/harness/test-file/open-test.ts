@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, WorkloadError } from '../../base/client-error.ts';
 import { describeException, toUserError } from '../../base/modules/user-exception.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultReport } from '../nemesis/fault.ts';
 import type { NodeInfo } from '../target/node-info.ts';
@@ -11,10 +12,10 @@ import type { System, SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
 import { getSecret, getSpec, withSpec } from '../target/target-spec.ts';
 import { CustomFaults } from './custom-faults.ts';
-import { hasAssertions } from './test-workload.ts';
+import { Proxies } from './proxies.ts';
 import type { Test } from './test.ts';
 import { TestClients } from './test-clients.ts';
-import { TestObserver } from './test-observer.ts';
+import { TestMonitor } from './test-monitor.ts';
 import { isAlreadyRunning, isOnKubernetes, type PlanRequest } from '../plan/plan-request.ts';
 import { describeAddress } from './test-target.ts';
 import type { Address, UserClient } from './user-client.ts';
@@ -27,6 +28,7 @@ export interface TestRunOptions {
   readonly flags: PlanRequest;
   /** All services, including those that no client connects to. */
   readonly services: readonly NodeName[];
+  readonly proxies: readonly NodeName[];
 }
 
 const TEARDOWN_TIMEOUT_MS = 60_000;
@@ -49,6 +51,7 @@ export async function openWithTest(
 class TestRun {
   readonly target: Target;
   readonly #options: TestRunOptions & { readonly address: Address };
+  readonly #proxies: Proxies;
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   readonly #notes = new Set<string>();
   readonly #stopCatching = catchStrayErrors((error) => this.#takeStrayError(error));
@@ -58,6 +61,7 @@ class TestRun {
 
   constructor(options: TestRunOptions & { readonly address: Address }, base: Target) {
     this.#options = options;
+    this.#proxies = new Proxies(options.proxies);
     // The replicas can be compared only by the keys of the built-in workloads.
     const { peek: _, ...rest } = base;
     const hooks: Pick<Target, 'setup' | 'connect' | 'teardown'> = {
@@ -101,13 +105,20 @@ class TestRun {
     this.#faults = faults;
     const onEvent = system.onEvent.bind(system);
     const stop = system.stop.bind(system);
-    const forward = (work: Promise<FaultReport>, done: (report: FaultReport) => void): void =>
-      void work.then(done);
     return Object.assign(system, {
-      inject: (fault, done) =>
-        fault.kind === 'custom' ? forward(faults.inject(fault), done) : builtIn.inject(fault, done),
-      undo: (id, done) =>
-        faults.has(id) ? forward(faults.undo(id), done) : builtIn.undo(id, done),
+      inject: (fault, done) => {
+        this.#proxies.startFault(fault.id);
+        if (fault.kind === 'custom') void faults.inject(fault).then(done);
+        else builtIn.inject(fault, done);
+      },
+      undo: (id, done) => {
+        const end = (report: FaultReport): void => {
+          this.#proxies.endFault(id);
+          done(report);
+        };
+        if (faults.has(id)) void faults.undo(id).then(end);
+        else builtIn.undo(id, end);
+      },
       onEvent: (listener) => {
         this.#listeners.push(listener);
         onEvent(listener);
@@ -117,9 +128,7 @@ class TestRun {
         return { left: [...left, ...(await stop()).left] };
       },
       ...(isAlreadyRunning(this.#options.flags) && { firstId: randomInt(1, 2000) * 1e6 + 1 }),
-      ...(hasAssertions(clients.test) && {
-        createObserver: (run) => new TestObserver(run, system, clients),
-      }),
+      createObserver: (run) => new TestMonitor(run, system, clients),
     } satisfies Partial<System>);
   }
 
@@ -137,7 +146,7 @@ class TestRun {
 
   #useClients(nodes: readonly NodeInfo[]): TestClients {
     const { test, address } = this.#options;
-    return (this.#clients ??= new TestClients(test, nodes, address));
+    return (this.#clients ??= new TestClients(test, nodes, address, this.#proxies));
   }
 
   async #setUp(clients: TestClients, signal: AbortSignal): Promise<void> {
@@ -148,7 +157,7 @@ class TestRun {
         await user.call(setup, { subject: 'setup', signal, extra: {} });
     } catch (error) {
       if (error instanceof UserError) throw error;
-      const message = clients.credentials.maskText(describeException('setup', error));
+      const message = describeException('setup', error);
       throw new UserError(message, 'Fix the test, or wait in it until the service is ready.');
     } finally {
       user.close();
@@ -166,21 +175,21 @@ class TestRun {
       await user.call(teardown, options).finally(() => user.close());
       return [];
     } catch (error) {
-      const reason = clients.credentials.maskText(describeError(error));
-      return [`the data of the test: teardown failed (${reason})`];
+      return [`the data of the test: teardown failed (${describeError(error)})`];
     }
   }
 
   #takeStrayError(error: unknown): void {
     if (isMistake(error)) return this.#reportMistake(toUserError('a callback of the test', error));
-    const text = `the test's code or one of its clients left an error uncaught: ${this.#clients?.credentials.maskText(describeError(error))}`;
+    this.#clients?.reportAssert(error, 'a callback');
+    const text = `the test's code or one of its clients left an error uncaught: ${describeError(error)}`;
     // One note suffices, because a lost connection makes every client report the same.
     if (this.#notes.size === 0) this.#emit({ type: 'note', text });
     this.#notes.add(text);
   }
 
   #reportMistake({ message, hint }: UserError): void {
-    const error = new WorkloadError(this.#clients?.credentials.maskText(message) ?? message, hint);
+    const error = new WorkloadError(redact(message), hint);
     this.#emit({ type: 'client-error', node: '', hook: 'invoke', error });
   }
 

@@ -11,7 +11,7 @@ export interface Round {
   readonly isPending: boolean;
 }
 
-const DEFAULT_SETTLE_MS = 60_000;
+export const DEFAULT_SETTLE_MS = 60_000;
 const QUIET_MS = 3000;
 /** Without a declared `settle`, hermes waits for this long at most while the system works off a backlog. */
 const MAX_WAIT_MS = 300_000;

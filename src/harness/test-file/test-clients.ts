@@ -1,10 +1,13 @@
 /** Turns a test's functions into the clients of a target. */
-import { describeError, WorkloadError } from '../../base/client-error.ts';
+import { describeError, describeErrorUnmasked, WorkloadError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
+import { given } from '../../base/given.ts';
+import { locateAssertion } from '../../base/modules/user-exception.ts';
+import { Definite, type Json, type Op, type Outcome, type Value } from '../../base/operation.ts';
+import { redact, rememberCredentials } from '../../base/secrets.ts';
+import type { FailedAssert } from '../../checkers/assertions/observations.ts';
 import type { Client } from '../target/client.ts';
 import type { NodeInfo } from '../target/node-info.ts';
-import { Credentials } from './credentials.ts';
 import { Network } from './network.ts';
 import { isObservation } from './observation-queue.ts';
 import type { Test } from './test.ts';
@@ -17,22 +20,30 @@ const RETURNS_VALUE: ReadonlySet<string> = new Set(['read', 'txn']);
 
 export class TestClients {
   readonly test: Test;
-  readonly credentials = new Credentials();
   readonly network: Network;
   readonly nodes: readonly NodeInfo[];
+  /** Receives each `assert` or `expect` that fails in the test's own code. */
+  onFailedAssert: (failure: FailedAssert, key?: number) => void = () => {};
   readonly #environment: Environment;
   /** The preparation of each key that has been used. */
   readonly #preparations = new Map<number, Promise<unknown>>();
   readonly #prepared = new Set<number>();
   readonly #abandoned = new Set<number>();
-  /** The inputs and results by id as the actions saw them, whereas the history masks credentials and sorts members. */
+  /** The id of the latest call on each key. */
+  readonly #latestIds = new Map<number, number>();
+  /** The inputs and outcomes by id as the actions saw them, whereas the history masks errors and sorts members. */
   readonly #values = new Map<number, ActionValues>();
 
-  constructor(test: Test, nodes: readonly NodeInfo[], address: Address) {
+  constructor(
+    test: Test,
+    nodes: readonly NodeInfo[],
+    address: Address,
+    proxies: Environment['proxies'],
+  ) {
     this.test = test;
     this.nodes = nodes;
     this.network = new Network(nodes);
-    this.#environment = { ...address, test, network: this.network, credentials: this.credentials };
+    this.#environment = { ...address, test, network: this.network, proxies };
   }
 
   get usedKeys(): string[] {
@@ -74,26 +85,50 @@ export class TestClients {
     };
   }
 
+  /** Prepares an unused key and calls an action on it, outside of the history. It throws their original errors. */
+  async probe(user: UserClient, op: Op, signal: AbortSignal): Promise<void> {
+    const preparation = this.#callPrepare(user, op.key, signal);
+    this.#preparations.set(op.key, preparation);
+    await preparation;
+    await this.#callAction(user, op, signal);
+  }
+
+  /** Reports the error if it comes from an assertion that the user wrote. */
+  reportAssert(error: unknown, subject: string, op?: Op): void {
+    const place = locateAssertion(error);
+    if (place === undefined) return;
+    const call = op && { name: this.nameKey(op.key), ...given({ id: op.id }) };
+    this.onFailedAssert({ subject, place, message: describeError(error), ...call }, op?.key);
+  }
+
   async #act(user: UserClient, op: Op, signal: AbortSignal): Promise<Outcome> {
     const { f, key, id = 0, value } = op;
+    this.#latestIds.set(key, id);
     this.#values.set(id, { input: value });
     await getOrCreate(this.#preparations, key, () => this.#prepare(user, key, signal));
     signal.throwIfAborted();
+    const result = await this.#callAction(user, op, signal).catch((error: unknown) => {
+      if (signal.aborted) throw error;
+      this.#values.set(id, { input: value, error: describeErrorUnmasked(error) });
+      this.reportAssert(error, `the action ${f}`, op);
+      throw error;
+    });
+    if (!signal.aborted) this.#values.set(id, { input: value, result });
+    if (RETURNS_VALUE.has(f)) return { type: 'ok', value: result as Value };
+    return { type: 'ok', value, ...(result !== null && { result: result as Value }) };
+  }
+
+  async #callAction(user: UserClient, op: Op, signal: AbortSignal): Promise<Json> {
+    const { f, key, id = 0, value } = op;
     const subject = `the action ${f}`;
     const extra = { key: this.nameKey(key), id, input: structuredClone(value) };
     const action = this.test.actions[f] as Test['actions'][string];
-    const result = toJson(await user.call(action, { subject, signal, extra }), subject);
-    if (!signal.aborted) this.#values.set(id, { input: value, result });
-    const masked = this.credentials.maskValue(result) as Value;
-    if (RETURNS_VALUE.has(f)) return { type: 'ok', value: masked };
-    return { type: 'ok', value, ...(masked !== null && { result: masked }) };
+    return this.#takeResult(await user.call(action, { subject, signal, extra }), subject);
   }
 
   async #prepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
-    const { prepare } = this.test;
-    if (prepare === undefined) return;
     try {
-      await user.call(prepare, { subject: 'prepare', signal, extra: { key: this.nameKey(key) } });
+      await this.#callPrepare(user, key, signal);
       this.#prepared.add(key);
     } catch (error) {
       this.#abandoned.add(key);
@@ -102,18 +137,36 @@ export class TestClients {
     }
   }
 
-  async #observe(user: UserClient, { key }: Op, signal: AbortSignal): Promise<Outcome> {
-    const options = { subject: 'observe', signal, extra: { key: this.nameKey(key) } };
+  async #callPrepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
+    const { prepare } = this.test;
+    if (prepare !== undefined)
+      await user.call(prepare, { subject: 'prepare', signal, extra: { key: this.nameKey(key) } });
+  }
+
+  async #observe(user: UserClient, op: Op, signal: AbortSignal): Promise<Outcome> {
+    const extra = { key: this.nameKey(op.key) };
+    const options = { subject: 'observe', signal, extra, allowsMissing: true };
     const observe = this.test.observe as NonNullable<Test['observe']>;
-    const state = await user.call(observe, { ...options, allowsMissing: true });
-    return { type: 'ok', value: toJson(state, 'observe') as Value };
+    const latestId = this.#latestIds.get(op.key);
+    const state = await user.call(observe, options).catch((error: unknown) => {
+      // An assertion in `observe` may assume that no call on the key is in flight.
+      if (this.#latestIds.get(op.key) === latestId) this.reportAssert(error, 'observe', op);
+      throw error;
+    });
+    return { type: 'ok', value: this.#takeResult(state, 'observe') as Value };
+  }
+
+  #takeResult(returned: unknown, subject: string): Json {
+    const result = toJson(returned, subject);
+    rememberCredentials(result, this.nodes[0]?.run);
+    return result;
   }
 
   /** Replaces an error with one that holds no credential, and that the runner does not take for a mistake. */
   #rethrow(error: unknown): never {
-    if (error instanceof WorkloadError)
-      throw new WorkloadError(this.credentials.maskText(error.message), error.hint);
-    const message = this.credentials.maskText(describeError(error));
-    throw error instanceof Definite ? new Definite(message, error.observed) : new Error(message);
+    if (error instanceof WorkloadError) throw new WorkloadError(redact(error.message), error.hint);
+    if (!(error instanceof Definite)) throw new Error(describeError(error));
+    rememberCredentials(error.observed, this.nodes[0]?.run);
+    throw new Definite(describeError(error), error.observed);
   }
 }

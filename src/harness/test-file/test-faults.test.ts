@@ -62,6 +62,11 @@ test('short runs draw different parts of the default schedule', () => {
   expect(new Set(kinds.flat())).toEqual(new Set(['pause', 'kill', 'partition']));
 });
 
+test('only the repetitions of the listed faults have a deadline', () => {
+  const deadlines = plan([kill('db1', '1s'), pause('api')]).map(({ deadlineNs }) => deadlineNs);
+  expect(deadlines.slice(0, 4)).toEqual([undefined, undefined, 30e9, 30e9]);
+});
+
 test('the listed faults run in turn, and a pattern reaches each of its services', () => {
   const faults = plan([pause('worker*', '2s'), kill('db1'), partition('api', '500ms')]);
   expect(faults.slice(0, 4).map(({ kind, forNs }) => [kind, forNs])).toEqual([

@@ -45,7 +45,11 @@ export function planTestFaults({ faults }: Test, options: TestFaultOptions): Sch
         toSteps(entry, turn, options.random.split(`fault ${i}`), options),
       );
     const steps = repeat(listSteps, durationMs ?? LISTED_FAULTS_MS, options);
-    return { faults: toSequence(steps, options), skipped: [] };
+    // A slow system delays the faults. Each entry still gets its first turn, but the repetitions end on time.
+    const firstTurn = listSteps(0).length;
+    const deadlineNs = (durationMs ?? LISTED_FAULTS_MS) * 1e6;
+    const limited = steps.map((step, i) => (i < firstTurn ? step : { ...step, deadlineNs }));
+    return { faults: toSequence(limited, options), skipped: [] };
   }
   if (services === undefined) return undefined;
   const listAll = (turn: number): Step[] =>
@@ -60,6 +64,10 @@ export function planTestFaults({ faults }: Test, options: TestFaultOptions): Sch
     faults: toSequence(steps, options),
     skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
   };
+}
+
+export function openingMs(durationMs = Infinity): number {
+  return Math.min(OPENING_MS, durationMs / 5);
 }
 
 /** Returns whole turns of steps until they fill `minMs`, and at least one. */
@@ -81,7 +89,7 @@ function repeat(
 
 function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] {
   const { durationMs = Infinity, intervalMs } = options;
-  let atNs = Math.min(OPENING_MS, durationMs / 5) * 1e6;
+  let atNs = openingMs(durationMs) * 1e6;
   const faults = steps.map(({ gapMs = GAP_MS, ...step }, i): Fault => {
     const fault = { ...step, id: i + 1, atNs, sequence: 0, recoveryNs: RECOVERY_NS };
     atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;

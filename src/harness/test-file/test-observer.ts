@@ -7,7 +7,7 @@ import { given } from '../../base/given.ts';
 import type { Json, Outcome } from '../../base/operation.ts';
 import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { ObservedRun, Observer } from '../runner/observer.ts';
+import type { ObservedRun } from '../runner/observer.ts';
 import { parseDuration } from './define-test.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
 import { ObservationQueue } from './observation-queue.ts';
@@ -24,6 +24,8 @@ interface KeyState {
   dueNs: number;
   /** The latest observation, with its state as text. */
   latest?: { readonly text: string; readonly calls: number; readonly isPending: boolean };
+  /** When the latest observation began, even if it showed nothing new. */
+  observedNs?: number;
 }
 
 const MS = 1e6;
@@ -34,7 +36,7 @@ const LAST_INTERVAL_NS = 8000 * MS;
 const RETRY_NS = 500 * MS;
 const MAX_ROUND_GAP_NS = 3000 * MS;
 
-export class TestObserver implements Observer {
+export class TestObserver {
   readonly #run: ObservedRun;
   readonly #system: ClientSystem;
   readonly #clients: TestClients;
@@ -141,7 +143,8 @@ export class TestObserver implements Observer {
   }
 
   #evaluate(state: KeyState, observed: Json, startNs: number): void {
-    const { key, calls, latest } = state;
+    const { key, calls, latest, observedNs: previousNs } = state;
+    state.observedNs = startNs;
     const text = JSON.stringify(observed);
     this.#observations += 1;
     if (latest?.text === text && latest.calls === calls.size) return;
@@ -156,14 +159,13 @@ export class TestObserver implements Observer {
         calls: calls.size,
         isPending: unsatisfied.some((name) => Object.hasOwn(eventually, name)),
       };
-      const { credentials } = this.#clients;
       const recorded: RecordedObservation = {
         name: this.#clients.nameKey(key),
-        ...(this.#clients.test.observe && { state: credentials.maskValue(observed) }),
+        ...(this.#clients.test.observe && { state: observed }),
         startNs,
         operations: calls.size,
         violated: evaluation.violated,
-        ...given({ errors: evaluation.errors && credentials.maskValue(evaluation.errors) }),
+        ...given({ previousNs, errors: evaluation.errors, needed: evaluation.needed }),
       } as RecordedObservation;
       this.#run.recorder.observe('observe', recorded, key);
       if (!evaluation.violated.some((name) => Object.hasOwn(always, name))) return;

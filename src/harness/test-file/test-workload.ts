@@ -4,7 +4,8 @@ import { toUserError } from '../../base/modules/user-exception.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { WorkloadError } from '../../base/client-error.ts';
 import type { Json, Op, Value } from '../../base/operation.ts';
-import { pickWeighted } from '../../base/random.ts';
+import { pickWeighted, type Random } from '../../base/random.ts';
+import { rememberCredentials } from '../../base/secrets.ts';
 import { ASSERTION_KINDS, ASSERTIONS } from '../../checkers/assertions/observations.ts';
 import type { Workload, WorkloadOptions } from '../clients/workload.ts';
 import { generate } from './define-test.ts';
@@ -41,8 +42,11 @@ export function compileWorkload(name: string, test: Test): Workload<State> {
   const actions = Object.keys(test.actions);
   const checks = listChecks(test);
   const observes = hasAssertions(test);
-  const identify = (state: State, step: Step): Step =>
-    typeof step === 'string' ? step : { ...requireAction(step, actions), id: state.nextId++ };
+  const identify = (state: State, step: Step): Step => {
+    if (typeof step === 'string') return step;
+    rememberCredentials(step.value);
+    return { ...requireAction(step, actions), id: state.nextId++ };
+  };
   const next = (state: State, at: Position): Step =>
     identify(state, inner?.next(state.inner, at) ?? draw(test, state, at));
   const assertions = fromKeys(ASSERTION_KINDS, (kind) => Object.keys(test[kind] ?? {}));
@@ -52,7 +56,7 @@ export function compileWorkload(name: string, test: Test): Workload<State> {
     needs: [],
     checks: observes ? [ASSERTIONS, ...checks] : checks,
     ...(model !== undefined && { model }),
-    header: { ...inner?.header, ...(observes && { [ASSERTIONS]: assertions as Json as Value }) },
+    header: { ...inner?.header, [ASSERTIONS]: assertions as Json as Value },
     mix: inner?.mix ?? fromKeys(actions, () => 1),
     defaults: { keys: 8, opsPerKey: 10, concurrency: 8, ...inner?.defaults },
     needsContention: true,
@@ -76,7 +80,8 @@ export function compileWorkload(name: string, test: Test): Workload<State> {
   } as Workload<State>;
 }
 
-function draw({ generator, inputs }: Test, { mix }: State, at: Position): Op {
+function draw(test: Test, { mix }: State, at: Position): Op {
+  const { generator } = test;
   const { thread = 0, threads = 1, timeMs = 0, random } = at;
   const f =
     generator === undefined
@@ -84,9 +89,13 @@ function draw({ generator, inputs }: Test, { mix }: State, at: Position): Op {
       : attempt('the generator', () =>
           generate(generator as Generator, { thread, threads, timeMs, random }),
         );
-  const subject = `the input of ${f}`;
-  const input = attempt(subject, () => (inputs as Test['inputs'])?.[f]?.(random));
-  return { f, key: at.key, value: toJson(input, subject) as Value };
+  return { f, key: at.key, value: drawInput(test, f, random) };
+}
+
+export function drawInput({ inputs }: Test, action: string, random: Random): Value {
+  const subject = `the input of ${action}`;
+  const input = attempt(subject, () => (inputs as Test['inputs'])?.[action]?.(random));
+  return toJson(input, subject) as Value;
 }
 
 function listFinalReads(

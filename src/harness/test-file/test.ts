@@ -125,7 +125,7 @@ export interface Test<
   /** The name of the test in summaries. The default is the name of its file. */
   readonly name?: string;
   readonly target?: string | Target;
-  /** How long the system may take, after the last fault, to satisfy `eventually`. It is always waited out. */
+  /** How long the system may take, after the last fault, to satisfy `eventually` and to recover. It is always waited out. */
   readonly settle?: Duration;
   /** How long an action or an observation may take. The default is 5 s. */
   readonly timeout?: Duration;

@@ -2,11 +2,12 @@
 import { fromKeys } from '../../base/from-keys.ts';
 import { isObject } from '../../base/modules/members.ts';
 import { Definite } from '../../base/operation.ts';
+import { rememberCredentials } from '../../base/secrets.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { TlsSettings } from '../target/url-target.ts';
-import type { Credentials } from './credentials.ts';
-import { HttpClient, isHttpFailure, resolveUrl } from './http-client.ts';
+import { HttpClient, isHttpFailure, parseBody, resolveUrl } from './http-client.ts';
 import type { Network } from './network.ts';
+import type { Proxies } from './proxies.ts';
 import type { Access, Context, HttpError, HttpResponse, Test } from './test.ts';
 import { callUserCode } from './user-code.ts';
 
@@ -21,7 +22,7 @@ export interface Address {
 export interface Environment extends Address {
   readonly test: Test;
   readonly network: Network;
-  readonly credentials: Credentials;
+  readonly proxies: Proxies;
 }
 
 export interface CallOptions<Extra> {
@@ -119,7 +120,7 @@ export class UserClient {
     effects: Effects,
     { allowsMissing, pickNode }: Pick<CallOptions<unknown>, 'allowsMissing' | 'pickNode'>,
   ): Access {
-    const { network, credentials, locate } = this.#environment;
+    const { network, proxies, locate } = this.#environment;
     const request = async (
       name: string,
       path: string,
@@ -128,12 +129,14 @@ export class UserClient {
     ): Promise<HttpResponse> => {
       const method = name.toUpperCase();
       const url = resolveUrl(path, locate(pickNode?.() ?? this.#node));
-      credentials.collect(url, headers, this.#node.run);
+      rememberCredentials(listSentData(url, headers, body), this.#node.run);
+      const mayBeDuplicate = proxies.watch(method, url);
       const writes = method === 'GET' || method === 'HEAD' ? 0 : 1;
       effects.count += writes;
       return this.#http.send({ method, url, body, headers, signal }).catch((error: unknown) => {
-        if (error instanceof Definite) effects.count -= writes;
         const { status, headers: received } = error as HttpError;
+        const isAmbiguous = status !== undefined && mayBeDuplicate(error as HttpError);
+        if (error instanceof Definite && !isAmbiguous) effects.count -= writes;
         if (allowsMissing && status === 404) return { status, headers: received, body: null };
         throw error;
       });
@@ -152,6 +155,14 @@ export class UserClient {
       signal,
     };
   }
+}
+
+/** Returns the parts of a request in which a credential has a name. */
+function listSentData(url: URL, headers: object, body: unknown): unknown[] {
+  const fields = [...url.searchParams, ...(body instanceof URLSearchParams ? body : [])];
+  const named = fields.map(([name, value]) => ({ [name]: value }));
+  const json = typeof body === 'string' ? parseBody(body) : body;
+  return [{ password: decodeURIComponent(url.password) }, headers, json, ...named];
 }
 
 /** A `connect` that needs several clients returns them in a plain object or an array. */

@@ -1,9 +1,10 @@
 /** Calls a test's functions so that they can neither block nor crash hermes. */
 import { createContext, Script } from 'node:vm';
-import { aborted } from '../../base/aborted.ts';
+import { raceAbort } from '../../base/aborted.ts';
 import { isProgrammingError, WorkloadError } from '../../base/client-error.ts';
-import { classifyFrames, toUserError } from '../../base/modules/user-exception.ts';
+import { classifyFrames, locateAssertion, toUserError } from '../../base/modules/user-exception.ts';
 import { UserError } from '../../base/user-error.ts';
+import { isConnectionError } from './call-errors.ts';
 import { isHttpFailure } from './http-client.ts';
 
 const MAX_BLOCKING_MS = 10_000;
@@ -32,7 +33,7 @@ export async function callUserCode<T>(
   call: () => T | Promise<T>,
 ): Promise<T> {
   try {
-    return await Promise.race([callBounded(subject, call), aborted(signal)]);
+    return await raceAbort(callBounded(subject, call), signal);
   } catch (error) {
     throw isMistake(error) ? toUserError(subject, error) : error;
   }
@@ -48,6 +49,8 @@ type Listener = (error: unknown) => void;
 const EVENTS = ['uncaughtException', 'unhandledRejection'] as const;
 const strayListeners = new Set<Listener>();
 let restoreListeners: (() => void) | undefined;
+/** For each call of `fuzz()` in progress, the user's errors that no test runner was there to receive. */
+const libraryCalls = new Set<unknown[]>();
 
 /**
  * Passes the uncaught errors of the test's code and its libraries to `listener`, until the returned function is called.
@@ -59,11 +62,24 @@ export function catchStrayErrors(listener: Listener): () => void {
   return () => void strayListeners.delete(listener);
 }
 
-/** Gives the uncaught errors back to the program that called hermes, unless another of its tests is running. */
-export function releaseStrayErrors(): void {
-  if (strayListeners.size > 0) return;
-  restoreListeners?.();
-  restoreListeners = undefined;
+/**
+ * Runs a test for a program that calls hermes. The errors that its own code leaves uncaught still reach its listeners,
+ * such as those of a test runner. Without any, the first one is thrown once the run has been cleaned up.
+ */
+export async function passOnUserErrors<T>(run: () => Promise<T>): Promise<T> {
+  const errors: unknown[] = [];
+  libraryCalls.add(errors);
+  try {
+    const result = await run();
+    if (errors.length > 0) throw errors[0];
+    return result;
+  } finally {
+    libraryCalls.delete(errors);
+    if (strayListeners.size === 0) {
+      restoreListeners?.();
+      restoreListeners = undefined;
+    }
+  }
 }
 
 function replaceListeners(): () => void {
@@ -71,9 +87,13 @@ function replaceListeners(): () => void {
   const restorers = EVENTS.map((event) => {
     const original = emitter.rawListeners(event) as ((...args: unknown[]) => void)[];
     const dispatch = (error: unknown, ...rest: unknown[]): void => {
-      if (!isFromHermes(error)) for (const listener of strayListeners) listener(error);
-      else if (original.length === 0) throw error;
-      else for (const listener of original) listener(error, ...rest);
+      const isInternal = isFromHermes(error);
+      if (!isInternal) for (const listener of strayListeners) listener(error);
+      if (!isInternal && (libraryCalls.size === 0 || !isFromUser(error))) return;
+      for (const listener of original) listener(error, ...rest);
+      if (original.length > 0) return;
+      if (isInternal) throw error;
+      for (const errors of libraryCalls) errors.push(error);
     };
     emitter.removeAllListeners(event).on(event, dispatch);
     return (): void => {
@@ -82,6 +102,12 @@ function replaceListeners(): () => void {
     };
   });
   return () => restorers.forEach((restore) => restore());
+}
+
+/** A fault makes the clients of a correct test lose their connections, so those errors do not count. */
+function isFromUser(error: unknown): boolean {
+  if (locateAssertion(error) !== undefined) return true;
+  return classifyFrames(error)[0] === 'user' && !isConnectionError(error);
 }
 
 function isFromHermes(error: unknown): boolean {

@@ -2,6 +2,7 @@
  * Extracts the chart data of a run from `history.jsonl` and `events.jsonl`: total and per-node throughput, faults,
  * views and outages.
  */
+import { listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Link } from '../../harness/nemesis/fault.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';
@@ -121,30 +122,15 @@ function faultSpans(
   nodes: readonly NodeName[],
   endNs: number,
 ): FaultSpan[] {
-  const stops = nemesis.filter(({ f }) => f.startsWith('stop '));
-  return nemesis.flatMap(({ f, value, time }) => {
-    const kind = f.replace(/^start /, '');
-    if (kind === f) return [];
-    const stop = stops.find((other) => other.value.id === value.id && other.time >= time);
-    const { nodes: affected, links } = stop?.value ?? value;
-    return [
-      {
-        id: value.id,
-        kind,
-        text: describeFault(kind, { ...value, nodes: affected, links }, nodes),
-        fromNs: time,
-        toNs: stopTime(stop) ?? endNs,
-        counters: stop?.value.counters,
-        tookEffect: typeof stop?.value['bitten'] === 'boolean' ? stop.value['bitten'] : undefined,
-      },
-    ];
-  });
-}
-
-/** Returns the time at which healing of a fault started, which is when recovery begins. */
-function stopTime(stop: NemesisEvent | undefined): number | undefined {
-  const healStartNs = stop?.value['endedNs'];
-  return typeof healStartNs === 'number' ? healStartNs : stop?.time;
+  return listFaultIntervals(nemesis).map(({ kind, value, fromNs, toNs }) => ({
+    id: value.id,
+    kind,
+    text: describeFault(kind, value, nodes),
+    fromNs,
+    toNs: toNs ?? endNs,
+    counters: value.counters,
+    tookEffect: typeof value['bitten'] === 'boolean' ? value['bitten'] : undefined,
+  }));
 }
 
 function describeFault(

@@ -171,6 +171,7 @@ function runFacts(results: Results): Line[] {
       `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${interruptionNote}`,
     ],
     ['updates', describeUpdates(results)],
+    ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),

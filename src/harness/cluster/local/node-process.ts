@@ -161,14 +161,14 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
 }
 
 /** Returns the last lines of a log without reading the whole file. */
-export function lastLines(file: string): string[] {
+export function lastLines(file: string, count = TAIL_LINES): string[] {
   let log: number | undefined;
   try {
     log = openSync(file, 'r');
     const { size } = fstatSync(log);
     const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
-    return bytes.toString('utf8').trimEnd().split('\n').slice(-TAIL_LINES);
+    return bytes.toString('utf8').trimEnd().split('\n').slice(-count);
   } catch {
     return [];
   } finally {

@@ -1,0 +1,63 @@
+/** Interprets the errors of a test's calls, which may come from any client library. */
+import { describeError } from '../../base/client-error.ts';
+import { locateAssertion } from '../../base/modules/user-exception.ts';
+import { Definite } from '../../base/operation.ts';
+import { redact, rememberCredentials } from '../../base/secrets.ts';
+import { truncate } from '../../base/truncate.ts';
+import { isHttpFailure } from './http-client.ts';
+
+interface CallError extends Error {
+  readonly status?: unknown;
+  readonly body?: unknown;
+  readonly code?: unknown;
+}
+
+const CONNECTION_ERROR =
+  /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)\b|UND_ERR_SOCKET|socket (?:hang up|closed)|connection (?:is |was )?(?:closed|lost|refused|reset|terminated)/i;
+const SERVER_ERROR = /\b(?:HTTP|status(?: code)?) 5\d\d\b/i;
+const MAX_BODY_LENGTH = 200;
+
+export function isConnectionError(error: unknown): boolean {
+  return listCauses(error).some(({ message, code }) =>
+    CONNECTION_ERROR.test(`${String(code)} ${message}`),
+  );
+}
+
+/** Returns whether a call ended with a 5xx response, a timeout or a connection error. */
+export function isUnavailability(error: unknown): boolean {
+  if (error instanceof Definite && !isHttpFailure(error)) return false;
+  if (locateAssertion(error) !== undefined) return false;
+  const status = findResponse(error)?.status as number | undefined;
+  if (status !== undefined) return status >= 500;
+  return (
+    isConnectionError(error) ||
+    listCauses(error).some(
+      (each) => isHttpFailure(each) || isTimeout(each) || SERVER_ERROR.test(each.message),
+    )
+  );
+}
+
+/** Describes an error with the start of its response's body, if it has one. */
+export function describeFailure(error: unknown): string {
+  if (listCauses(error).some(isTimeout)) return 'timeout';
+  const { body = null } = findResponse(error) ?? {};
+  if (body === null) return describeError(error);
+  rememberCredentials(body);
+  const text = redact(typeof body === 'string' ? body : JSON.stringify(body));
+  return `${describeError(error)}: ${truncate(text.replaceAll(/\s+/g, ' '), MAX_BODY_LENGTH)}`;
+}
+
+function isTimeout({ name }: Error): boolean {
+  return name === 'TimeoutError';
+}
+
+function findResponse(error: unknown): CallError | undefined {
+  return listCauses(error).find(({ status }) => typeof status === 'number');
+}
+
+function listCauses(error: unknown): CallError[] {
+  const causes: CallError[] = [];
+  for (let each = error; each instanceof Error && !causes.includes(each); each = each.cause)
+    causes.push(each);
+  return causes;
+}

@@ -1,0 +1,41 @@
+/** Masks the secrets in the data that a history's clients and observers saw. Names, keys and times stay as they are. */
+import { redactValue } from '../base/secrets.ts';
+import type { History } from './event.ts';
+import { writeAtomically } from './write-atomically.ts';
+
+const CLIENT_FIELDS = ['value', 'result', 'observed', 'error'];
+const OBSERVER_FIELDS = ['state', 'errors', 'message'];
+
+export function redactEvent<Event extends object>(event: Event): Event {
+  const { process, value } = event as { readonly process?: unknown; readonly value: object };
+  if (process === 'observer') return { ...event, value: redactFields(value, OBSERVER_FIELDS) };
+  return typeof process === 'number' ? redactFields(event, CLIENT_FIELDS) : event;
+}
+
+export function redactHistory(history: History): History {
+  const { events, observer } = history;
+  return {
+    ...history,
+    events: events.map(redactEvent),
+    ...(observer && { observer: observer.map(redactEvent) }),
+  };
+}
+
+/**
+ * Replaces the file of a recorded history with a masked one. A value may have been recognized as a secret only after
+ * earlier events with it were written, and all its occurrences must have the same mask.
+ */
+export function rewriteRecording(path: string, masked: History): Promise<void> {
+  const { header, events, nemesis, final = [], observer = [] } = masked;
+  const all = [...events, ...nemesis, ...final, ...observer].sort((a, b) => a.index - b.index);
+  const lines = [header, ...all].map((line) => `${JSON.stringify(line)}\n`);
+  return writeAtomically(path, lines);
+}
+
+function redactFields<T extends object>(object: T, names: readonly string[]): T {
+  const fields = Object.entries(object).map(([name, value]) => [
+    name,
+    names.includes(name) ? redactValue(value) : value,
+  ]);
+  return Object.fromEntries(fields) as T;
+}
