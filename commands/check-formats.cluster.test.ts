@@ -142,6 +142,24 @@ test.each(Object.keys(FORMATS).map((name, i) => [name, i] as const))('%s', (_, i
   expect(verdicts.slice(2 * i, 2 * i + 2)).toEqual([true, false]);
 });
 
+test('the flags that the messages offer for uninterpreted fields add up to the verdict', async () => {
+  const calls = [
+    { op: 'write', value: 1 },
+    { op: 'cas', from: 1, to: 2 },
+    { op: 'read', observed: 2 },
+  ];
+  const save = file('h.jsonl', () =>
+    rows(calls.map((call, i) => ({ client: 0, ...call, start: 10 * i + 1, end: 10 * i + 5 }))),
+  );
+  const args = ['check', '--json', save(0)];
+  for (const flag of ['new=to', 'result=observed']) {
+    const { code, stdout } = await start(args).ended;
+    expect([code, stdout]).toEqual([2, expect.stringContaining(`--map ${flag}`)]);
+    args.push('--map', flag);
+  }
+  expect(await start(args).ended).toMatchObject({ code: 0 });
+});
+
 test('standard input', async () => {
   const { child, ended } = start(['check', '-']);
   child.stdin.end(edn(1));

@@ -115,6 +115,8 @@ export default class CheckCommand extends HermesCommand {
         'whether values are [key value] tuples, as in jepsen.independent, and whether a custom model describes each key separately (default: tuples are detected in histories from other tools)',
     })(),
     map: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
       description:
         'CSV columns by name or number, as in process=client,f=op (default: from the header row); also renames operations, as in read=0,write=1, and disregards fields, as in ignore=Term',
     }),
@@ -194,7 +196,7 @@ export default class CheckCommand extends HermesCommand {
     const options = {
       ...checkOptions,
       store,
-      map: await parseColumnMap(flags.map),
+      map: await parseColumnMap(flags.map?.join()),
       verdictOnly: flags['verdict-only'],
       typed: this.typed(raw, ['report', 'open', 'store', 'verdict-only']),
       request: {

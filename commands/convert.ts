@@ -20,6 +20,8 @@ export default class ConvertCommand extends HermesCommand {
         'output format (default: from the extension of OUT: .jsonl, .edn or .json; add .gz to compress)',
     })(),
     map: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
       description: 'CSV columns, as in process=client,f=op (default: from the header row)',
     }),
     assume: Flags.string({
@@ -33,7 +35,10 @@ export default class ConvertCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ConvertCommand);
     const { convertHistory } = await import('../src/report/convert-history.ts');
-    const result = await convertHistory(args.history, args.out, flags);
+    const result = await convertHistory(args.history, args.out, {
+      ...flags,
+      map: flags.map?.join(),
+    });
     for (const note of result.notes) this.log(note);
     this.log(`${result.events} events written to ${result.out} (${result.format})`);
     return result;

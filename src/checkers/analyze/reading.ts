@@ -38,6 +38,8 @@ export class Reading {
   readonly facts = new Set<string>();
   /** The parts of the file that were not understood, which rule out a pass. Each is a clause followed by advice. */
   readonly gaps: string[] = [];
+  /** The same for the parts that rule out only an anomaly. */
+  readonly doubts: string[] = [];
   readonly usedAssumptions = new Set<string>();
   readonly answers: Assumptions;
   readonly #assumptions: Assumptions;
@@ -98,14 +100,12 @@ export async function checkReadings(
   const [first, last] = [checked[0], lenient] as [(typeof checked)[0], (typeof checked)[0]];
   const { valid } = first.result.verdict;
   const agree = checked.every(({ result }) => result.verdict.valid === valid);
-  if (agree && checked.length === pending.length) {
+  const isDecided = agree && checked.length === pending.length;
+  // If the readings disagree, a gap in the usual one comes first, because closing it may change all their verdicts.
+  const why = explainGap(first.result.verdict, isDecided ? checked : [first]);
+  if (why !== undefined) return asAmbiguous(first.result, why);
+  if (isDecided) {
     const { reading, result } = valid === false ? last : first;
-    // Operations with a field that was not understood may have become indeterminate, and left nothing to check.
-    const isVacuous =
-      result.verdict.valid === 'unknown' && result.verdict.reason === 'nothing-to-check';
-    const [gap] =
-      valid === true || isVacuous ? checked.flatMap(({ reading: { gaps } }) => gaps) : [];
-    if (gap !== undefined) return asAmbiguous(result, `No anomaly was found, but ${gap}`);
     if (reading.choices.size === 0) return result;
     const summary = `${result.reading}; all readings agree`;
     return { ...result, reading: summary, answers: reading.answers };
@@ -122,6 +122,23 @@ export async function checkReadings(
     first.result,
     `The file has several plausible readings. The history is ${outcomes.join('; ')}${more}.`,
   );
+}
+
+/** Returns why a verdict does not hold, if it depends on a part of the file that was not understood. */
+function explainGap(
+  verdict: Verdict,
+  checked: readonly { reading: Reading }[],
+): string | undefined {
+  const [doubt] = checked.flatMap(({ reading }) => reading.doubts);
+  if (verdict.valid === false) return doubt && `An anomaly was found, but ${doubt}`;
+  // Without a field that was not understood, operations may be indeterminate or lack an argument.
+  if (
+    verdict.valid === 'unknown' &&
+    !['nothing-to-check', 'not-applicable'].includes(verdict.reason)
+  )
+    return undefined;
+  const [gap] = checked.flatMap(({ reading }) => reading.gaps);
+  return gap && `No anomaly was found, but ${gap}`;
 }
 
 /**

@@ -3,7 +3,6 @@
  * a pass. A field that may change what an operation means also makes that operation indeterminate.
  */
 import type { Value } from '../../../base/operation.ts';
-import { shellQuote } from '../../../base/shell-quote.ts';
 import {
   AS_VERSION,
   isSuccessWord,
@@ -15,7 +14,7 @@ import { cellText } from '../../../history/import/rows/row-record.ts';
 import { isRead } from '../../../history/conventions/vocabulary.ts';
 import { itemsOf } from '../../../history/written.ts';
 import { interpretColumn } from './unfamiliar-columns.ts';
-import { labelOf } from './outcomes.ts';
+import { describeField, disregard, findUnusual } from './uninterpreted-fields.ts';
 import type { Reading } from '../reading.ts';
 import {
   type Operation,
@@ -23,6 +22,7 @@ import {
   consume,
   fieldNames,
   fieldOf,
+  isConsumed,
   rewrite,
   writtenValues,
 } from './recorded-operations.ts';
@@ -41,7 +41,7 @@ export function accountForFields(
     const isClient =
       (role ?? 'holder') === 'holder' && all.every((op) => valueOf(op) === op.invoke.process);
     if (!isClient && !interpretColumn(all, name, reading))
-      for (const [f, operations] of groups) {
+      for (const [, operations] of groups) {
         // The output of an operation matters only if it succeeded.
         const relevant = operations.filter(
           ({ invoke, end }) =>
@@ -53,15 +53,21 @@ export function accountForFields(
         const isCondition =
           /version|expected|condition/.test(role ?? '') &&
           relevant.some((op) => !isZero(valueOf(op)));
-        if (!isCondition && isRedundant(relevant, valueOf)) continue;
+        const open = relevant.filter(({ end }) => !isConsumed(end, name));
+        // A status that all reads with a result share says no more than the result does.
+        const haveResults = open.every(({ f, end }) => isRead(f) && !isZero(end.value));
+        if (!isCondition && isRedundant(haveResults ? open : relevant, valueOf)) continue;
         const values = all.map(valueOf);
         const isCategory =
           sideOf(name) !== 'output' ||
           values.some((x) => typeof x === 'string') ||
           values.every((x) => isZero(x) || x === 1);
         const mayChangeMeaning = isCategory && new Set(values).size < values.length;
-        const field = name.replace(AS_VERSION, '');
-        addGap(reading, `the field ${field} of ${f}`, field, relevant, valueOf, mayChangeMeaning);
+        reading.gaps.push(describeField(name.replace(AS_VERSION, ''), open, valueOf));
+        const unusual = findUnusual(open, valueOf);
+        if (mayChangeMeaning) for (const { end } of unusual) end.type = 'info';
+        const withField = unusual.filter((op) => !isZero(valueOf(op)));
+        if (role === undefined && sideOf(name) !== 'output') disregard(withField, all);
       }
     consume(all, name);
   }
@@ -88,27 +94,6 @@ function isRedundant(
       operations.every((op) => text(op) === (isZero(source(op)) ? '' : cellText(source(op)))),
     )
   );
-}
-
-function addGap(
-  reading: Reading,
-  subject: string,
-  name: string,
-  operations: readonly Operation[],
-  valueOf: (op: Operation) => unknown,
-  mayChangeMeaning: boolean,
-): void {
-  const unusual = operations.filter((op) => !isSuccessWord(valueOf(op)) || valueOf(op) === 'true');
-  const example = unusual.map(valueOf).find((value) => !isZero(value)) ?? 'false';
-  const outcome = shellQuote(`${labelOf(name, example)}=unknown`);
-  const flag =
-    typeof example === 'string'
-      ? `--assume ${outcome} (or ok, failed, absent, mismatch)`
-      : `--map version=${name} (or ifversion, key, old)`;
-  reading.gaps.push(
-    `${subject} was not interpreted, and has values such as ${cellText(example).slice(0, 40)}. Use --map ${shellQuote(`ignore=${name}`)} if it does not matter, or state its meaning, as in ${flag}.`,
-  );
-  if (mayChangeMeaning) for (const { end } of unusual) end.type = 'info';
 }
 
 /** Converts updates that name the value that they replace to compare-and-sets. */
@@ -231,15 +216,13 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
             rewrite(op, { f: 'getset', value: f === 'delete' ? null : op.invoke.value });
           continue;
         }
-      } else
-        addGap(
-          reading,
-          `the result of ${name}`,
-          'result',
-          operations,
-          resultOf,
-          f === 'cas' || (!mayBeRecorded && (are(/^[01]$/) || !are(/^-?[\d.]+$/))),
-        );
+      } else {
+        reading.gaps.push(describeField('result', operations, resultOf));
+        const mayBeOutcome =
+          f === 'cas' || (!mayBeRecorded && (are(/^[01]$/) || !are(/^-?[\d.]+$/)));
+        if (mayBeOutcome)
+          for (const { end } of findUnusual(operations, resultOf)) end.type = 'info';
+      }
     }
     for (const { end } of named) delete end.result;
   }

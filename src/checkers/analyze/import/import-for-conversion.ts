@@ -41,7 +41,7 @@ function interpret(input: ReadHistory, job: CheckJob, reading: Reading): Normali
     history: withOutcomes(input.history, job, reading, false),
   });
   const { history, models } = withConditions(normalized.history, job, reading, input.annotations);
-  const [gap] = reading.gaps;
+  const [gap] = [...reading.gaps, ...reading.doubts];
   if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
   const model = models && reading.choose({ id: 'model', answers: models });
   return {

@@ -223,6 +223,8 @@ function meaningsOfWord(op: Operation, word: string, isError: boolean): Outcome[
   if (parseEventType(word) !== undefined && !isTimeoutError(word))
     return end.type === 'ok' ? ['unknown'] : [];
   if (ABSENT.test(word)) return isFailed && isRead(f) ? ['absent', 'failed'] : ['absent'];
+  // A status beside an error such as a timeout only labels that error.
+  if (end.type === 'info' && isTransient(end.error ?? '')) return ['unknown'];
   if (isTransient(word)) return isFailed && !isRead(f) ? ['failed', 'unknown'] : ['unknown'];
   if (isRead(f)) return isZero(end.value) ? ['absent', 'unknown'] : isError ? [] : undefined;
   if (MISMATCH.test(word) && isConditional(op)) return ['mismatch'];

@@ -68,6 +68,11 @@ export function consume(operations: readonly Operation[], name: string): void {
       if (Object.hasOwn(fields, name)) (fields as Record<string, unknown>)[name] = undefined;
 }
 
+/** Returns whether an event had a field that has been accounted for. */
+export function isConsumed({ fields = {} }: Event, name: string): boolean {
+  return Object.hasOwn(fields, name) && fields[name] === undefined;
+}
+
 export function rewrite({ invoke, end }: Operation, change: Partial<Event>): void {
   Object.assign(invoke, change);
   Object.assign(end, change);

@@ -14,10 +14,22 @@ import { isRead } from '../../../history/conventions/vocabulary.ts';
 import type { Reading } from '../reading.ts';
 import { type Operation, byName, rewrite, writtenValues } from './recorded-operations.ts';
 import { findTotals, recordTotals } from './running-totals.ts';
+import { reportMissingValue } from './uninterpreted-fields.ts';
 import { mayBeVersion, recordVersions } from './version-columns.ts';
 
 type Operations = readonly Operation[];
 type CellOf = (op: Operation) => Value | undefined;
+
+const ROLES = [
+  'ignore',
+  'key',
+  'holder',
+  'outcome',
+  'expiry',
+  'version',
+  'previous',
+  'total',
+] as const;
 
 /** Returns false if the field remains uninterpreted. An annotation is a property of the event rather than of `fields`. */
 export function interpretColumn(
@@ -29,6 +41,8 @@ export function interpretColumn(
   const cellIn = (event: Operation['end']): Value | undefined =>
     Reflect.get((isAnnotation ? event : event.fields) ?? {}, name) ?? undefined;
   const cellOf: CellOf = ({ invoke, end }) => cellIn(end) ?? cellIn(invoke);
+  const isAssumed = reading.assumed(name, ROLES) !== undefined;
+  if (!isAssumed && reportMissingValue(all, name, cellOf, reading)) return true;
   const named = roleOf(name);
   const isLock = all.every(({ f }) => f === 'acquire' || f === 'release');
   const isHolder = isLock && named === 'holder';
@@ -73,12 +87,10 @@ export function interpretColumn(
     previous: mayBeMetadata && !isClock && mayBePrevious(all, cellOf),
     total: isTotal,
   };
-  const allowed = Object.keys(roles) as (keyof typeof roles)[];
-  const answers = isHolder ? ['holder'] : allowed.filter((each) => roles[each]);
+  const answers = isHolder ? ['holder'] : ROLES.filter((each) => roles[each]);
   // These roles add constraints, so they must be tried even if the history is otherwise valid.
   const stricter = ['version', 'previous', 'total'] as const;
-  const role = reading.choose({ id: name, answers, allowed, isUsualFirst: true, stricter });
-  const isAssumed = reading.assumed(name, allowed) !== undefined;
+  const role = reading.choose({ id: name, answers, allowed: ROLES, isUsualFirst: true, stricter });
   if (role !== 'ignore') reading.facts.add(`${name} as ${role}`);
   if (role === 'outcome') for (const { end } of doubtful) end.type = 'info';
   if (role === 'expiry') allowExpiry(all, cellOf);

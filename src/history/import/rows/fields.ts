@@ -24,6 +24,7 @@ const FIELD_COLUMN_NAMES = {
   error: ['error'],
   index: ['index'],
   run: ['run'],
+  new: [],
   version: [],
   ifversion: [],
   unknown: [],

@@ -98,10 +98,11 @@ export function baseEvent(cellOf: Cells, type: string | undefined): Json {
 export function rowArgument({ cellOf, columns }: ParsedRow): unknown {
   const old = cellOf('old');
   const value = cellOf('value');
+  if (!/^(cas|compare)/i.test(String(cellOf('f')))) return value;
+  // Without a column of its own, the expected value is in the one that the new value leaves unused.
+  if (columns.new !== undefined) return [columns.old === undefined ? value : old, cellOf('new')];
   const hasExpected = old !== null || (columns.old !== undefined && value !== null);
-  const hasSeparateExpected =
-    hasExpected && !Array.isArray(value) && /^(cas|compare)/i.test(String(cellOf('f')));
-  return hasSeparateExpected ? [old, value] : value;
+  return hasExpected && !Array.isArray(value) ? [old, value] : value;
 }
 
 /** Sets the value and result of an event. The response to a read becomes its value, whichever column holds it. */
