@@ -200,6 +200,15 @@ describe('detecting failed writes', () => {
     expect(await checkText(toRows(good))).toMatch(/^false/);
   });
 
+  test.each([
+    [499, true],
+    [408, true],
+    [403, false],
+  ])('a write with the status %i may have taken effect: %s', async (status, verdict) => {
+    const text = rows(operations(2).map((one, i) => ({ ...one, status: i === 1 ? status : 200 })));
+    expect(await checkText(text)).toMatch(new RegExp(`^${verdict}`));
+  });
+
   test('uses a type field in a row with start and end times', async () => {
     const kinds = (kind: string): string =>
       rows(operations(1).map((one, i) => ({ ...one, kind: i === 1 ? kind : 'ok' })));

@@ -160,7 +160,7 @@ export function isSuccessWord(value: unknown): boolean {
 /** Returns whether an error is about the connection or the server, and therefore says nothing about the key. */
 export function isTransient(error: string): boolean {
   const pattern =
-    /time.?d?.?out|deadline|unavail|unreach|conn|\bEOF\b|broken pipe|leader|quorum|network|cancel|closed|lookup|dial|host|overload|busy|locked|maybe|wrong.?group|^5\d\d$/i;
+    /time.?d?.?out|deadline|unavail|unreach|conn|\bEOF\b|broken pipe|leader|quorum|network|cancel|closed|lookup|dial|host|overload|busy|locked|maybe|wrong.?group|^(?:5\d\d|408|499)$/i;
   return pattern.test(error) || parseEventType(error) !== undefined;
 }
 

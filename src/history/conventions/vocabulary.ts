@@ -23,7 +23,8 @@ export function parseOutcome(word: unknown, isBoolean = false): EventType | unde
   if (isBoolean && (word === 1 || word === 0)) return word === 1 ? 'ok' : 'fail';
   if (code < 200 || code > 599) return parseEventType(word);
   if (code < 300) return 'ok';
-  return code === 408 || code >= 500 ? 'info' : 'fail';
+  // 499 is the HTTP form of gRPC's CANCELLED, which says nothing about the effect.
+  return code === 408 || code === 499 || code >= 500 ? 'info' : 'fail';
 }
 
 /**

@@ -142,8 +142,14 @@ function decode(found: unknown): Value | undefined {
 /** Returns the text itself if it is not JSON. */
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text, keepLargeInteger);
   } catch {
     return text;
   }
+}
+
+/** Keeps the digits of an integer that a double would round, such as a 64-bit version. */
+function keepLargeInteger(_: string, value: unknown, context?: { source?: string }): unknown {
+  const source = context?.source ?? '';
+  return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value;
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../../../src/base/cases.case.ts';
 import { Definite } from '../../../src/base/operation.ts';
 import { UserError } from '../../../src/base/user-error.ts';
-import { buildRequest, interpret } from './exchange.ts';
+import { buildRequest, interpret, selectVersion } from './exchange.ts';
 import { type Entry, parseTemplate, type Template } from './template.ts';
 
 const ENV = { TOKEN: 'a "b"&c/{key}', LINES: 'hidden\nvalue' };
@@ -101,7 +101,9 @@ test.each<[object, number, string, unknown]>([
   [{}, 200, '5\n', 5],
   [{}, 200, '"5"', 5],
   [{}, 200, '["1", 2]', [1, 2]],
+  [{}, 200, '[1152921504606846977]', ['1152921504606846977']],
   [{}, 404, 'not found', null],
+  [{}, 499, '', /^HTTP 499$/],
   [{}, 200, '', /^no value in HTTP 200$/],
   [{}, 200, '{"v": 5}', /"value" selects no number/],
   [{}, 500, 'out of\nmemory', /^HTTP 500 out of memory$/],
@@ -121,6 +123,12 @@ test.each<[object, number, string, unknown]>([
   const result = (): unknown => interpret(entry, { status, body });
   if (expected instanceof RegExp) expect(result).toThrow(expected);
   else expect(result()).toEqual(expected);
+});
+
+test('a 64-bit version is not rounded', () => {
+  const entry = parse({ read: { ...read, version: 'rev' }, write }).entries.read as Entry;
+  const body = '{"rev": 1152921504606846977}';
+  expect(selectVersion(entry, { status: 200, body })).toBe('1152921504606846977');
 });
 
 test('a value is either read back unchanged or not sent', () => {
