@@ -160,6 +160,19 @@ test('the flags that the messages offer for uninterpreted fields add up to the v
   expect(await start(args).ended).toMatchObject({ code: 0 });
 });
 
+test('an indeterminate transaction may have aborted under read uncommitted', async () => {
+  const save = file('h.edn', () =>
+    lines([
+      '{:process 0 :type :invoke :f :txn :value [[:append 1 1] [:append 1 2]]}',
+      '{:process 1 :type :invoke :f :txn :value [[:append 1 3] [:r 1 nil]]}',
+      '{:process 1 :type :ok :f :txn :value [[:append 1 3] [:r 1 [1 3]]]}',
+    ]),
+  );
+  const check = async (model: string): Promise<unknown> =>
+    (await start(['check', save(0), '--no-report', '--expect', model]).ended).code;
+  expect([await check('read-uncommitted'), await check('read-committed')]).toEqual([0, 1]);
+});
+
 test('standard input', async () => {
   const { child, ended } = start(['check', '-']);
   child.stdin.end(edn(1));

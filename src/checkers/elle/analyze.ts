@@ -17,6 +17,7 @@ import { requiredExtensions, forbiddenBy, splitAnomalyName, refutes } from './mo
 import type { Txns } from '../../history/columnar/txns.ts';
 import { withProcessEdges } from './process-edges.ts';
 import type { KeyAssumption } from './version-order.ts';
+import { confirmWriteCycles } from './write-cycles.ts';
 
 export interface TxnAnalysis {
   readonly inference: Inference;
@@ -40,7 +41,8 @@ export function analyzeTxns(
   orderFirst?: Limits,
 ): TxnAnalysis {
   const isList = txns.kind === 'list-append';
-  const inference = (isList ? inferAppend : inferRegister)(txns, assumptions);
+  const infer = isList ? inferAppend : inferRegister;
+  const inference = infer(txns, assumptions);
   const { findings, writers, committed } = inference;
   const mayBeSerial = findings.counts.size === 0 && writers.duplicate === undefined;
   const strictDecision =
@@ -49,9 +51,13 @@ export function analyzeTxns(
       : undefined;
   if (strictDecision?.outcome === 'proved')
     return { inference, cycles: new Findings(), found: new Map(), strict: strictDecision };
-  const adjacency = buildAdjacency(withProcessEdges(txns, inference.edges));
-  const { large: cyclicComponents, order } = walkGraph(txns, adjacency);
-  const cycles = findCycles(txns, adjacency, cyclicComponents);
+  const { cycles: candidates, order } = searchGraph(inference);
+  const cycles = confirmWriteCycles(txns, candidates, (variant) => {
+    const variantInference = infer(variant, assumptions);
+    const variantCycles = searchGraph(variantInference).cycles;
+    for (const cycle of variantCycles.kept) cycle.inference = variantInference;
+    return variantCycles;
+  });
   const anomalyCounts = new Map([...findings.counts, ...cycles.counts]);
   if (!isList || anomalyCounts.size > 0)
     return { inference, cycles, found: anomalyCounts, strict: strictDecision };
@@ -64,6 +70,13 @@ export function analyzeTxns(
     found: anomalyCounts,
     strict: { outcome: 'proved', order: serialOrder.view() },
   };
+}
+
+/** Returns the cycles of the dependency graph, and an order of its nodes that is topological if there are none. */
+function searchGraph({ txns, edges }: Inference): { cycles: Findings<Cycle>; order: Int32Array } {
+  const adjacency = buildAdjacency(withProcessEdges(txns, edges));
+  const { large: cyclicComponents, order } = walkGraph(txns, adjacency);
+  return { cycles: findCycles(txns, adjacency, cyclicComponents), order };
 }
 
 /** Returns the anomalies that the given models forbid, with their evidence. */
@@ -82,7 +95,7 @@ export function anomaliesAgainst(
       .map((finding) => findingAnomaly(inference, finding)),
     ...cycles.kept
       .filter(({ type }) => refutes(type, forbidden))
-      .map((cycle) => cycleAnomaly(inference, cycle, nameOf(cycle.type))),
+      .map((cycle) => cycleAnomaly(cycle.inference ?? inference, cycle, nameOf(cycle.type))),
   ]);
 }
 

@@ -13,6 +13,7 @@ import { type Components, type Adjacency, components, buildAdjacency } from './c
 import { CyclePaths, type CycleEdge } from './cycle-paths.ts';
 import { Findings } from './findings.ts';
 import { Edges, HUB, PROCESS, REALTIME, RW, WR, WW } from './edges.ts';
+import type { Inference } from './inference.ts';
 import { reachesAny } from './reach.ts';
 import { type ComponentGraph, buildComponentGraph } from './component-graph.ts';
 
@@ -30,6 +31,8 @@ export interface Cycle {
   /** The cycle's anomaly type, such as `G1c-realtime`. */
   readonly type: string;
   readonly steps: readonly CycleEdge[];
+  /** The inference that explains the edges, if the cycle was found in a variant of the history. */
+  inference?: Inference;
 }
 
 /** The maximum number of candidate edges to try when looking for a short cycle. */

@@ -21,13 +21,19 @@ export function cycleAnomaly(inference: Inference, cycle: Cycle, type: string): 
   const steps = cycle.steps.map((step) =>
     explainStep(inference, step, name(step.from), name(step.to)),
   );
+  const [base] = splitAnomalyName(type);
+  const isUnconfirmed = base === 'G1c' && steps.every(({ kind }) => kind !== 'wr');
+  const summary = isUnconfirmed ? UNCONFIRMED_WRITE_CYCLE : (CYCLE_SUMMARIES[base] ?? '');
   return {
     type,
-    why: `${CYCLE_SUMMARIES[splitAnomalyName(type)[0]] ?? ''}${steps.map(({ why }) => why).join(' ')} Each transaction would therefore have to precede itself.`,
+    why: `${summary}${steps.map(({ why }) => why).join(' ')} Each transaction would therefore have to precede itself.`,
     operations: txnIndices.map((t) => txns.invoked[t] as number),
     detail: { cycle: steps, transactions: describeTxns(txns, txnIndices) },
   };
 }
+
+const UNCONFIRMED_WRITE_CYCLE =
+  'A cycle of write-write dependencies through an indeterminate transaction. If that transaction aborted, its write should not have been read. ';
 
 const CYCLE_SUMMARIES: Readonly<Record<string, string>> = {
   G0: 'A cycle of write-write dependencies (write cycle). ',

@@ -18,7 +18,7 @@ export interface Finding {
 const MAX_PER_TYPE = 8;
 
 /** Collects anomalies, counting all of them but keeping only the first few of each type. */
-export class Findings<T> {
+export class Findings<T extends { readonly type: string }> {
   readonly kept: T[] = [];
   readonly counts = new Map<string, number>();
 
@@ -27,5 +27,11 @@ export class Findings<T> {
     const count = (this.counts.get(type) ?? 0) + 1;
     this.counts.set(type, count);
     if (count <= MAX_PER_TYPE) this.kept.push(create());
+  }
+
+  /** Copies the anomalies of the selected types, none of which may have been added yet. */
+  addAll(other: Findings<T>, selects: (type: string) => boolean): void {
+    this.kept.push(...other.kept.filter(({ type }) => selects(type)));
+    for (const [type, count] of other.counts) if (selects(type)) this.counts.set(type, count);
   }
 }

@@ -166,10 +166,20 @@ function longestOf(readers: readonly { t: Txn; value: Value }[]): readonly Value
   return others.reduce((a, b) => (b.length > a.length ? b : a), grown);
 }
 
-/** Returns the classes of all cycles, by enumerating every simple cycle with every choice of edges. */
+/** Returns the classes of all cycles. A write cycle is G0 only if it remains when all indeterminate transactions abort. */
 export function referenceCycles(events: readonly HistoryEvent[], kind: TxnKind): Set<string> {
-  const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
-  const edges = edgesOf(txnsOf(events), kind);
+  const txns = txnsOf(events);
+  const ifAborted = txns.map((t): Txn => (t.type === 'info' ? { ...t, type: 'fail' } : t));
+  return new Set([
+    ...[...enumerateCycles(txns, kind)].map((type) => type.replace('G0', 'G1c')),
+    ...[...enumerateCycles(ifAborted, kind)].filter((type) => type.startsWith('G0')),
+  ]);
+}
+
+/** Enumerates every simple cycle with every choice of edges. */
+function enumerateCycles(all: readonly Txn[], kind: TxnKind): Set<string> {
+  const txns = all.filter(({ type }) => type !== 'fail');
+  const edges = edgesOf(all, kind);
   const found = new Set<string>();
   const walk = (path: Txn[], kinds: Kind[]): void => {
     const first = path[0] as Txn;

@@ -85,6 +85,27 @@ describe('small random histories', () => {
     expect(Math.min(serial, broken)).toBeGreaterThan(CASES / 10);
   });
 
+  test('refutes a model only if it is also violated when the indeterminate transactions abort', () => {
+    let dependent = 0;
+    for (let i = 0; i < CASES; i++) {
+      const { kind, events } = makeCase(i, 12);
+      const r = random(`indeterminate/${i}`);
+      const lost = new Set(events.filter(({ type }) => type === 'ok' && r.chance(1, 3)));
+      const analyze = (type: 'info' | 'fail'): Set<string> => {
+        const ended = events.map((e) => (lost.has(e) || e.type === 'info' ? { ...e, type } : e));
+        return refutedModels(analyzeTxns(toTxnColumns(ended, kind)).found.keys());
+      };
+      const ifIndeterminate = analyze('info');
+      const ifAborted = analyze('fail');
+      expect(
+        [...ifIndeterminate].filter((model) => !ifAborted.has(model)),
+        `case ${i}`,
+      ).toEqual([]);
+      if (ifIndeterminate.has('read-committed') && !ifAborted.has('read-uncommitted')) dependent++;
+    }
+    expect(dependent).toBeGreaterThan(CASES / 50);
+  });
+
   test('never reports a violation of the isolation level that a store provides', () => {
     const promises: Partial<Record<Level, string>> = {
       serial: 'strong-serializable',

@@ -111,3 +111,33 @@ test('does not report a read that an unknown micro-operation on the same key may
     '"delete" is not valid',
   );
 });
+
+test('a write cycle through an indeterminate transaction violates read committed, but not read uncommitted', () => {
+  const rows: Row[] = [
+    [1, 'invoke', 'append k 10; append k 11'],
+    ...run('append k 20; r k [10,20]'),
+    [1, 'info', 'append k 10; append k 11'],
+  ];
+  for (const model of ['read-uncommitted', 'strong-read-uncommitted'])
+    expect(check(rows, { consistencyModels: [model] })).toMatchObject({ valid: true });
+  expect(check(rows, { consistencyModels: ['read-committed'] })).toMatchObject({
+    valid: false,
+    anomalies: [{ type: 'G1c', why: expect.stringContaining('an indeterminate transaction') }],
+    consistency: { not: ['read-committed'] },
+  });
+});
+
+test('a write cycle is G0 if it remains without the indeterminate transaction inside it', () => {
+  const rows: Row[] = [
+    [1, 'invoke', 'append x 1; append y 2'],
+    [2, 'invoke', 'append x 2'],
+    ...run('append x 3; append y 1'),
+    [1, 'ok', 'append x 1; append y 2'],
+    [2, 'info', 'append x 2'],
+    ...run('r x [1,2,3]; r y [1,2]'),
+  ];
+  expect(check(rows, { consistencyModels: ['read-uncommitted'] })).toMatchObject({
+    valid: false,
+    anomalies: [{ type: 'G0', operations: { length: 2 } }],
+  });
+});

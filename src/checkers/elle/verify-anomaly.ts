@@ -65,7 +65,8 @@ function verifyCycle(
   const steps = cycleSteps(anomaly);
   const gapIndex = steps.findIndex((step, i) => step.to !== steps[(i + 1) % steps.length]?.from);
   if (steps.length < 2 || gapIndex >= 0) return 'the edges do not form a cycle';
-  const problem = findTypeMismatch(anomaly.type, steps);
+  const areAcknowledged = steps.every(({ from }) => index.at(from)?.end === 'ok');
+  const problem = findTypeMismatch(anomaly.type, steps, areAcknowledged);
   if (problem !== undefined) return problem;
   const invalidEdge = steps.find((step) => !edgeHolds(index, step, assumptions));
   return (
@@ -74,14 +75,21 @@ function verifyCycle(
   );
 }
 
-/** Describes any mismatch between the edge kinds and the cycle's type. */
-function findTypeMismatch(type: string, steps: readonly ExplainedEdge[]): string | undefined {
+/**
+ * Describes any mismatch between the edge kinds and the cycle's type. G0 needs acknowledged transactions, because read
+ * uncommitted lets an indeterminate one abort after its writes were read.
+ */
+function findTypeMismatch(
+  type: string,
+  steps: readonly ExplainedEdge[],
+  areAcknowledged: boolean,
+): string | undefined {
   const count = (kind: string): number => steps.filter((step) => step.kind === kind).length;
   const [name, extension] = splitAnomalyName(type);
   const rw = steps.map(({ kind }) => kind === 'rw');
   const matchesType: Record<string, boolean> = {
-    G0: count('rw') === 0 && count('wr') === 0 && count('ww') > 0,
-    G1c: count('rw') === 0 && count('wr') > 0,
+    G0: count('rw') === 0 && count('wr') === 0 && count('ww') > 0 && areAcknowledged,
+    G1c: count('rw') === 0 && (count('wr') > 0 || !areAcknowledged),
     'G-single-item': count('rw') === 1,
     'G-nonadjacent-item': count('rw') > 1 && !rw.some((isRw, i) => isRw && rw[(i + 1) % rw.length]),
     'G2-item': count('rw') > 1,
