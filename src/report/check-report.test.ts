@@ -132,6 +132,14 @@ describe('a history file', () => {
     expect(tryLine).toBe(`hermes check ${file('WIDE.jsonl')} --steps 500`);
   });
 
+  test('that exceeds the default step limit is offered one that grows with its length', async () => {
+    const long = Array.from({ length: 500 }, () => GOOD.slice(0, 2)).flat();
+    await writeFile(file('LONG.jsonl'), [...long, ...WIDE].join('\n'));
+    const wgl = options({ request: { algorithm: 'wgl' } });
+    const { tryLine } = await checkArgument(file('LONG.jsonl'), wgl);
+    expect(tryLine).toMatch(new RegExp(` --steps ${10 * (1_000_000 + 200 * 525)}$`));
+  });
+
   test('that exceeds the memory limit is unknown', async () => {
     const tight = options({
       request: { algorithm: 'wgl', limits: { steps: Number.MAX_SAFE_INTEGER, bytes: 1e12 } },

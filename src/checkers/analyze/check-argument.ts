@@ -4,6 +4,7 @@ import { basename, relative } from 'node:path';
 import { mapConcurrently } from '../../base/map-concurrently.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import { getDefaultStepLimit } from '../linearizability/frontier/limits.ts';
 import type { Unknown } from '../verdict.ts';
 import { type Located, locate } from '../../history/store.ts';
 import {
@@ -64,8 +65,7 @@ export async function checkArgument(
   const file = location.pipe ?? path;
   const command = `hermes check ${file === '/dev/stdin' ? '-' : shellQuote(file)}`;
   const again = [command, ...typed].join(' ');
-  const limitFlag =
-    verdict.valid === 'unknown' ? higherLimitFlag(verdict.reason, job, limits) : undefined;
+  const limitFlag = verdict.valid === 'unknown' ? higherLimitFlag(verdict, job, limits) : undefined;
   const [raisedFlag] = limitFlag?.split(' ') ?? [];
   const otherFlags = typed.filter((flag) => !flag.startsWith(`${raisedFlag} `));
   const tryLine = limitFlag && [command, ...otherFlags, limitFlag].join(' ');
@@ -127,14 +127,15 @@ function prefixWithPath(message: string, file: string): string {
 
 /** Returns the flag that raises the limit that was reached. */
 function higherLimitFlag(
-  reason: Unknown['reason'],
+  { reason, operations }: Unknown,
   { path, request: { limits = {} } }: CheckJob,
   checkLimits: CheckLimits,
 ): string | undefined {
   const { memoryMb } = checkLimits;
   switch (reason) {
     case 'budget':
-      return `--steps ${10 * (limits.steps ?? 1_000_000)}`;
+      // No key has more operations than the history, and WGL's default is lower than the frontier search's.
+      return `--steps ${10 * (limits.steps ?? getDefaultStepLimit(operations))}`;
     case 'time':
       return `--check-time-limit ${10 * (timeLimitFor(path, checkLimits) ?? 60)}`;
     case 'memory':

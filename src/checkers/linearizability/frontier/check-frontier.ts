@@ -7,7 +7,7 @@ import type { Limits } from '../../verdict.ts';
 import { DEFAULT_BYTES, type SearchPosition } from '../wgl.ts';
 import type { SearchResult } from '../conflict.ts';
 import { DepthFirst } from './depth-first.ts';
-import type { FrontierLimits } from './limits.ts';
+import { type FrontierLimits, getDefaultStepLimit } from './limits.ts';
 import type { Comparison } from './multisets.ts';
 import {
   type IndeterminateMode,
@@ -54,10 +54,6 @@ interface Tier {
   readonly valid: boolean;
   readonly invalid: 'always' | 'if nothing was cut' | 'never';
 }
-
-/** The default number of configurations that one search may examine, and the additional allowance per operation. */
-const BASE_STEP_LIMIT = 1_000_000;
-const STEPS_PER_OPERATION = 200;
 
 const NARROW_BEAMS = [8, 32, 128, 1024];
 
@@ -139,7 +135,7 @@ export function checkFrontier(
 function runTier(task: Task, tier: Tier, options: FrontierOptions): FrontierResult {
   const { limits = {}, wantOrder = false, onReached } = options;
   const searchLimits: FrontierLimits & Pick<SearchOptions, 'trails'> = {
-    steps: limits.steps ?? BASE_STEP_LIMIT + STEPS_PER_OPERATION * task.n,
+    steps: limits.steps ?? getDefaultStepLimit(task.n),
     bytes: limits.bytes ?? DEFAULT_BYTES,
     trails: wantOrder && tier.valid,
     onReached: onReached && ((at, open) => onReached({ at: task.row[at] as number, width: open })),

@@ -7,6 +7,14 @@ export interface FrontierLimits {
   readonly onReached?: ((at: number, open: number) => void) | undefined;
 }
 
+const BASE_STEP_LIMIT = 1_000_000;
+const STEPS_PER_OPERATION = 200;
+
+/** Returns the default number of configurations that the search of a key may examine. */
+export function getDefaultStepLimit(operations: number): number {
+  return BASE_STEP_LIMIT + STEPS_PER_OPERATION * operations;
+}
+
 export class LimitReached extends Error {
   readonly reason: 'budget' | 'memory';
   constructor(reason: 'budget' | 'memory') {
