@@ -27,6 +27,7 @@ const PURE = [
   'workloads/**',
 ];
 const IMPURE = [
+  'src/base/long-timers.ts',
   'src/base/modules/**',
   'src/checkers/analyze/**',
   'src/harness/wire/node-protocol/node-process.ts',

@@ -29,6 +29,17 @@ test('exits with 1 for an invalid history, and --json prints only the document',
   });
 });
 
+test('a time limit of several months does not expire at once', async () => {
+  // A custom model is always checked in a worker, which has the timer.
+  const model = join(dir, 'anything.ts');
+  writeFileSync(
+    model,
+    "export default { name: 'anything', init: 0, step: (s) => s, key: () => 0 };",
+  );
+  const { stdout, stderr } = await check(VALID, '--model', model, '--check-time-limit', '9999999');
+  expect(stdout + stderr).not.toMatch(/time limit|Overflow/);
+});
+
 test('exits with 2 for an empty history', async () => {
   writeFileSync(join(dir, 'empty.jsonl'), '');
   const { code, stdout } = await check(join(dir, 'empty.jsonl'), '--json');

@@ -7,8 +7,6 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
   d: 86_400_000,
 };
-/** A longer delay would overflow a timer. */
-const MAX_BUDGET_DAYS = 21;
 
 /** Parses a duration such as `90s`, `10m`, `1.5h` or `1h30m` into milliseconds. */
 export function parseBudget(text: string): number {
@@ -24,9 +22,9 @@ export function parseBudget(text: string): number {
     (sum, [, number, unit = '']) => sum + Number(number) * (UNIT_MS[unit.charAt(0)] ?? 0),
     0,
   );
-  if (isComplete && ms >= 1000 && ms <= MAX_BUDGET_DAYS * 86_400_000) return Math.round(ms);
+  if (isComplete && ms >= 1000) return Math.round(ms);
   throw new UserError(
-    `Invalid --for "${text}": expected a duration with a unit, from 1s to ${MAX_BUDGET_DAYS}d.`,
+    `Invalid --for "${text}": expected a duration with a unit, of at least 1s.`,
     'For example: --for 90s, --for 10m or --for 8h.',
   );
 }

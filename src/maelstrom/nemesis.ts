@@ -1,4 +1,5 @@
 /** Injects the planned partitions, kills and pauses, and heals them all at the end. */
+import { setLongTimeout } from '../base/long-timers.ts';
 import type { Random } from '../base/random.ts';
 import type { TestEvent } from './history.ts';
 import type { Network } from './network/network.ts';
@@ -56,8 +57,8 @@ export class Nemesis {
 
   begin(plan: readonly PlannedFault[]): void {
     for (const fault of plan) {
-      this.#timers.push(setTimeout(() => this.#start(fault), fault.at));
-      this.#timers.push(setTimeout(() => this.#end(fault), fault.until));
+      this.#timers.push(setLongTimeout(() => this.#start(fault), fault.at));
+      this.#timers.push(setLongTimeout(() => this.#end(fault), fault.until));
     }
   }
 

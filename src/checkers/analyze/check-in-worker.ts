@@ -6,6 +6,7 @@ import { statSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
 import type { Worker } from 'node:worker_threads';
+import { setLongTimeout } from '../../base/long-timers.ts';
 import { plural } from '../../base/format.ts';
 import { isPath } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -93,7 +94,10 @@ export class FileChecker {
     let isWorkerUsable = false;
     const timeout = new Promise<CheckResult>((resolve) => {
       if (timeLimitS === undefined) return;
-      timer = setTimeout(() => resolve(timeoutResult(timeLimitS, progress())), timeLimitS * 1000);
+      timer = setLongTimeout(
+        () => resolve(timeoutResult(timeLimitS, progress())),
+        timeLimitS * 1000,
+      );
     });
     const result = new Promise<CheckResult>((resolve, reject) => {
       worker.on('message', (message: WorkerMessage) => {

@@ -1,4 +1,5 @@
 /** Implements `hermes cluster partition|fault|heal`. */
+import { setLongTimeout } from '../../base/long-timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../harness/nemesis/effect-text.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';
@@ -85,7 +86,7 @@ export async function applyFault(
       else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
       return { report };
     }
-    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+    await new Promise<void>((resolve) => setLongTimeout(resolve, seconds * 1000));
     const finalReport = await supervisor.call('undo', { id: report.id });
     print(`#${finalReport.id} healed: ${formatEffect(finalReport)}`);
     return { report: finalReport };

@@ -13,9 +13,10 @@ test.each([
   ['1.5H', 5400],
   ['1h30m', 5400],
   ['2 minutes', 120],
+  ['30d', 2_592_000],
 ])('--for %s', (text, seconds) => expect(parseBudget(text)).toBe(seconds * 1000));
 
-test.each(['', '10', '0s', '-1m', '10ms', '1h30', '22d', 'm'])('--for "%s" is rejected', (text) =>
+test.each(['', '10', '0s', '-1m', '10ms', '1h30', 'm'])('--for "%s" is rejected', (text) =>
   expect(() => parseBudget(text)).toThrow('expected a duration with a unit'),
 );
 

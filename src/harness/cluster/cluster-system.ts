@@ -3,6 +3,7 @@
  * supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { setLongTimeout } from '../../base/long-timers.ts';
 import { describeError } from '../../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
@@ -110,14 +111,14 @@ export class ClusterSystem implements System {
     const poll = (): void => {
       const remainingNs = ns - this.nowNs();
       if (remainingNs > 0) {
-        timer = setTimeout(poll, Math.ceil(remainingNs / 1e6));
+        timer = setLongTimeout(poll, Math.ceil(remainingNs / 1e6));
         return;
       }
       this.#timers.delete(cancel);
       fn();
     };
     this.#timers.add(cancel);
-    timer = setTimeout(poll, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
+    timer = setLongTimeout(poll, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
     return cancel;
   }
 

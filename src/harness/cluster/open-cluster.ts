@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
+import { setLongTimeout } from '../../base/long-timers.ts';
 import { aborted } from '../../base/aborted.ts';
 import { targetError } from '../../base/client-error.ts';
 import { fromKeys } from '../../base/from-keys.ts';
@@ -306,7 +307,7 @@ async function waitUntilAllReady(
   stop: Promise<never>,
 ): Promise<void> {
   const finished = new AbortController();
-  const timer = setTimeout(() => finished.abort(), timeoutMs);
+  const timer = setLongTimeout(() => finished.abort(), timeoutMs);
   const ready = infos.map((info) =>
     untilReady(target, info, finished.signal, LOGIN_GRACE_MS).catch((error: Error) => {
       if (error instanceof UserError) throw error;

@@ -1,7 +1,9 @@
+import { setLongTimeout } from '../../base/long-timers.ts';
+
 /** Resolves with the result of `work`, or rejects with `createError()` after `ms` milliseconds. */
 export function withTimeout<T>(ms: number, work: Promise<T>, createError: () => Error): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(createError()), ms);
+    const timer = setLongTimeout(() => reject(createError()), ms);
     void work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -1,5 +1,6 @@
 /** Runs one trial of a recipe on a new cluster, and decides how it counts. */
 import { rm } from 'node:fs/promises';
+import { abortAfter } from '../../base/long-timers.ts';
 import { given } from '../../base/given.ts';
 import { redact } from '../../base/secrets.ts';
 import { getSignature } from '../../checkers/signature.ts';
@@ -66,7 +67,7 @@ export async function runTrial(
   store: string,
   stop: AbortSignal,
 ): Promise<TrialResult> {
-  const timeout = AbortSignal.timeout(recipe.plan.timeLimitMs + OVERTIME_LIMIT_MS);
+  const timeout = abortAfter(recipe.plan.timeLimitMs + OVERTIME_LIMIT_MS);
   // An interrupted run would still heal its faults and read every key.
   const signals = {
     interrupt: new AbortController().signal,

@@ -120,7 +120,7 @@ test('trials start after the first failure, get as much time as the search, and 
   const { started, diagnosis } = await runLoop([PASSED, PASSED, FAILED], { diagnoses: true });
   const kinds = started.map(({ kind }) => kind[0]).join('');
   expect(kinds).toMatch(/^rrrt{4}(?:rt){7}t{9}/);
-  expect(diagnosis?.unexplained).toMatchObject([{ count: 1, exhausted: true }]);
+  expect(diagnosis?.unexplained).toMatchObject([{ count: 1, exhausted: false }]);
 });
 
 test('the hunt gives up if its first runs are all wasted, but tolerates as many after a pass', async () => {

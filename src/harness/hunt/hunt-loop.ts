@@ -4,6 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { setMaxListeners } from 'node:events';
+import { abortAfter } from '../../base/long-timers.ts';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
@@ -126,7 +127,7 @@ export class HuntLoop {
 
   /** Returns when the budget is spent or the hunt is stopped, and after every cluster has been removed. */
   async run(): Promise<void> {
-    const stop = AbortSignal.any([this.#options.stop, AbortSignal.timeout(this.#options.budgetMs)]);
+    const stop = AbortSignal.any([this.#options.stop, abortAfter(this.#options.budgetMs)]);
     setMaxListeners(0, stop);
     stop.addEventListener('abort', () => this.#ended.abort());
     const tasks = new Set<Promise<void>>();

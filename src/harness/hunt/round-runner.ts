@@ -1,5 +1,6 @@
 /** Performs rounds on a warm cluster. The runs of a round are concurrent and have the faults of the first one. */
 import { cp } from 'node:fs/promises';
+import { setLongTimeout } from '../../base/long-timers.ts';
 import { type checkFile, FileChecker } from '../../checkers/analyze/check-in-worker.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { KeyedMutex } from '../cluster/keyed-mutex.ts';
@@ -117,7 +118,7 @@ function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> 
   const onRunning = (): void => {
     // A guest's clock is not the host's, and interrupting it would not be repeatable.
     if (setup.request.adaptive === true && !setup.context.exact && limitMs !== undefined)
-      setTimeout(() => limit.abort(), limitMs).unref();
+      setLongTimeout(() => limit.abort(), limitMs).unref();
   };
   return fuzzRun(setup, seed, { ...options, interrupt: limit.signal }, { onRunning });
 }

@@ -1,5 +1,6 @@
 /** Performs one round of a hunt in a worker process, and keeps on disk only the runs that are needed as examples. */
 import { rm } from 'node:fs/promises';
+import { abortAfter } from '../../base/long-timers.ts';
 import { given } from '../../base/given.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import { getSignature } from '../../checkers/signature.ts';
@@ -70,7 +71,7 @@ export async function performRound(
     // A guest enforces its own time limit.
     if (plan.exact !== undefined) return await record(task, setup, worker, stop);
     const suiteMs = SUITE_WAITS * (plan.suite?.timeoutMs ?? 0);
-    timeout = AbortSignal.timeout(
+    timeout = abortAfter(
       plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs,
     );
     if (plan.sim === undefined)

@@ -1,5 +1,6 @@
 /** Searches real clusters for a recipe, and then for the smallest failing plan, within a time limit. */
 import { availableParallelism } from 'node:os';
+import { abortAfter } from '../../base/long-timers.ts';
 import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getSymptom } from '../diagnosis/symptom.ts';
@@ -28,7 +29,8 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
   const limitMs = request.timeLimitS * 1000;
   const endMs = performance.now() + limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);
   const getRemainingMs = (): number => endMs - performance.now();
-  const stopAfter = (ms: number): AbortSignal => AbortSignal.any([interrupt, abort, deadline(ms)]);
+  const stopAfter = (ms: number): AbortSignal =>
+    AbortSignal.any([interrupt, abort, abortAfter(ms)]);
   const setup = request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes));
   const jobs = chooseJobs(search);
   const mayGrow = request.jobs === undefined && canRunInParallel(recorded.plan);
@@ -52,7 +54,7 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
     stopSearch: stopAfter(stageMs * SEARCH_SHARE),
     stopMeasuring: stopAfter(stageMs),
   });
-  const searchEnd = deadline(availableMs * SEARCH_SHARE);
+  const searchEnd = abortAfter(availableMs * SEARCH_SHARE);
   const start = example ? trial.adopt(example) : await trial.reproduce(recorded);
   const best = start && reducesOperations ? await reducePlan(search, trial, start) : start?.plan;
   return {
@@ -97,12 +99,4 @@ function reducePlan(
     if (trial.tries > before) report(smallest, failure !== undefined);
     return failure;
   });
-}
-
-/** Returns a signal that is aborted after `ms`. A longer delay would overflow the timer, which then fires at once. */
-function deadline(ms: number): AbortSignal {
-  if (ms <= 0) return AbortSignal.abort();
-  const controller = new AbortController();
-  setTimeout(() => controller.abort(), Math.min(ms, 2 ** 31 - 1)).unref();
-  return controller.signal;
 }
