@@ -35,7 +35,7 @@ test('shrink prints the cut and the recipe as they become known, and confirms it
 test('report --markdown has the recipe and the evidence', async () => {
   const { stdout } = await hermes(`report --markdown ${recipe}`);
   expect(readFileSync(stdout.trim(), 'utf8')).toMatch(
-    /^# counter: nonlinearizable[^]* of 9 runs[^]*hermes replay recipe-1[^]*## Evidence[^]*✘/,
+    /^# `counter: nonlinearizable[^]* of 9 runs[^]*hermes replay recipe-1[^]*## Evidence[^]*✘/,
   );
 });
 

@@ -66,9 +66,21 @@ test('masks secrets, also where it escapes or wraps text', () => {
     ).not.toMatch(/top|hunter/);
 });
 
-test("the system's text stays text", () => {
-  const report = formatCrash('``` <img src=x> @all [a](b)');
-  const outside = report.replaceAll(/^(`{3,})text\n[^]*?\n\1$/gm, '');
-  expect(outside).toContain('img src');
-  expect(outside).not.toMatch(/(?<!\\)[<@[`]/);
+test.each([
+  '@Transactional keeps #12 fixed',
+  '``` <img src=x> @all [a](b)',
+  '`@all` | GH-12 ``',
+  'a\n\n@all\\',
+  '@all at postgres://app:hunter22@db?password=hunter22',
+])('the text %j occurs only in code', (text) => {
+  const logs = {
+    focus: { name: text, timeNs: 0 },
+    nodes: [{ node: text, startNs: 0, total: 1, lines: [{ line: 0, timeNs: 0, text }] }],
+  };
+  const report = formatCrash(text, { logs });
+  const outside = report
+    .replaceAll(/^(`{3,})text\n[^]*?\n\1$/gm, '')
+    .replaceAll(/(?<!`)(`+)(?!`).+?(?<!`)\1(?!`)/g, 'CODE');
+  expect(outside).toMatch(/^# CODE\n[^]*surround CODE,[^]*### CODE\n/);
+  expect(outside).not.toMatch(/[<@[`|\\]|[#-]12/);
 });

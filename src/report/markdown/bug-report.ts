@@ -29,7 +29,10 @@ const MAX_FAULTS = 20;
 /** The share of the log lines that may follow the violation. */
 const AFTER_SHARE = 0.25;
 
-/** All text from the system under test is in code blocks or escaped, so it cannot add links, mentions or markup. */
+/**
+ * All text from the system or the user is in code blocks or code spans, so it cannot add links, mentions or
+ * markup. A backslash would not suffice, because GitHub finds mentions and issue numbers after it has rendered the text.
+ */
 export function formatBugReport(raw: BugReportInput): string {
   const input = {
     ...raw,
@@ -44,8 +47,8 @@ export function formatBugReport(raw: BugReportInput): string {
     more: labelRows('faults', listFaults(results)),
   });
   const sections = [
-    `# ${escape(formatTitle(input))}`,
-    results.caveat !== undefined && `**Caveat:** ${escape(results.caveat)}`,
+    `# ${span(formatTitle(input))}`,
+    results.caveat !== undefined && `**Caveat:** ${span(results.caveat)}`,
     '## Versions and settings',
     block(formatLines(listVersions(plan))),
     '## How to reproduce',
@@ -56,10 +59,10 @@ export function formatBugReport(raw: BugReportInput): string {
     block([evidence.replace(/\n {2}help {2}[^]*$/, '')]),
     ...(logs === undefined ? [] : describeLogs(logs)),
   ];
-  return `${escapeBidi(redact(sections.filter(Boolean).join('\n\n')))}\n`;
+  return `${sections.filter(Boolean).join('\n\n')}\n`;
 }
 
-/** A secret would no longer be recognized once it has been wrapped or escaped. */
+/** A secret would no longer be recognized once it has been wrapped. */
 function maskStrings<T>(document: T): T {
   return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
     typeof value === 'string' ? redact(value) : value,
@@ -123,23 +126,30 @@ function describeLogs({ focus, nodes }: LogExcerpt): string[] {
     const before = lines.filter(({ timeNs }) => timeNs <= focus.timeNs).length;
     const shown = lines.slice(0, before + Math.ceil(limit * AFTER_SHARE)).slice(-limit);
     return [
-      `### ${escape(node)}`,
+      `### ${span(node)}`,
       block(shown.map(({ timeNs, text }) => `${(timeNs / 1e9).toFixed(3)} s  ${text}`)),
     ];
   });
-  const introduction = `These lines surround ${escape(focus.name)}, at ${(focus.timeNs / 1e9).toFixed(3)} s.`;
+  const introduction = `These lines surround ${span(focus.name)}, at ${(focus.timeNs / 1e9).toFixed(3)} s.`;
   return excerpts.length === 0 ? [] : ['## Logs', introduction, ...excerpts];
 }
 
-/** The fence is longer than any run of backticks in the text, which therefore cannot close it. */
 function block(lines: readonly string[]): string {
-  const text = lines.join('\n');
-  const fence = '`'.repeat(
-    Math.max(2, ...(text.match(/`+/g) ?? []).map(({ length }) => length)) + 1,
-  );
+  const text = escapeBidi(redact(lines.join('\n')));
+  const fence = chooseDelimiter(text, 3);
   return `${fence}text\n${text}\n${fence}`;
 }
 
-function escape(text: string): string {
-  return printable(text.replaceAll(/\s+/g, ' ')).replaceAll(/[\\`*_[\]<>&#@|~]/g, '\\$&');
+function span(raw: string): string {
+  const text = printable(redact(raw).replaceAll(/\s+/g, ' ').trim());
+  const delimiter = chooseDelimiter(text, 1);
+  // A space separates the delimiter from a backtick in the text, and is not rendered.
+  const padding = /^`|`$|^$/.test(text) ? ' ' : '';
+  return `${delimiter}${padding}${text}${padding}${delimiter}`;
+}
+
+/** The delimiter is longer than any run of backticks in the text, which therefore cannot close it. */
+function chooseDelimiter(text: string, minLength: number): string {
+  const runs = text.match(/`+/g) ?? [];
+  return '`'.repeat(Math.max(minLength, ...runs.map(({ length }) => length + 1)));
 }
