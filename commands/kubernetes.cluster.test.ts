@@ -1,7 +1,7 @@
 /** Tests Kubernetes on one real cluster. `kubernetes.nightly.test.ts` has the slower scenarios. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
 import { freshName } from '../src/harness/cluster/docker/lab.case.ts';
 import { driverConforms, memberScript } from '../src/harness/cluster/driver.case.ts';
@@ -11,8 +11,10 @@ import {
   CONTEXT,
   ETCD,
   fuzz,
+  kubectl,
   kubernetesSkipReason,
   listOwnNamespaces,
+  startHermes,
   startLab,
   useInteractiveDeletions,
 } from '../src/harness/cluster/kubernetes/lab.case.ts';
@@ -81,6 +83,34 @@ describe.skipIf(problem !== undefined)(
         await killGroups();
         return kubernetesRuntime(survey, settings)[0];
       },
+    });
+
+    test('a custom resource needs confirmation, and that of a cloud controller is rejected', async () => {
+      const schema = { openAPIV3Schema: { type: 'object' } };
+      const definition = {
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: 'backups.example.com' },
+        spec: {
+          group: 'example.com',
+          scope: 'Namespaced',
+          names: { kind: 'Backup', plural: 'backups' },
+          versions: [{ name: 'v1', served: true, storage: true, schema }],
+        },
+      };
+      const name = `crd/${definition.metadata.name}`;
+      await kubectl(undefined, ['create', '--filename=-'], JSON.stringify(definition));
+      onTestFinished(async () => void (await kubectl(undefined, ['delete', name])));
+      await kubectl(undefined, ['wait', '--for=condition=Established', name]);
+      const fuzzWith = async (group: string, flags = ''): Promise<string> => {
+        const manifests = `${ETCD}\n---\n{ apiVersion: ${group}/v1, kind: Backup, metadata: { name: daily } }`;
+        const { code, stderr } = await startHermes(dir, `fuzz ${ADDRESS}${flags}`, manifests).ended;
+        return `${code} ${stderr.replaceAll(/\s+/g, ' ')}`;
+      };
+      expect(await fuzzWith('example.com')).toMatch(
+        /^254 .*Backup\/daily \(example.com\).*Pass --yes/,
+      );
+      expect(await fuzzWith('rds.services.k8s.aws', ' --yes')).toMatch(/^254 .*a cloud controller/);
     });
 
     test('etcd is valid under partitions, pauses, kills and deletions', async () => {

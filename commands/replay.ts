@@ -41,7 +41,9 @@ export default class ReplayCommand extends HermesCommand {
       options: ['ours', 'published'] as const,
       description: "named traces: use the corrected rules (ours) or the paper's (published)",
     })(),
-    yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
+    yes: Flags.boolean({
+      description: 'do not ask before faulting running pods or creating custom resources',
+    }),
     target: Flags.string({
       aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",

@@ -35,7 +35,9 @@ export default class ShrinkCommand extends HermesCommand {
       description:
         'real clusters: after finding the recipe, also reduce the operations of one of its runs',
     }),
-    yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
+    yes: Flags.boolean({
+      description: 'do not ask before faulting running pods or creating custom resources',
+    }),
     target: Flags.string({
       aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",

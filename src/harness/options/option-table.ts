@@ -112,7 +112,7 @@ export const PLAN_OPTIONS = {
     flag: 'yes',
     type: BOOLEAN,
     group: 'KUBERNETES',
-    help: 'do not ask before faulting running pods, or before starting a copy that is not isolated',
+    help: 'do not ask before faulting running pods, creating custom resources, or starting a copy that is not isolated',
   },
   profiles: {
     flag: 'profile',

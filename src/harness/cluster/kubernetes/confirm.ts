@@ -1,4 +1,4 @@
-/** Asks for consent before a test can affect pods that hermes did not create. */
+/** Asks for consent before a test can affect anything that hermes did not create. */
 import { createInterface } from 'node:readline/promises';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
@@ -10,6 +10,12 @@ export function describeExposure(failure: string, namespaces: readonly string[])
   reaches  the pods in ${namespaces.join(', ')}
   risk     if its settings lead to one of them, it may join that cluster and damage its data
   instead  use a cluster without other workloads, or one that enforces NetworkPolicy, such as kind`;
+}
+
+export function describeCustomResources(names: readonly string[]): string {
+  return `hermes will create custom resources in each run, and delete them with its namespace.
+  objects  ${names.join(', ')}
+  risk     their controllers are not isolated, and may change or delete what they refer to, such as a backup`;
 }
 
 export function describeImpact({ members }: Inventory, { aimed, spared }: NodeGroups): string {

@@ -1,11 +1,24 @@
 /** Rejects the manifests whose copy would share data with the deployment that they normally describe. */
+import { isObject } from '../../../base/json.ts';
 import { redact } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { type ApiObject, listNested, nameObject } from './objects.ts';
 
-/** The kubelet mounts these from the same place for every pod that names them, whatever its namespace. */
-const SHARED_VOLUME =
-  /^(?:hostPath|nfs|iscsi|fc|rbd|cephfs|glusterfs|azure(?:File|Disk)|awsElasticBlockStore|gcePersistentDisk)$/;
+/** These volumes belong to one pod, or to objects in its namespace. Any other may be the same for every pod that names it. */
+const PRIVATE_VOLUME =
+  /^(?:emptyDir|configMap|secret|downwardAPI|projected|persistentVolumeClaim|ephemeral|image|gitRepo)$/;
+/** These inline CSI drivers only deliver secrets or certificates. */
+const PRIVATE_DRIVERS: readonly unknown[] = [
+  'secrets-store.csi.k8s.io',
+  'secrets-store-gke.csi.k8s.io',
+  'csi.vso.hashicorp.com',
+  'csi.cert-manager.io',
+  'spiffe.csi.cert-manager.io',
+  'csi.spiffe.io',
+];
+/** A custom resource may have a volume's source outside a list of volumes, where only its name identifies it. */
+const VOLUME_SOURCE =
+  /^(?:hostPath|nfs|csi|iscsi|fc|rbd|cephfs|glusterfs|azure(?:File|Disk)|awsElasticBlockStore|gcePersistentDisk)$/;
 /** The pattern also matches a search domain, and a name whose first labels are variables. */
 const QUALIFIED_NAME =
   /(?<![\w$%{.-])([\w.-]*\.)?([a-z\d-]+)\.(?:svc|pod(?=\.cluster))\b(?!-)(\.cluster[\w.]*)?/g;
@@ -13,14 +26,15 @@ const DOTTED_NAME = /[a-z\d-]+(?:\.[a-z\d-]+)+/g;
 
 export function rejectSharedStorage(object: ApiObject): void {
   const name = nameObject(object);
-  const nested = listNested(object.spec);
+  const nested = listNested(object);
+  const volumes = nested.flatMap(({ volumes: list }) => (Array.isArray(list) ? list : []));
   for (const fields of nested) {
-    const type = Object.keys(fields).find((key) => SHARED_VOLUME.test(key));
+    const type = findSharedType(fields, 'name' in fields && volumes.includes(fields));
     const uses = nested.filter((each) => 'mountPath' in each && each['name'] === fields['name']);
     const isReadOnly = uses.length > 0 && uses.every(({ readOnly }) => readOnly === true);
-    if (type !== undefined && typeof fields[type] === 'object' && !isReadOnly)
+    if (type !== undefined && !isReadOnly)
       throw new UserError(
-        `${name} can write to a volume of type ${type}, which the copy would share with other pods.`,
+        `${name} can write to a volume of type ${type}, which the copy may share with other pods.`,
         'Mount it with readOnly: true, or replace it with an emptyDir or a claim.',
       );
     if (fields['volumeName'] && 'accessModes' in fields)
@@ -31,6 +45,20 @@ export function rejectSharedStorage(object: ApiObject): void {
     if (fields['hostIPC'] === true)
       throw new UserError(`${name} shares memory with its node.`, 'Remove hostIPC.');
   }
+}
+
+/** Returns the type of the source in `fields` that is not known to be private, if there is one. */
+function findSharedType(
+  fields: Readonly<Record<string, unknown>>,
+  isVolume: boolean,
+): string | undefined {
+  for (const [type, source] of Object.entries(fields)) {
+    if (!isObject(source) || (isVolume ? PRIVATE_VOLUME.test(type) : !VOLUME_SOURCE.test(type)))
+      continue;
+    if (type !== 'csi') return type;
+    if (!PRIVATE_DRIVERS.includes(source['driver'])) return `csi (${String(source['driver'])})`;
+  }
+  return undefined;
 }
 
 /** `existing` lists the cluster's namespaces, without which `db.staging` could be any name with a dot. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { rejectForeignHosts, rejectSharedStorage } from './copy-guards.ts';
+import { listCustomResources, rejectCloudResources } from './custom-resources.ts';
 import { confineHost, removeEgressRules } from './isolation.ts';
 import type { ApiObject } from './objects.ts';
 import { Watch } from './watch.ts';
@@ -26,6 +27,12 @@ const withArgument = (text: string): ApiObject =>
 test.each([
   ['type hostPath', withVolume({ hostPath: { path: '/srv/db' } }, false)],
   ['type nfs', withVolume({ nfs: { server: 'files', path: '/db' } }, true, false)],
+  ['type csi (file.csi.azure.com)', withVolume({ csi: { driver: 'file.csi.azure.com' } }, false)],
+  ['type flexVolume', withVolume({ flexVolume: { driver: 'vendor/share' } }, false)],
+  ['type futureShare', withVolume({ futureShare: {} }, false)],
+  ['type cinder', object('CronJob', { spec: { jobTemplate: withVolume({ cinder: {} }, false) } })],
+  ['type cinder', object('PodTemplate', withVolume({ cinder: {} }, false).spec ?? {})],
+  ['type csi', object('Cluster', { spec: { storage: { csi: { driver: 'nfs.csi.k8s.io' } } } })],
   ['type hostPath', object('Cluster', { spec: { storage: { hostPath: { path: '/srv/db' } } } })],
   [
     'existing volume v1',
@@ -37,8 +44,36 @@ test.each([
 });
 
 test('accepts private and read-only volumes', () => {
-  for (const manifest of [withVolume({ emptyDir: {} }, false), withVolume({ hostPath: {} }, true)])
+  const sources = ['emptyDir', 'configMap', 'projected', 'persistentVolumeClaim', 'ephemeral'];
+  for (const manifest of [
+    ...sources.map((type) => withVolume({ [type]: {} }, false)),
+    withVolume({ csi: { driver: 'secrets-store.csi.k8s.io' } }, false),
+    withVolume({ hostPath: null }, false),
+    withVolume({ hostPath: {} }, true),
+    object('Broker', { spec: { storage: { volumes: [{ id: 0, selector: { disk: 'ssd' } }] } } }),
+  ])
     expect(() => rejectSharedStorage(manifest)).not.toThrow();
+});
+
+test.each([
+  ['sql.cnrm.cloud.google.com', {}],
+  ['rds.services.k8s.aws', {}],
+  ['dbforpostgresql.azure.com', {}],
+  ['s3.aws.m.upbound.io', {}],
+  ['platform.example.com', { compositionRef: { name: 'postgres' } }],
+])('rejects a cloud resource of the group %s', (group, spec) => {
+  const resource = object('Database', { apiVersion: `${group}/v1`, spec });
+  expect(() => rejectCloudResources([resource])).toThrow(`: Database/db (${group}).`);
+});
+
+test('lists the custom resources of other controllers, and does not reject them', () => {
+  const groups = ['', 'apps/', 'networking.k8s.io/', 'snapshot.storage.k8s.io/', 'notazure.com/'];
+  const objects = groups.map((group) => object('Kind', { apiVersion: `${group}v1` }));
+  expect(() => rejectCloudResources(objects)).not.toThrow();
+  expect(listCustomResources(objects)).toEqual([
+    'Kind/db (snapshot.storage.k8s.io)',
+    'Kind/db (notazure.com)',
+  ]);
 });
 
 test.each([

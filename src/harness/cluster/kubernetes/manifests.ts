@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { UserError } from '../../../base/user-error.ts';
 import { rejectSharedStorage } from './copy-guards.ts';
+import { rejectCloudResources } from './custom-resources.ts';
 import { rejectClusterScope, rejectHostAccess } from './guards.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ApiObject, nameObject } from './objects.ts';
@@ -19,6 +20,7 @@ export async function readManifests(kubectl: Kubectl, ...paths: string[]): Promi
     .filter(({ metadata }) => metadata.annotations?.['helm.sh/hook']?.includes('install') ?? true);
   objects.forEach(rememberObjectSecrets);
   for (const object of objects) rejectHostAccess(nameObject(object), object.spec);
+  rejectCloudResources(objects);
   await rejectClusterScope(kubectl, objects);
   objects.forEach(rejectSharedStorage);
   // A pod is rejected if its service account does not exist yet.

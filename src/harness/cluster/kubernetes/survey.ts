@@ -7,8 +7,9 @@ import { logToStderr } from '../create-runtime.ts';
 import { ALL_PACKET_FEATURES, type DryRun, UNPROBED_NOTICE } from '../dry-run.ts';
 import { DEFAULT_AGENT_IMAGE } from './agent-script.ts';
 import { GATEWAY } from './agent-specs.ts';
-import { confirm, describeExposure, describeImpact } from './confirm.ts';
+import { confirm, describeCustomResources, describeExposure, describeImpact } from './confirm.ts';
 import { rejectForeignHosts } from './copy-guards.ts';
+import { listCustomResources } from './custom-resources.ts';
 import { rejectHostAccess, selectNamespace } from './guards.ts';
 import {
   type Isolation,
@@ -68,6 +69,11 @@ export async function surveyDeployment(request: PlanRequest & DryRun): Promise<S
       `hermes will test running pods in the namespace ${name} of the context ${context}.`,
     );
     logToStderr(describeImpact(known, layout));
+    if (request.yes !== true) await confirm();
+  }
+  const custom = listCustomResources(objects ?? []);
+  if (custom.length > 0 && !request.dryRun) {
+    logToStderr(describeCustomResources(custom));
     if (request.yes !== true) await confirm();
   }
   if (request.dryRun) logToStderr(UNPROBED_NOTICE);
