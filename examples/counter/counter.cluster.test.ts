@@ -23,3 +23,9 @@ test('hermes fuzz finds no anomaly when increments are serialized', async () => 
   expect(document.valid).toBe(true);
   expect(document.ops).toBeGreaterThanOrEqual(300);
 });
+
+test.for(['counter', 'rmw'])('an untouched counter may read as 0 in %s', async (workload) => {
+  const flags = `--workload ${workload} --mix read=1 --nemesis none --nodes 1 --ops 20`;
+  const { document } = await hermes([...ON_COUNTER, ...flags.split(' ')], { COUNTER_FIXED: '1' });
+  expect(document).toMatchObject({ valid: 'unknown', reason: 'nothing-to-check' });
+});

@@ -37,9 +37,12 @@ export function withAdapters(system: ClientSystem, createAdapter: () => Adapter)
  * Returns the adapter that all clients share if every key is a counter. A client may report an absent counter as 0, but
  * the register model equates the two only on a key that has an `add`.
  */
-export function adaptCounters(mix: Readonly<Record<string, number>>): (() => Adapter) | undefined {
-  const updates = Object.keys(mix).filter((f) => f !== 'read' && mix[f] !== 0);
-  if (updates.join() !== 'add') return undefined;
+export function adaptCounters(
+  { name, model }: { readonly name: string; readonly model?: unknown },
+  mix: Readonly<Record<string, number>>,
+): (() => Adapter) | undefined {
+  const onlyAdds = Object.keys(mix).every((f) => f === 'read' || f === 'add' || mix[f] === 0);
+  if (model !== 'counter' && !(name === 'rmw' && onlyAdds)) return undefined;
   const existing = new Set<number>();
   return () => ({
     request: (op) => op,

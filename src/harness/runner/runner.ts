@@ -155,8 +155,7 @@ export class Runner {
     };
     this.#state = workload.init(workloadOptions);
     this.#createAdapter =
-      workload.adapter?.bind(workload, workloadOptions) ??
-      (workload.name === 'rmw' ? adaptCounters(mix) : undefined);
+      workload.adapter?.bind(workload, workloadOptions) ?? adaptCounters(workload, mix);
     this.#clientSystem = this.#createAdapter ? withAdapters(system, this.#createAdapter) : system;
     this.#clients = new ClientPool({
       system: this.#clientSystem,
