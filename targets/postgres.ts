@@ -108,6 +108,8 @@ const KNOBS: Knobs = {
 
 /** After the default second, the clients that wait behind a deadlock would time out before it is reported. */
 const SQL_LOGIN = { user: 'postgres', database: 'postgres', options: '-c deadlock_timeout=100ms' };
+/** Only a superuser may pass that option, so a temporary role inherits it as a setting. */
+const ROLE_LOGIN = { ...SQL_LOGIN, options: ' ' };
 
 export default postgres('serializable');
 
@@ -161,7 +163,11 @@ function postgres(mode: string): Target {
     sql: readsStandbys(mode)
       ? undefined
       : sqlAccess('postgres', mode.replace('-', ' '), (node, signal, login) =>
-          PostgresClient.open(primaryAddress(node), signal, overrideLogin(SQL_LOGIN, login)),
+          PostgresClient.open(
+            primaryAddress(node),
+            signal,
+            overrideLogin(login?.user === undefined ? SQL_LOGIN : ROLE_LOGIN, login),
+          ),
         ),
   };
 }

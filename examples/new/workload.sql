@@ -14,6 +14,7 @@ INSERT INTO events VALUES (:key, 2);
 
 -- transaction book
 -- A transaction is a pgbench script. hermes adds BEGIN and COMMIT, at the isolation level of --mode.
+-- Under the heading "script" instead of "transaction", each statement commits separately.
 \set guest random(1, 999)
 SELECT seats - (SELECT count(*) FROM tickets WHERE event = :key) AS free FROM events WHERE id = :key \gset
 \if :free > 0

@@ -1,5 +1,6 @@
 /** One MySQL or MariaDB session through `mysql2`, which neither retries nor reconnects. */
-import type { FieldPacket, QueryError, ResultSetHeader } from 'mysql2';
+import { isUtf8 } from 'node:buffer';
+import type { FieldPacket, QueryError, ResultSetHeader, TypeCast } from 'mysql2';
 import {
   advertisedAddress,
   dial,
@@ -23,6 +24,13 @@ const FLAGS = ['-FOUND_ROWS', '-LOCAL_FILES'];
 
 /** The server limits the prepared statements of all its sessions together, including those of other applications. */
 const MAX_PREPARED_STATEMENTS = 16;
+
+/** The protocol's numbers for the type BIT, for the first of the string types, and for the character set `binary`. */
+const BIT = 16;
+const TINY_BLOB = 249;
+const BINARY = 63;
+
+type Field = string | number | Buffer | null;
 
 export const MysqlClient = { open };
 
@@ -51,7 +59,7 @@ async function open(
       dateStrings: true,
       jsonStrings: true,
       supportBigNumbers: true,
-      typeCast: (field) => field.string('utf8'),
+      typeCast: (field) => field.buffer(),
     });
     const login = new Promise((resolve, reject) => {
       connection.on('connect', resolve).on('error', (error: QueryError) => {
@@ -67,7 +75,7 @@ async function open(
             error ? reject(convertError(error)) : resolve(convertResult(result, fields));
           // Only a prepared statement sends its parameters apart from its text. Its rows are binary, so the driver decodes them.
           if (values.length === 0) connection.query(sql, done);
-          else connection.execute({ sql, typeCast: (_, decode) => decode() }, values, done);
+          else connection.execute({ sql, typeCast: decodeBinaryRow }, values, done);
         }),
       // Without COM_QUIT, the server logs a warning for each closed connection.
       quit: () => connection.end(() => {}),
@@ -75,15 +83,40 @@ async function open(
   });
 }
 
+/** The driver would turn a geometry into an object, which cannot be sent back. */
+const decodeBinaryRow: TypeCast = (field, decode) =>
+  field.type === 'GEOMETRY' ? field.buffer() : decode();
+
 function convertResult(result: unknown, fields: readonly FieldPacket[] = []): SqlRows {
   if (!Array.isArray(result))
     return { rows: [], changed: (result as ResultSetHeader).affectedRows };
   // CALL returns a list of result sets, each with its own fields.
   if (Array.isArray(fields[0])) return convertResult(result[0], fields[0]);
-  const rows = (result as (string | number | Buffer | null)[][]).map((row) =>
-    row.map((value) => value?.toString() ?? null),
+  const values = result as Field[][];
+  const rows = values.map((row) => row.map((value, i) => toText(value, fields[i])));
+  const hex = values.map((row) =>
+    row.map((value, i) =>
+      isBinary(fields[i]) ? (value as Buffer | null)?.toString('hex') : undefined,
+    ),
   );
-  return { columns: fields.map(({ name }) => name), rows, changed: 0 };
+  return {
+    columns: fields.map(({ name }) => name),
+    rows,
+    ...(fields.some(isBinary) && { hex }),
+    changed: 0,
+  };
+}
+
+/** Numbers and dates have the character set `binary` too. */
+function isBinary(field: FieldPacket | undefined): boolean {
+  return field?.characterSet === BINARY && (field.columnType ?? 0) >= TINY_BLOB;
+}
+
+function toText(value: Field, field: FieldPacket | undefined): string | null {
+  if (!Buffer.isBuffer(value)) return value?.toString() ?? null;
+  if (field?.columnType === BIT) return BigInt(`0x0${value.toString('hex')}`).toString();
+  const isReadable = !isBinary(field) || (isUtf8(value) && !/\p{Cc}/u.test(value.toString()));
+  return isReadable ? value.toString() : `0x${value.toString('hex')}`;
 }
 
 function convertError(error: QueryError): Error {

@@ -34,10 +34,16 @@ interface CopyConnection extends Connection {
 /** Applies the settings of a SQL workload to a login. The name of the application is kept as a prefix. */
 export function overrideLogin(
   login: PostgresLogin,
-  { application, ...overrides }: SqlLogin = {},
+  { application, options, ...overrides }: SqlLogin = {},
 ): PostgresLogin {
   const name = [login.application_name, application].filter(Boolean).join(' ');
-  return { ...login, ...overrides, application_name: name || undefined };
+  const allOptions = [login.options, options].filter(Boolean).join(' ');
+  return {
+    ...login,
+    ...overrides,
+    application_name: name || undefined,
+    options: allOptions || undefined,
+  };
 }
 
 async function open(

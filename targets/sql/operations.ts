@@ -70,8 +70,8 @@ const MYSQL_REJECTIONS: ReadonlySet<number> = new Set([1644, 3819]);
 const MISTAKE = /^(?:42|2[12BD]|3[DF]|0A|25001)/;
 /** An ambiguous column, a misused aggregate, a column without a value, and a write in a read-only transaction. */
 const MYSQL_MISTAKES: ReadonlySet<number> = new Set([1052, 1111, 1364, 1792]);
-/** The SQLSTATE classes for violated constraints, and for errors that a trigger or a procedure raises. */
-const REJECTION = /^(?:23|44|45|P0)/;
+/** The SQLSTATE classes for violated constraints, and for errors that a routine raises, which may use a class of its own. */
+const REJECTION = /^(?:23|44|45|P0|[9I-WYZ])/;
 
 type SqlAccess = NonNullable<Target['sql']>;
 /** The settings with which a SQL workload overrides those of the target. */

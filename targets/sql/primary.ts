@@ -39,7 +39,8 @@ export async function openWritable(
   login?: SqlLogin,
 ): Promise<SqlConnection> {
   // A restricted login may not see the channels, so the user's own login checks them first.
-  if (login?.user !== undefined) (await openWritable(server, node, signal, acceptsStopped)).close();
+  if (login?.user !== undefined && server.isReplica !== undefined)
+    (await openWritable(server, node, signal, acceptsStopped)).close();
   const session = await logIn(server, node, signal, login);
   return closeOnFailure(session, signal, async () => {
     // A proxy that splits reads from writes would send the query to a replica if it were not in a transaction.

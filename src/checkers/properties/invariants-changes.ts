@@ -6,7 +6,7 @@ import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 /** The value of the evaluation after which the set-up is repeated. */
 export const END_OF_ROUND = 'end of round';
 
-/** When each line of the file last changed rows in the current round, counted in commits. */
+/** When each line of the file last changed rows in the current round, counted in commits and rejections. */
 export interface Activity {
   commits: number;
   /** `longestGap` is the most commits in any round that did not change rows on this line before one that did. */
@@ -14,6 +14,9 @@ export interface Activity {
 }
 
 const CHANGES = /(?:^|; )(?:changed no rows|changed rows on lines? ([\d, ]+))$/;
+/** Errors start with their SQLSTATE. These are the states of constraints and of raised errors, and MySQL's numbers for them. */
+const REJECTION =
+  /^(?:rolled back$|(?:23|4[45]|P0|[9I-WYZ]\w)[\dA-Z]{3} )|\(error (?:1644|3819)\)$/;
 /** This number stands for all lines together, and for an unknown one. */
 const ANY_LINE = 0;
 /** A line has stopped changing rows after this many commits, or this multiple of its longest gap. */
@@ -23,6 +26,11 @@ const MIN_ROUNDS = 3;
 
 export function endsRound({ value }: { readonly value: Value }): boolean {
   return value === END_OF_ROUND;
+}
+
+/** Returns whether the file itself refused the transaction, as when a routine raises "sold out" or the script rolls back. */
+export function isRejected({ type, error }: HistoryEvent): boolean {
+  return type !== 'ok' && REJECTION.test(error ?? '');
 }
 
 /** Returns the `result` of a committed transaction. */
@@ -36,9 +44,10 @@ export function describeChanges(variables: string, lines: readonly number[]): st
 
 /** Returns the lines whose changes an invariant can see. Older histories do not say, so their commits all count. */
 export function listObservedLines(
-  { result }: HistoryEvent,
+  { type, result }: HistoryEvent,
   unobserved: readonly Value[],
 ): number[] {
+  if (type === 'fail' || type === 'info') return [];
   const match = typeof result === 'string' ? CHANGES.exec(result) : null;
   if (match === null) return [ANY_LINE];
   return (match[1]?.split(',') ?? []).map(Number).filter((line) => !unobserved.includes(line));
@@ -67,8 +76,8 @@ export function hasCeased({ commits, lines }: Activity, line = ANY_LINE): boolea
 }
 
 /**
- * Returns why these transactions could not have violated an invariant, if that is so. `commits` are their completions
- * and those of the evaluations that ended a round, in the order of invocation.
+ * Returns why these transactions could not have violated an invariant, if that is so. `commits` are their commits and
+ * rejections, and the completions of the evaluations that ended a round, in the order of invocation.
  */
 export function explainFewChanges(
   commits: readonly HistoryEvent[],

@@ -2,7 +2,7 @@
 import { plural } from '../../base/format.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { endsRound, explainFewChanges } from './invariants-changes.ts';
+import { endsRound, explainFewChanges, isRejected } from './invariants-changes.ts';
 import { countKeys, createAnomaly, type Property, withResult } from './property.ts';
 
 /** The operation that evaluates the invariants. Its result lists the violated ones. */
@@ -40,8 +40,10 @@ export const invariants: Property = {
       -1,
     );
     const commits = all
-      .filter((call) => isOk(call) && (call.invoke.f !== INVARIANTS || endsRound(call.invoke)))
-      .flatMap(({ end }) => end ?? []);
+      .filter(({ invoke }) => invoke.f !== INVARIANTS || endsRound(invoke))
+      .flatMap(({ end }) =>
+        end !== undefined && (end.type === 'ok' || isRejected(end)) ? end : [],
+      );
     const inapplicable =
       overlapped === 0
         ? 'no committed transaction overlapped another one, so isolation was not tested. Use a higher --concurrency or --rate.'

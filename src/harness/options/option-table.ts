@@ -346,6 +346,13 @@ export const PLAN_OPTIONS = {
     help: 'relative weights of the operations: read=50,write=30,cas=20',
     inCompose: true,
   },
+  define: {
+    flag: 'define',
+    type: REPEATED,
+    group: 'WORKLOAD',
+    help: 'set a variable of a SQL workload, as in pgbench: step=2; may be repeated',
+    char: 'D',
+  },
   keys: {
     flag: 'keys',
     type: INTEGER,

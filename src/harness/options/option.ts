@@ -20,7 +20,7 @@ export interface Option {
   readonly group: string;
   /** `--help` shows only the text before the first semicolon. */
   readonly help: string;
-  readonly char?: 'n' | 'r' | 'w';
+  readonly char?: 'D' | 'n' | 'r' | 'w';
   readonly aliases?: readonly string[];
   /** Another name in files and objects, but not on the command line. */
   readonly keyAlias?: string;

@@ -31,7 +31,18 @@ export function planWorkload(
     valueBytes: requireInteger('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
     shortValues: true,
     ...planTxnLength(request.maxTxnLength, workload, context),
+    ...(request.define && { variables: Object.fromEntries(request.define.map(parseDefinition)) }),
   };
+}
+
+function parseDefinition(text: string): [name: string, value: string] {
+  const [, name, value = ''] =
+    /^([a-zA-Z_\u0080-\uffff][\w\u0080-\uffff]*)=(.+)$/s.exec(text) ?? [];
+  if (name === undefined)
+    throw new UserError(`Invalid --define "${text}": expected NAME=VALUE, such as step=2.`);
+  if (name === 'key')
+    throw new UserError('--define cannot set :key, which hermes chooses.', 'Rename the variable.');
+  return [name, value];
 }
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */

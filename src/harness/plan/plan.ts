@@ -109,6 +109,8 @@ export interface Plan {
     readonly shortValues?: true;
     /** The maximum number of micro-operations in a transaction, if the run uses transactions. */
     readonly txnLength?: number;
+    /** The variables that `--define` gives a SQL workload. */
+    readonly variables?: Readonly<Record<string, string>>;
     /** The version of the workload's generator, if it declares one. */
     readonly revision?: number;
   };

@@ -66,6 +66,11 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
   const workload = await (test
     ? resolveTestWorkload(request, test)
     : resolveWorkload(request, subject));
+  if (request.define !== undefined && workload.script === undefined)
+    throw new UserError(
+      '--define sets a variable of a SQL file, but the workload is not one.',
+      'Add --workload FILE.sql, or remove --define.',
+    );
   // The roles of the services depend on whether the subject is a store or an application.
   if (test !== undefined)
     request = { ...request, test: request.test ?? test.module?.path ?? test.name };
@@ -171,6 +176,7 @@ async function createSetup(
       if (workload.script === undefined) return open(clientTarget);
       return (await import('../sql/sql-run.ts')).openWithScript(
         workload.script,
+        plan.workload.variables ?? {},
         clientTarget,
         open,
       );

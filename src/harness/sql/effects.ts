@@ -18,6 +18,8 @@ export class Effects {
   /** The first line since the last commit that may have changed rows indirectly, and the server's count before it. */
   #baseline: { readonly line: number; readonly count: number } | undefined;
   #isInDoubt = false;
+  /** Whether the current statement can commit by itself if it runs outside a transaction block. */
+  #isProcedure = false;
 
   constructor(workspace: Workspace, client: SqlClient) {
     this.#workspace = workspace;
@@ -35,6 +37,7 @@ export class Effects {
     const isIndirect = indirectWrites.has(code);
     if (isIndirect && !hasCounters) this.#pendingLines.push(line);
     else if (isIndirect) this.#baseline ??= { line, count: await this.#count() };
+    this.#isProcedure = /^(?:CALL|DO|BEGIN NOT ATOMIC)\b/i.test(code);
     const result = await send(statement);
     if (!WRITE.test(code)) return result;
     if (!isIndirect) this.attemptedLines.add(line);
@@ -52,8 +55,10 @@ export class Effects {
     if (how === 'commit') await this.#compareCounts();
     const wasInDoubt = this.#isInDoubt;
     this.#isInDoubt = true;
-    const result = await request().catch((error: unknown) => {
-      if (this.#workspace.context.access.classify(error) !== 'other') this.#isInDoubt = wasInDoubt;
+    const result = await request().catch(async (error: unknown) => {
+      const isDefinite = this.#workspace.context.access.classify(error) !== 'other';
+      const isPartial = isDefinite && how === 'autocommit' && (await this.#mayHaveCommittedPart());
+      if (isDefinite && !isPartial) this.#isInDoubt = wasInDoubt;
       throw error;
     });
     // After an autocommit, the count is not read yet, because the script may still ask for ROW_COUNT().
@@ -67,6 +72,11 @@ export class Effects {
   async finish(): Promise<void> {
     await this.#compareCounts();
     this.#confirm();
+  }
+
+  /** A procedure that fails may have committed some of its writes. */
+  async #mayHaveCommittedPart(): Promise<boolean> {
+    return this.#isProcedure && (await this.#count().catch(() => NaN)) !== this.#baseline?.count;
   }
 
   #confirm(): void {

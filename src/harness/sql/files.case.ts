@@ -75,14 +75,14 @@ export const FILES: Readonly<Record<Dialect, readonly File[]>> = {
       error: /:4: .*"orders" does not exist/,
     },
     failing('DELETE FROM orders;', /:2: .*The set-up does not create that table/),
-    failing('SELECT purge();', /:2: the set-up does not create the function purge/),
+    failing('SELECT purge();', /:2: .*the set-up does not create the function purge/),
     failing(
       "SELECT set_config('search' || '_path', 'public', true);",
-      /:2: the statement left the run's schema/,
+      /:2: the statement (?:left the run's schema|computes a name)/,
     ),
     failing(
       "DO $$ BEGIN EXECUTE 'DROP TABLE ' || 'public.ord' || 'ers CASCADE'; END $$;",
-      /:2: (?:the statement changed an object outside|.*must be owner)/,
+      /:2: (?:the statement computes a name|.*must be owner)/,
     ),
     failing(
       'SELECT 1 AS slot INTO public.copied;',
@@ -115,7 +115,7 @@ export const FILES: Readonly<Record<Dialect, readonly File[]>> = {
     },
     failing(
       "EXECUTE IMMEDIATE concat('US', 'E shop');",
-      /:2: (?:the statement left the run's database|.*not supported)/,
+      /:2: (?:the statement computes a name|.*Access denied)/,
     ),
     failing('SET GLOBAL max_connections = 20;', SERVER_WIDE),
     failing('CREATE USER clerk;', SERVER_WIDE),
@@ -160,9 +160,42 @@ const rooms = (setup: string, begin: string, otherwise = ''): string => `-- setu
   -- invariant one_stay
   SELECT room FROM stays GROUP BY room HAVING count(*) > 1;`;
 
+const stock = (heading: string): string => `-- setup
+  CREATE TABLE shelf (id int PRIMARY KEY, items int, taken int); INSERT INTO shelf VALUES (:key, 99, 0);
+  -- ${heading} take
+  SELECT items FROM shelf WHERE id = :key FOR UPDATE \\gset
+  UPDATE shelf SET items = :items - 1, taken = taken + 1 WHERE id = :key;
+  -- invariant conserved
+  SELECT * FROM shelf WHERE items + taken <> 99;`;
+
+const soldOut = (raise: string): string => `-- setup
+  CREATE TABLE hall (free int); INSERT INTO hall VALUES (12);
+  CREATE FUNCTION book() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+    IF (SELECT free FROM hall FOR UPDATE) < 1 THEN ${raise}; END IF;
+    UPDATE hall SET free = free - 1;
+  END $$;
+  -- transaction book
+  SELECT book();
+  -- invariant capacity
+  SELECT * FROM hall WHERE free < 0;`;
+
 const LOCK_ROOM = 'SELECT id FROM rooms WHERE id = :key FOR UPDATE;';
 
 const COMMON: readonly Verdict[] = [
+  {
+    name: 'a -- script commits each statement, so FOR UPDATE protects nothing',
+    text: stock('script'),
+    code: 1,
+    output: /^(?!.*(?:hermes added|BEGIN)).*To reproduce it/,
+    inCi: true,
+  },
+  {
+    name: 'the summary says that hermes added BEGIN',
+    text: stock('transaction'),
+    flags: '--mode read-committed,serializable --ops 100',
+    code: 0,
+    output: /no BEGIN in take, so hermes added BEGIN and COMMIT/,
+  },
   {
     name: 'a variable in quotes is substituted',
     text: coupons("code = ':code'"),
@@ -252,6 +285,30 @@ export const VERDICTS: Readonly<Record<Dialect, readonly Verdict[]>> = {
     ...COMMON.map((each) =>
       each.name.includes('rounds') ? { ...each, inCi: true as const } : each,
     ),
+    {
+      name: 'the set-up is repeated when the transactions raise errors',
+      text: soldOut("RAISE 'sold out'"),
+      flags: '--concurrency 3',
+      code: 0,
+      // One round has only 12 commits.
+      output: /committed (?:[4-9]\d|\d{3})/,
+      inCi: true,
+    },
+    {
+      name: 'the set-up is repeated after errors with a state of their own',
+      text: soldOut("RAISE 'sold out' USING ERRCODE = 'SO001'"),
+      flags: '--concurrency 3',
+      code: 0,
+      output: /committed (?:[4-9]\d|\d{3})/,
+    },
+    {
+      name: 'a session lock in a -- script protects its statements',
+      text: stock('script')
+        .replace('SELECT items', 'SELECT pg_advisory_lock(:key); $&')
+        .replace('-- invariant', 'SELECT pg_advisory_unlock(:key);\n$&'),
+      code: 0,
+      output: /valid/,
+    },
     {
       name: 'the operators of an extension are found',
       text: `-- setup

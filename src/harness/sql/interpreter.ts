@@ -17,7 +17,7 @@ export interface Invocation {
 
 /** Yields each statement and receives its result. It returns the variables that distinguish this execution. */
 export function* interpret(
-  { file, text, transactions }: Script,
+  { file, text, transactions, variables: defined }: Script,
   { name, key, seed, client }: Invocation,
 ): Generator<BoundStatement, Variables, SqlRows> {
   const source = random(seed);
@@ -27,6 +27,7 @@ export function* interpret(
     ['client_id', BigInt(client)],
     ['default_seed', DEFAULT_SEED],
     ['random_seed', DEFAULT_SEED],
+    ...Object.entries(defined),
   ]);
   const variables = new Map(given);
   const evaluate = (command: Command): SqlValue =>
@@ -75,7 +76,7 @@ function* followBranches(
 function listAssignments(
   file: string,
   { line, assignment }: Statement,
-  { columns = [], rows }: SqlRows,
+  { columns = [], rows, hex }: SqlRows,
 ): [string, SqlValue][] {
   if (assignment?.needsOneRow === true && rows.length !== 1)
     throw scriptError(
@@ -86,5 +87,10 @@ function listAssignments(
     );
   const row = rows.at(-1);
   if (assignment === undefined || row === undefined) return [];
-  return columns.map((column, i) => [`${assignment.prefix}${column}`, row[i] ?? null]);
+  return columns.map((column, i) => {
+    const text = row[i] ?? null;
+    const digits = hex?.at(-1)?.[i];
+    const value = text === null || digits === undefined ? text : { text, hex: digits };
+    return [`${assignment.prefix}${column}`, value];
+  });
 }

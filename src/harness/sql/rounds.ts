@@ -9,6 +9,7 @@ import {
   END_OF_ROUND,
   endsRound,
   hasCeased,
+  isRejected,
   listObservedLines,
   recordCommit,
   restartActivity,
@@ -65,12 +66,12 @@ export function updateRounds(rounds: Rounds, event: HistoryEvent): void {
     completion: event,
   });
   for (let completion; (completion = queue[0]?.completion); queue.shift())
-    if (completion.type === 'ok') recordSuccess(rounds, completion);
+    if (completion.type === 'ok' || isRejected(completion)) recordOutcome(rounds, completion);
 }
 
-function recordSuccess(rounds: Rounds, completion: HistoryEvent): void {
+function recordOutcome(rounds: Rounds, completion: HistoryEvent): void {
   const { activity, unobserved, longRoundOps } = rounds;
-  if (endsRound(completion)) rounds.phase = 'ended';
+  if (endsRound(completion) && completion.type === 'ok') rounds.phase = 'ended';
   if (completion.f === INVARIANTS || !rounds.isRepeatable) return;
   recordCommit(activity, listObservedLines(completion, unobserved));
   const lines = longRoundOps > 0 ? [] : Object.keys(activity.lines).map(Number);

@@ -1,6 +1,6 @@
 /** Splits a SQL workload into statements, backslash commands and headings, by the rules of psql or the mysql client. */
 import type { Dialect } from './sql-access.ts';
-import { formatReference, type Reference, scriptError, type Statement } from './statement.ts';
+import { formatStatement, type Reference, scriptError, type Statement } from './statement.ts';
 
 /** A comment that looks like the first line of a section. */
 export interface Heading {
@@ -22,11 +22,12 @@ export interface MetaCommand {
 
 export type Item = Statement | Heading | MetaCommand;
 
-const HEADING = /(?<=^[ \t]*)--+ *(?:(set-?up)|(transaction|invariant):? +([\w-]+)):?[ \t]*$/imy;
+const HEADING =
+  /(?<=^[ \t]*)--+ *(?:(set-?up)|(transaction|script|invariant):? +([\w-]+)):?[ \t]*$/imy;
 const DOLLAR_QUOTED = String.raw`(?<![\w$])(?<tag>\$(?:[a-zA-Z_]\w*)?\$)[^]*?\k<tag>`;
 const escaped = (quote: string): string =>
   String.raw`${quote}[^${quote}\\]*(?:(?:\\[^]|${quote}${quote})[^${quote}\\]*)*${quote}`;
-const QUOTED: Readonly<Record<Dialect, RegExp>> = {
+export const QUOTED: Readonly<Record<Dialect, RegExp>> = {
   postgres: new RegExp(`[eE]${escaped("'")}|'[^']*'|"[^"]*"|${DOLLAR_QUOTED}`, 'y'),
   mysql: new RegExp(`${escaped("'")}|${escaped('"')}|\`[^\`]*\`|${DOLLAR_QUOTED}`, 'y'),
 };
@@ -76,6 +77,8 @@ class Scanner {
   #scanHeading(): boolean {
     const [heading, setup, keyword = setup ?? '', name = ''] = this.#take(HEADING);
     if (heading === undefined) return false;
+    // Comments such as "-- Script generated" are common, so this keyword must be in lower case.
+    if (/^script$/i.test(keyword) && keyword !== 'script') return true;
     const endsStatement = this.#parts.length > 0;
     // A comment in the body of a routine starts no section.
     this.#containsHeading ||= endsStatement && (this.#depth > 0 || this.#delimiter !== ';');
@@ -192,9 +195,7 @@ class Scanner {
     this.#depth = 0;
     this.#containsHeading = false;
     if (parts.length === 0) return;
-    const code = parts
-      .map((part) => (typeof part === 'string' ? part : formatReference(part)))
-      .join('')
+    const code = formatStatement({ parts })
       .replaceAll(/(?:\/\*M?!\d*|\/\*\+[^]*?\*\/|\*\/|\s)+/g, ' ')
       .trim();
     const copy = /^COPY\b.*\bFROM STDIN\b/i.test(code) && { data: this.#takeRows() };

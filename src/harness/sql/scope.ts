@@ -1,19 +1,22 @@
 /** Decides how far the statements of a file reach: the run's schema, other schemas, or the whole server. */
-import { listAllStatements, type Script } from './script.ts';
+import { extractCode, listWriteTargets } from './references.ts';
+import { listAllStatements, listWrappedTransactions, type Script } from './script.ts';
 import type { Dialect } from './sql-access.ts';
-import { scriptError, type Statement } from './statement.ts';
+import { formatStatement, scriptError, type Statement } from './statement.ts';
 import {
-  BEGIN,
   DATABASE_STATEMENT,
   listClauses,
+  listNames,
   listQualifiers,
   listTargets,
+  SESSION_LOCK,
   SETS_LATER_LEVEL,
   SETS_LEVEL,
   SETS_SEARCH_PATH,
   SETTING,
   WRITE,
 } from './statement-kinds.ts';
+import { listRoutines } from './writes.ts';
 
 const anyOf = (...patterns: string[]): RegExp => new RegExp(`^(?:${patterns.join('|')})\\b`, 'i');
 
@@ -59,7 +62,11 @@ export function isSkipped({ code }: Statement, dialect: Dialect): boolean {
 export function rejectUnsupported(script: Script): void {
   const { file, dialect, setup } = script;
   const inSetup = new Set(setup);
-  rejectLateLevel(script);
+  for (const name of listWrappedTransactions(script)) {
+    const statements = (script.transactions.get(name) ?? []).filter((each) => each.type === 'sql');
+    rejectLateLevel(script, statements);
+    rejectSessionLock(script, name, statements);
+  }
   for (const statement of listAllStatements(script)) {
     const { code, line } = statement;
     const reject = (message: string, hint: string): never => {
@@ -83,22 +90,40 @@ export function rejectUnsupported(script: Script): void {
 }
 
 /** In a script that is one transaction, no later one follows a statement that chooses the level too late. */
-function rejectLateLevel({ file, dialect, transactions }: Script): void {
-  for (const commands of transactions.values()) {
-    const statements = commands.filter((command) => command.type === 'sql');
-    if (statements.some(({ code }) => BEGIN.test(code))) continue;
-    const start = statements.findIndex(({ code }) => !SETTING[dialect].test(code));
-    const late = statements.find(
-      ({ code }, i) => start >= 0 && i > start && SETS_LATER_LEVEL[dialect].test(code),
+function rejectLateLevel({ file, dialect }: Script, statements: readonly Statement[]): void {
+  const start = statements.findIndex(({ code }) => !SETTING[dialect].test(code));
+  const late = statements.find(
+    ({ code }, i) => start >= 0 && i > start && SETS_LATER_LEVEL[dialect].test(code),
+  );
+  if (late !== undefined)
+    throw scriptError(
+      file,
+      late.line,
+      'the transaction has already begun, so its level cannot change',
+      'Move the statement to the start of the script.',
     );
-    if (late !== undefined)
-      throw scriptError(
-        file,
-        late.line,
-        'the transaction has already begun, so its level cannot change',
-        'Move the statement to the start of the script.',
-      );
-  }
+}
+
+/** The added COMMIT would follow the release of the lock, which creates a race that the application does not have. */
+function rejectSessionLock(
+  { file, dialect, setup }: Script,
+  name: string,
+  statements: readonly Statement[],
+): void {
+  // In PostgreSQL, a single call is one transaction anyway.
+  const isAtomic = dialect === 'postgres' && statements.length === 1;
+  const routines = listRoutines(setup.filter(({ code }) => !isAtomic && SESSION_LOCK.test(code)));
+  const locking = statements.find(
+    ({ code }) =>
+      SESSION_LOCK.test(code) || listNames(code).some((each) => routines.has(each.name)),
+  );
+  if (locking !== undefined)
+    throw scriptError(
+      file,
+      locking.line,
+      `the statement takes a session lock, but hermes would add BEGIN and COMMIT around all of ${name}`,
+      `Write "-- script ${name}" to commit each statement separately, or add BEGIN and COMMIT where the application has them.`,
+    );
 }
 
 /** Returns the first statement that selects a schema, or that defines an extension or an object in another schema. */
@@ -117,9 +142,9 @@ export function findEscape(script: Script): Statement | undefined {
 
 /** Returns whether running the set-up again restores the data, and writes to none of the user's own tables. */
 export function isRepeatable(script: Script): boolean {
-  const writesElsewhere = ({ code }: Statement): boolean =>
-    WRITE.test(code) &&
-    listQualifiers(code.split(/\(| (?:SET|VALUES|SELECT|WHERE)\b/i)[0] ?? '').length > 0;
+  const { dialect } = script;
+  const writesElsewhere = (statement: Statement): boolean =>
+    listWriteTargets(extractCode(formatStatement(statement), dialect), dialect).length > 0;
   return (
     script.setup.length > 0 &&
     (findEscape(script) !== undefined || !listAllStatements(script).some(writesElsewhere))

@@ -5,13 +5,18 @@ import { CONFLICTS, type Violation } from '../../checkers/properties/invariants.
 import { Effects } from './effects.ts';
 import { interpret, type Invocation } from './interpreter.ts';
 import { getErrorCode, toMistake, toSetupError } from './sandbox/sandbox.ts';
-import type { SqlClient, SqlRows } from './sql-access.ts';
+import type { Dialect, SqlClient, SqlRows } from './sql-access.ts';
 import { bindKey, type BoundStatement, scriptError } from './statement.ts';
+import { SESSION_LOCK } from './statement-kinds.ts';
 import { type Stepper, Transaction } from './transaction.ts';
 import type { Variables } from './value.ts';
 import type { Workspace } from './workspace.ts';
 
 const MAX_ROWS = 10;
+const RELEASE_LOCKS: Readonly<Record<Dialect, string>> = {
+  postgres: 'SELECT pg_advisory_unlock_all()',
+  mysql: 'DO RELEASE_ALL_LOCKS()',
+};
 /** TiDB rejects READ ONLY with this error, unless `tidb_enable_noop_functions` is on. */
 const NOT_SUPPORTED_YET = 1235;
 
@@ -51,7 +56,7 @@ export class ScriptSession {
   /** Runs the set-up of a key, unless another session has. The row in `hermes_keys` commits together with it. */
   async prepareKey(key: number): Promise<void> {
     const { context, sandbox, keysTable } = this.#workspace;
-    const { file, keySetup, dialect } = context.script;
+    const { keySetup, dialect } = context.script;
     this.#followGeneration();
     if (keySetup.length === 0 || this.#preparedKeys.has(key)) return;
     const insert =
@@ -60,7 +65,7 @@ export class ScriptSession {
         : `INSERT IGNORE INTO ${keysTable} VALUES (${key})`;
     await this.#inTransaction('read committed', async () => {
       if ((await this.client.query(insert)).changed === 0) return;
-      for (const statement of keySetup.map((each) => bindKey(file, each, key)))
+      for (const statement of keySetup.map((each) => bindKey(context.script, each, key)))
         await sandbox.send(this.client, statement).catch((error: Error) => {
           throw toSetupError(context, statement, error);
         });
@@ -79,7 +84,7 @@ export class ScriptSession {
     return this.#inTransaction(`${level}, READ ONLY`, async () => {
       const violations: Violation[] = [];
       for (const [name, statement] of script.invariants) {
-        const { columns, rows } = await this.#execute(bindKey(script.file, statement, key));
+        const { columns, rows } = await this.#execute(bindKey(script, statement, key));
         if (columns === undefined || columns.length === 0)
           throw scriptError(script.file, statement.line, `the invariant ${name} must be a query`);
         if (rows.length > 0) violations.push([name, rows.length, columns, rows.slice(0, MAX_ROWS)]);
@@ -93,21 +98,33 @@ export class ScriptSession {
     const { context, sandbox } = this.#workspace;
     const { script, access } = context;
     const effects = new Effects(this.#workspace, this.client);
+    const statements = (script.transactions.get(invocation.name) ?? []).filter(
+      (each) => 'code' in each,
+    );
+    const autocommits = script.autocommitted.has(invocation.name);
     const transaction = new Transaction({
       client: this.client,
       dialect: script.dialect,
       level: access.isolation,
       selection: sandbox.selection,
-      script: (script.transactions.get(invocation.name) ?? []).filter((each) => 'code' in each),
+      script: statements,
+      autocommits,
       execute: (statement) => effects.execute(statement, (each) => this.#execute(each)),
       step,
-      end: (how, request) => effects.end(how, request),
+      // A deferred trigger runs at the commit, so its mistake belongs to the last statement.
+      end: (how, request) =>
+        effects.end(how, request).catch((error: Error) => this.#rethrow(error, statements.at(-1))),
     });
     try {
       await this.#selectDatabase();
       const program = interpret(script, invocation);
       let next = program.next();
       while (next.done !== true) next = program.next(await transaction.run(next.value));
+      if (autocommits && transaction.isOpen)
+        throw new WorkloadError(
+          `${script.file}: the script ${invocation.name} ends inside a transaction.`,
+          'Add COMMIT.',
+        );
       await transaction.finish();
       await effects.finish();
       if (!effects.hasCommitted) throw new Definite('rolled back');
@@ -115,6 +132,9 @@ export class ScriptSession {
     } catch (error) {
       const reported = await this.#abort(error, effects.mayHaveChanged);
       await transaction.restoreSession().catch(() => this.close());
+      // The script has not reached the statement that releases its lock, for which all other sessions would wait.
+      if (SESSION_LOCK.test(script.text))
+        await this.client.query(RELEASE_LOCKS[script.dialect]).catch(() => this.close());
       throw reported;
     }
   }
@@ -171,12 +191,16 @@ export class ScriptSession {
   }
 
   #execute(statement: BoundStatement): Promise<SqlRows> {
-    const { context, sandbox } = this.#workspace;
+    const { sandbox } = this.#workspace;
     if (/^USE\b/i.test(statement.code)) this.#hasDatabase = false;
-    return sandbox.send(this.client, statement).catch((error: Error) => {
-      const isMistake = context.access.classify(error) === 'mistake';
-      throw isMistake ? toMistake(context.script, statement.line, error) : error;
-    });
+    return sandbox
+      .send(this.client, statement)
+      .catch((error: Error) => this.#rethrow(error, statement));
+  }
+
+  #rethrow(error: Error, { line }: { readonly line: number } = { line: 0 }): never {
+    const { access, script } = this.#workspace.context;
+    throw access.classify(error) === 'mistake' ? toMistake(script, line, error) : error;
   }
 
   /** Rolls back, and returns the error to report. */

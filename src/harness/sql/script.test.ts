@@ -6,7 +6,7 @@ import { random } from '../../base/random.ts';
 import { compileExpression } from './expression.ts';
 import { interpret } from './interpreter.ts';
 import { findEscape, rejectUnsupported } from './scope.ts';
-import { parseScript, type Script } from './script.ts';
+import { listWrappedTransactions, parseScript, type Script } from './script.ts';
 import type { Dialect } from './sql-access.ts';
 import { toQuery, withLiterals } from './statement.ts';
 import { interleave } from './suspects.ts';
@@ -183,7 +183,10 @@ describe('a mistake names its line', () => {
     ["\\set x 'it''s'\na ':x';", "f.sql:3: :x is it's, which cannot be inserted here"],
     ['\\shell rm x\na;', 'f.sql:2: \\shell is not supported'],
     ["a;\nb 'c;", 'f.sql:3: the quote'],
-    ['a;\n\nb :missing;', 'f.sql:4: the variable :missing is not set.'],
+    [
+      'a;\n\nb :missing;',
+      'f.sql:4: the variable :missing is not set; add a \\set line, or pass -D missing=VALUE.',
+    ],
     ['\\set x 1 / 0\na;', 'f.sql:2: division by zero.'],
     ['a;\n-- transaction t\nb;', 'f.sql:3: the transaction t is defined twice.'],
     ['a;\n-- transaction read\nb;', 'f.sql:3: hermes reserves the name read'],
@@ -242,4 +245,30 @@ test('the interleavings of all numbers of switches are all the interleavings, on
     [...interleave([2, 2, 2], switches)].map(String),
   );
   expect([orders.length, new Set(orders).size]).toEqual([90, 90]);
+});
+
+test('a -- script is a transaction to which hermes adds nothing, and its heading must be in lower case', () => {
+  const text = '-- Script header\n-- script a\nx;\n-- Script continues\ny;\n-- transaction b\nz;\n';
+  const script = parseScript('f.sql', text + file('BEGIN; z; COMMIT;'), 'postgres');
+  expect([...script.transactions.keys()]).toEqual(['a', 'b', 't']);
+  expect(script.transactions.get('a')).toHaveLength(2);
+  expect(listWrappedTransactions(script)).toEqual(['b']);
+});
+
+test.each<[Dialect, string, string]>([
+  ['postgres', '', 'SELECT pg_advisory_lock(1); x;'],
+  [
+    'postgres',
+    'CREATE FUNCTION f() AS $$ SELECT pg_try_advisory_lock_shared(1) $$;',
+    'SELECT f(); x;',
+  ],
+  ['mysql', '', "SELECT get_lock('a', 1);"],
+  ['mysql', "CREATE PROCEDURE p() DO GET_LOCK('a', 1);", 'CALL p();'],
+])('a session lock is rejected only where hermes adds BEGIN: %s %s %s', (dialect, setup, body) => {
+  const check = (text: string) => () =>
+    rejectUnsupported(parseScript('f.sql', `-- setup\n${setup}\n${text}`, dialect));
+  expect(check(file(body))).toThrow('f.sql:4: the statement takes a session lock');
+  expect(check(file(body).replace('transaction', 'script'))).not.toThrow();
+  expect(check(file(`BEGIN; ${body} COMMIT;`))).not.toThrow();
+  expect(check(file('SELECT pg_advisory_xact_lock(1); x;'))).not.toThrow();
 });

@@ -13,6 +13,7 @@ import {
   scriptError,
   type Statement,
 } from './statement.ts';
+import { BEGIN } from './statement-kinds.ts';
 
 export type Command =
   | Statement
@@ -25,14 +26,20 @@ export type Command =
   | { readonly type: 'if' | 'elif'; readonly line: number; readonly value: Expression }
   | { readonly type: (typeof PLAIN_COMMANDS)[number]; readonly line: number };
 
+/** The values that `--define` gives to variables. */
+export type Definitions = Readonly<Record<string, string>>;
+
 export interface Script {
   readonly file: string;
   readonly text: string;
   readonly dialect: Dialect;
+  readonly variables: Definitions;
   /** The set-up statements that run once, and those that mention `:key` and run once for each key. */
   readonly setup: readonly Statement[];
   readonly keySetup: readonly Statement[];
   readonly transactions: ReadonlyMap<string, readonly Command[]>;
+  /** The names of the transactions that are `-- script` sections, to which hermes adds no BEGIN. */
+  readonly autocommitted: ReadonlySet<string>;
   readonly invariants: ReadonlyMap<string, Statement>;
   /** Whether every transaction mentions `:key`, so that a fresh key is as good as a fresh schema. */
   readonly isKeyed: boolean;
@@ -47,7 +54,12 @@ const DUMP_COMMANDS = /^(?:restrict|unrestrict|encoding|connect|c)$/;
 const RESERVED = ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', INVARIANTS];
 
 /** Throws a `WorkloadError` that names the line of the first mistake. */
-export function parseScript(file: string, text: string, dialect: Dialect): Script {
+export function parseScript(
+  file: string,
+  text: string,
+  dialect: Dialect,
+  variables: Definitions = {},
+): Script {
   const sections = splitSections(file, scan(file, text.replaceAll(/\r\n?/g, '\n'), dialect));
   const ofKind = (kind: string): Section[] => sections.filter((section) => section.kind === kind);
   for (const kind of ['transaction', 'invariant'])
@@ -57,14 +69,16 @@ export function parseScript(file: string, text: string, dialect: Dialect): Scrip
     const problem = findProblem(section, sections);
     if (problem !== undefined) throw scriptError(file, ...problem);
   }
-  const setup = parseSetup(ofKind('setup'), ofKind('transaction'));
+  const setup = parseSetup(ofKind('setup'), ofKind('transaction'), variables);
   return {
     file,
     text,
     dialect,
+    variables,
     setup: setup.filter((statement) => !mentionsKey(statement)),
     keySetup: setup.filter(mentionsKey),
     transactions: new Map(ofKind('transaction').map((each) => [each.name, compile(file, each)])),
+    autocommitted: new Set(sections.filter(({ isScript }) => isScript).map(({ name }) => name)),
     invariants: new Map(
       ofKind('invariant').map(({ name, items }) => [name, items[0] as Statement]),
     ),
@@ -76,6 +90,14 @@ export function parseScript(file: string, text: string, dialect: Dialect): Scrip
 
 export function listStatements({ transactions }: Script): Statement[] {
   return [...transactions.values()].flat().filter((command) => command.type === 'sql');
+}
+
+/** Returns the names of the transactions to which hermes adds BEGIN and COMMIT. */
+export function listWrappedTransactions({ transactions, autocommitted }: Script): string[] {
+  const isBegin = (command: Command): boolean => command.type === 'sql' && BEGIN.test(command.code);
+  return [...transactions.keys()].filter(
+    (name) => !autocommitted.has(name) && !transactions.get(name)?.some(isBegin),
+  );
 }
 
 export function listAllStatements(script: Script): Statement[] {
@@ -92,14 +114,20 @@ function usesKey({ items }: Section): boolean {
 }
 
 /** The data of a dump may contain `:key`, so in quotes it is a variable only if the transactions use it like that. */
-function parseSetup(sections: readonly Section[], transactions: readonly Section[]): Statement[] {
+function parseSetup(
+  sections: readonly Section[],
+  transactions: readonly Section[],
+  variables: Definitions,
+): Statement[] {
   const isQuotedKey = (part: string | Reference): boolean =>
     typeof part !== 'string' && part.name === 'key' && part.quote !== '';
   const quotesKey = transactions.some(({ items }) =>
     items.some((item) => item.type === 'sql' && item.parts.some(isQuotedKey)),
   );
   const resolve = (part: string | Reference): string | Reference =>
-    typeof part === 'string' || (part.name === 'key' && (quotesKey || part.quote === ''))
+    typeof part === 'string' ||
+    Object.hasOwn(variables, part.name) ||
+    (part.name === 'key' && (quotesKey || part.quote === ''))
       ? part
       : formatReference(part);
   return sections

@@ -94,7 +94,8 @@ export class ScheduleSearch {
     waitMs: number,
   ): Promise<Schedule | undefined> {
     const { workspace, invariant, toInvocation, signal } = this.#options;
-    const { file, keySetup, isKeyed } = workspace.context.script;
+    const { script } = workspace.context;
+    const { keySetup, isKeyed } = script;
     if (this.#freshKey === undefined) await workspace.setUp(signal);
     const key = this.#freshKey ?? 1;
     await (await this.#getSession(0)).prepareKey(key);
@@ -105,7 +106,7 @@ export class ScheduleSearch {
     this.tried++;
     this.#freshKey = isKeyed && violations.length === 0 ? key + 1 : undefined;
     const violation = violations.find(([name]) => name === invariant);
-    const setup = keySetup.map((statement) => withLiterals(bindKey(file, statement, key)));
+    const setup = keySetup.map((statement) => withLiterals(bindKey(script, statement, key)));
     return violation && { calls, setup, steps, violation };
   }
 

@@ -5,6 +5,8 @@ import { BEGIN, END } from './statement-kinds.ts';
 
 export interface Section {
   readonly kind: string;
+  /** Whether a transaction has the heading `-- script`. */
+  readonly isScript: boolean;
   readonly name: string;
   readonly line: number;
   readonly items: (Statement | MetaCommand)[];
@@ -18,13 +20,19 @@ export function splitSections(file: string, items: readonly Item[]): Section[] {
     const section = sections.at(-1);
     if (item.type === 'heading') {
       if (section === undefined || startsSection(file, section, items, index))
-        sections.push({ kind: getKind(item), name: item.name, line: item.line, items: [] });
+        sections.push({
+          kind: getKind(item),
+          isScript: item.keyword === 'script',
+          name: item.name,
+          line: item.line,
+          items: [],
+        });
     } else if (section !== undefined) section.items.push(item);
     else
       throw scriptError(
         file,
         item.line,
-        'expected "-- setup", "-- transaction NAME" or "-- invariant NAME" before this line',
+        'expected "-- setup", "-- transaction NAME", "-- script NAME" or "-- invariant NAME" before this line',
         EXAMPLE,
       );
   }
@@ -32,7 +40,7 @@ export function splitSections(file: string, items: readonly Item[]): Section[] {
 }
 
 function getKind({ keyword }: Heading): string {
-  return keyword.toLowerCase().replace('-', '');
+  return keyword.toLowerCase().replace('-', '').replace('script', 'transaction');
 }
 
 /** Throws a `WorkloadError` if the spelling and the position of the heading at this index disagree. */
@@ -49,7 +57,9 @@ function startsSection(
   // A file that writes its headings in lower case uses capitals for prose.
   const isProse =
     /[A-Z]/.test(heading.keyword) &&
-    items.some((item) => item.type === 'heading' && item.keyword === kind);
+    items.some(
+      (item) => item.type === 'heading' && /^[a-z]+$/.test(item.keyword) && getKind(item) === kind,
+    );
   if (!isInside && (!isProse || (kind === 'setup' && current.kind === kind))) return true;
   if (isProse && (isEmpty || isInside) && !heading.endsStatement) return false;
   throw scriptError(

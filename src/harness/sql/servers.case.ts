@@ -1,7 +1,7 @@
 /** Starts a PostgreSQL or MariaDB server with real accounts and some data of its own, for the tests of SQL workloads. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, mkdtempSync, rmSync } from 'node:fs';
+import { chownSync, closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,7 +13,7 @@ import type { NeededProgram } from '../target/program.ts';
 import { findProgram } from '../target/find-program.ts';
 import type { Dialect } from './sql-access.ts';
 
-/** `app` has only the grants for a private schema, and `maker` also those for a temporary database or login. */
+/** `app` has only the grants for a private schema, and `maker` also those for a temporary database and login. */
 export type User = 'admin' | 'maker' | 'app';
 
 export interface Server {
@@ -35,7 +35,7 @@ export const PROGRAMS: Readonly<Record<Dialect, string | undefined>> = {
 };
 
 const DATA: Readonly<Record<Dialect, string>> = {
-  postgres: `CREATE USER app; CREATE USER maker CREATEDB; GRANT CREATE ON DATABASE shop TO app, maker;
+  postgres: `CREATE USER app; CREATE USER maker CREATEDB CREATEROLE; GRANT CREATE ON DATABASE shop TO app, maker;
     CREATE EXTENSION citext; CREATE EXTENSION pg_stat_statements; CREATE SCHEMA audit;
     CREATE TYPE mood AS ENUM ('calm'); CREATE TABLE audit.log (what text);
     CREATE TABLE guests (id serial PRIMARY KEY, email citext, note text);
@@ -90,10 +90,18 @@ export function useServer(dialect: Dialect): Server {
           ' ',
         );
     await promisify(execFile)(install, installArgs, options);
+    // A temporary role must prove its password.
+    const rules = 'host all admin,maker,app all trust\nhost all all all scram-sha-256\n';
+    if (isPostgres) writeFileSync(join(dir, 'data/pg_hba.conf'), rules);
     const args = isPostgres
       ? `-D data -p ${port} -h 127.0.0.1 -k ${dir} -F --deadlock_timeout=50ms`
       : `--no-defaults --datadir=${dir}/data --port=${port} --bind-address=127.0.0.1 --socket=${dir}/s --debug-no-sync --innodb-flush-log-at-trx-commit=0 --loose-innodb-snapshot-isolation=OFF`;
-    child = spawn(PROGRAMS[dialect] ?? '', args.split(' '), { ...options, stdio: 'ignore' });
+    const log = openSync(join(dir, 'errors.log'), 'w');
+    child = spawn(PROGRAMS[dialect] ?? '', args.split(' '), {
+      ...options,
+      stdio: ['ignore', 'ignore', log],
+    });
+    closeSync(log);
     const create = (): Promise<string> =>
       query('CREATE DATABASE shop', isPostgres ? 'postgres' : 'mysql');
     await vi.waitFor(create, { timeout: 30_000, interval: 50 });

@@ -26,6 +26,8 @@ export interface SqlLogin {
   readonly database?: string;
   /** Identifies the sessions of a run in PostgreSQL's `application_name`. */
   readonly application?: string;
+  /** Further command-line options of a PostgreSQL session, such as `-c search_path=app`. */
+  readonly options?: string;
 }
 
 export interface SqlClient {
@@ -42,6 +44,8 @@ export type SqlParameter = number | string | boolean | null;
 export interface SqlRows {
   readonly columns?: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
+  /** For each row, the bytes of its binary values in hexadecimal, since their text in `rows` is only for display. */
+  readonly hex?: readonly (readonly (string | undefined)[])[];
   /** The number of rows that the statement changed. */
   readonly changed: number;
 }

@@ -14,7 +14,7 @@ import { getSpec, withSpec } from '../target/target-spec.ts';
 import { explainViolation } from './explain-violation.ts';
 import type { Invocation } from './interpreter.ts';
 import { rejectUnsupported } from './scope.ts';
-import type { Script } from './script.ts';
+import { type Definitions, listWrappedTransactions, type Script } from './script.ts';
 import { ScriptSession } from './script-session.ts';
 import { SetupGate } from './setup-gate.ts';
 import type { SqlAccess } from './sql-access.ts';
@@ -30,6 +30,7 @@ const DROP_TIMEOUT_MS = 25_000;
 /** Opens a system whose clients run the script, and sets up the script's data in it. */
 export async function openWithScript(
   script: Script,
+  variables: Definitions,
   target: Target,
   open: (target: Target) => Promise<System>,
 ): Promise<System> {
@@ -38,7 +39,7 @@ export async function openWithScript(
       `${script.file} needs a SQL database, in a mode that runs every transaction on a writable node, which ${target.name} is not.`,
       'Use a postgres:// or mysql:// URL in --address, or --target postgres, mariadb or galera.',
     );
-  adoptDialect(script, target.sql.dialect);
+  adoptDialect(script, target.sql.dialect, variables);
   rejectUnsupported(script);
   const run = new SqlRun(script, target.sql);
   const system = run.wrapSystem(await open(run.wrapTarget(target)));
@@ -94,12 +95,15 @@ class SqlRun {
     const report = (): void => {
       for (const text of this.#takeNotes()) for (const fn of listeners) fn({ type: 'note', text });
     };
+    const wrapped = listWrappedTransactions(this.#script).join(', ');
+    const text = `there is no BEGIN in ${wrapped}, so hermes added BEGIN and COMMIT. If the application commits each statement separately, as pgbench does, write "-- script" instead of "-- transaction"`;
     let sessions = 0;
     return Object.assign(system, {
       // The clients open their sessions first and in order, and close them when the load ends.
       session: (node: string) => this.#wrapSession(openSession(node), sessions++, report),
       onEvent(fn: (event: SystemEvent) => void): void {
         listeners.push(fn);
+        if (wrapped !== '') fn({ type: 'note', text });
         onEvent(fn);
       },
       stop: async () => {

@@ -9,6 +9,8 @@ import { describeChanges, endsRound } from '../../checkers/properties/invariants
 import type { Verdict } from '../../checkers/verdict.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { makePlan } from '../plan/make-plan.ts';
+import { prepareTest } from '../plan/test-setup.ts';
 import { adoptDialect, loadSqlWorkload, type SqlWorkload } from './sql-workload.ts';
 
 const dir = testDirectory();
@@ -20,14 +22,14 @@ UPDATE seats SET n = 2;
 -- invariant i
 SELECT * FROM seats`;
 
-function load(text: string): Promise<SqlWorkload> {
+function load(text: string | Buffer): Promise<SqlWorkload> {
   writeFileSync(join(dir, 'f.sql'), text);
   return loadSqlWorkload(join(dir, 'f.sql'));
 }
 
-/** Runs two overlapping clients. `change` returns the lines that change rows in the nth transaction after a set-up. */
+/** Runs two overlapping clients. `change` returns the lines that change rows in the nth transaction after a set-up, or its error. */
 async function simulate(
-  change: (n: number) => number[],
+  change: (n: number) => number[] | string,
   { ops = 400, isStored = false, text = SEATS } = {},
 ): Promise<{ invoked: Op[]; rounds: number; verdict: Verdict }> {
   const { value: workload } = await load(text);
@@ -51,11 +53,9 @@ async function simulate(
     });
     for (const op of started) {
       if (endsRound(op)) count = 0;
-      record({
-        ...op,
-        type: 'ok',
-        result: op.f === 't' ? describeChanges('', change(count++)) : [],
-      });
+      const lines = op.f === 't' ? change(count++) : undefined;
+      if (typeof lines === 'string') record({ ...op, type: 'fail', error: lines });
+      else record({ ...op, type: 'ok', result: lines ? describeChanges('', lines) : [] });
     }
   };
   while (invoked.length < ops)
@@ -108,6 +108,36 @@ test('a run that reaches the last seat only once is unknown', async () => {
 test("a set-up that writes to the user's tables is not repeated", async () => {
   const text = SEATS.replace('-- transaction', 'INSERT INTO public.seats VALUES (1);\n$&');
   expect(await simulate(seats(14), { text })).toMatchObject({ rounds: 0, verdict: ONCE });
+});
+
+test('a file that is not UTF-8 is rejected with its line', async () => {
+  const bytes = Buffer.from(SEATS.replace('SELECT 1', "SELECT '\xe9\xff'"), 'latin1');
+  await expect(load(bytes)).rejects.toMatchObject({
+    message: expect.stringContaining('f.sql:4: the line is not valid UTF-8'),
+    hint: expect.stringContaining('--hex-blob'),
+  });
+});
+
+test('rejections end a round like commits that change nothing, but conflicts do not', async () => {
+  const failAfter = (error: string) => (n: number) => (n < 14 ? [4] : error);
+  for (const error of ['P0001 sold out', '23514 violates a check', 'rolled back']) {
+    const { rounds, verdict } = await simulate(failAfter(error));
+    expect([rounds > 12, verdict.valid]).toEqual([true, true]);
+    const text = SEATS.replace('-- transaction', 'INSERT INTO public.seats VALUES (1);\n$&');
+    expect((await simulate(failAfter(error), { text })).verdict).toMatchObject(ONCE);
+  }
+  expect((await simulate(failAfter('serialization failure'))).rounds).toBe(0);
+});
+
+test.each([
+  [{ define: ['step=2'] }, 'the workload is not one'],
+  [{ define: ['step'], workload: 'examples/sql/booking.sql' }, 'expected NAME=VALUE'],
+  [{ define: ['key=2'], workload: 'examples/sql/booking.sql' }, 'cannot set :key'],
+])('--define is rejected in %j', async (flags, message) => {
+  const request = { address: 'postgres://app@127.0.0.1:1/shop', ...flags };
+  const plan = async (): Promise<unknown> =>
+    makePlan(request, 1, (await prepareTest(request)).context);
+  await expect(plan()).rejects.toThrow(message);
 });
 
 test('a plan without a revision generates the operations that it did before', async () => {

@@ -1,7 +1,9 @@
 /** Loads a user's SQL file as a workload, whose operations are the file's transactions and the evaluation of its invariants. */
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { WorkloadError } from '../../base/client-error.ts';
 import { fileError } from '../../base/file-error.ts';
 import { fromKeys } from '../../base/from-keys.ts';
@@ -12,9 +14,9 @@ import { listObservedLines } from '../../checkers/properties/invariants-changes.
 import type { Workload } from '../clients/workload.ts';
 import { advanceRound, type Rounds, startRounds, updateRounds } from './rounds.ts';
 import { isRepeatable } from './scope.ts';
-import { parseScript, type Script } from './script.ts';
+import { type Definitions, parseScript, type Script } from './script.ts';
 import type { Dialect } from './sql-access.ts';
-import { mentionsKey } from './statement.ts';
+import { mentionsKey, scriptError } from './statement.ts';
 import { listUnobservedLines } from './writes.ts';
 
 interface State {
@@ -38,14 +40,26 @@ export async function loadSqlWorkload(file: string): Promise<SqlWorkload> {
   const bytes = await readFile(file).catch((error: unknown) => {
     throw fileError(file, 'read', error);
   });
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
-  const script = parseInAnyDialect(file, new TextDecoder(encoding).decode(bytes));
+  const script = parseInAnyDialect(file, decode(file, bytes));
   const name =
     basename(file)
       .replace(/\.sql$/i, '')
       .replaceAll(/[^\w-]/g, '-') || 'sql';
   const module = { path: resolve(file), sha256: createHash('sha256').update(bytes).digest('hex') };
   return { value: createWorkload(name, script) as Workload, module, script };
+}
+
+/** A decoder would silently replace invalid bytes, and so change the data of a dump. */
+function decode(file: string, bytes: Buffer): string {
+  const utf16 = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0];
+  if (utf16 !== undefined || isUtf8(bytes)) return new TextDecoder(utf16).decode(bytes);
+  const lines = bytes.toString('latin1').split('\n');
+  throw scriptError(
+    file,
+    lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1'))) + 1,
+    'the line is not valid UTF-8',
+    'Convert the file, or dump the data with mysqldump --hex-blob or pg_dump --encoding=UTF8.',
+  );
 }
 
 /** A plan needs the names of the transactions before the target is known. The wrong quoting rules can only hide some. */
@@ -64,10 +78,13 @@ function parseInAnyDialect(file: string, text: string): Script {
   return best;
 }
 
-/** Parses the script again in the target's dialect. It is changed in place, because the workload refers to it. */
-export function adoptDialect(script: Script, dialect: Dialect): void {
-  if (script.dialect === dialect) return;
-  const parsed = parseScript(script.file, script.text, dialect);
+/**
+ * Parses the script again in the target's dialect, with the variables of the plan. It is changed in place, because the
+ * workload refers to it.
+ */
+export function adoptDialect(script: Script, dialect: Dialect, variables: Definitions = {}): void {
+  if (script.dialect === dialect && isDeepStrictEqual(script.variables, variables)) return;
+  const parsed = parseScript(script.file, script.text, dialect, variables);
   const hidden = [...script.transactions.keys()].find((name) => !parsed.transactions.has(name));
   if (hidden !== undefined)
     throw new WorkloadError(

@@ -2,29 +2,24 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { loadUrl } from '../../../targets/url/url-client.case.ts';
 import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
+import { Definite } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { start } from '../../cli/start.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
-import type { NodeInfo } from '../target/node-info.ts';
+import type { Results } from '../runner/results.ts';
 import { FILES, VERDICTS } from './files.case.ts';
 import {
   generateMysqlScript,
   generatePgbenchScript,
   generatePipelineScript,
 } from './generate-script.case.ts';
-import { rejectUnsupported } from './scope.ts';
-import { parseScript } from './script.ts';
+import { DIALECTS, fuzz, INVOCATION, withFile } from './run-file.case.ts';
 import { ScriptSession } from './script-session.ts';
-import { PROGRAMS, type Server, type User, useServer } from './servers.case.ts';
-import type { Dialect, SqlAccess } from './sql-access.ts';
-import { Workspace } from './workspace.ts';
+import { type User, useServer } from './servers.case.ts';
+import type { Dialect } from './sql-access.ts';
 
 const dir = testDirectory();
-const { signal } = new AbortController();
-const DIALECTS = (['postgres', 'mysql'] as const).filter((each) => PROGRAMS[each] !== undefined);
-const INVOCATION = { name: 't', key: 1, seed: 1, client: 0 };
 
 /** The columns record the context of each statement. */
 const EFFECTS: Readonly<Record<Dialect, { create: string; select: string }>> = {
@@ -39,45 +34,6 @@ const EFFECTS: Readonly<Record<Dialect, { create: string; select: string }>> = {
     select: 'SELECT hex(value), context FROM effects ORDER BY id',
   },
 };
-
-/** Sets a file up twice, as rounds and the search do, and passes a session to `use`. */
-async function withFile<T>(
-  { dialect, url }: Server,
-  user: User,
-  text: string,
-  use: (session: ScriptSession, workspace: Workspace) => Promise<T>,
-): Promise<T> {
-  const { target, nodes } = await loadUrl({ address: url(user) });
-  const access = target.inMode?.('repeatable-read').sql as SqlAccess<NodeInfo>;
-  const script = parseScript('f.sql', text, dialect);
-  rejectUnsupported(script);
-  const workspace = new Workspace(script, access, nodes[0]);
-  try {
-    await workspace.create();
-    await workspace.setUp(signal);
-    await workspace.setUp(signal);
-    return await workspace.withSessions(signal, async (connect) =>
-      use(new ScriptSession(workspace, await connect(workspace.sandbox.login)), workspace),
-    );
-  } finally {
-    await workspace.drop(AbortSignal.timeout(10_000));
-  }
-}
-
-function fuzz(
-  server: Server,
-  user: User,
-  text: string,
-  ...flags: string[]
-): ReturnType<typeof start> {
-  const file = join(dir, `${server.dialect}.sql`);
-  writeFileSync(file, text);
-  const common = `--mode read-committed --seed 1 --ops 300 --store ${dir}`.split(' ');
-  const argv = ['fuzz', '--address', server.url(user), '--workload', file, ...flags];
-  for (let i = 0; i < common.length; i += 2)
-    if (!flags.includes(common[i] as string)) argv.push(...common.slice(i, i + 2));
-  return start(argv);
-}
 
 describe.each(DIALECTS)('%s', (dialect) => {
   const server = useServer(dialect);
@@ -245,6 +201,149 @@ describe.each(DIALECTS)('%s', (dialect) => {
       'f.sql:3: the transaction has already begun',
     );
   });
+
+  const table = 'CREATE TABLE t (a int);';
+  const withScript = (setup: string, body: string, heading = 'script'): string =>
+    `-- setup\n${setup}\n-- ${heading} t\n${body}\n-- invariant i\nSELECT a FROM t WHERE a < 0`;
+  const [lock, unlock] =
+    dialect === 'postgres'
+      ? ['SELECT pg_advisory_lock(7);', 'SELECT pg_advisory_unlock(7);']
+      : ["SELECT GET_LOCK('seven', 60);", "DO RELEASE_LOCK('seven');"];
+
+  test.each(only('postgres'))(
+    'a -- script has the transactions that it has in pgbench',
+    async () => {
+      const procedure = `CREATE OR REPLACE PROCEDURE twice(n int) LANGUAGE plpgsql AS $$ BEGIN
+      INSERT INTO effects (value) VALUES (n); COMMIT; INSERT INTO effects (value) VALUES (n + 1); END $$;`;
+      const record = "INSERT INTO effects (value) VALUES (current_setting('app.tenant', true))";
+      const body = `\\set n -4\nCALL twice(:n);\nVACUUM effects;\nSET LOCAL app.tenant = 1;\n${record};
+      BEGIN; SET LOCAL app.tenant = :n; ${record}; ${record}; COMMIT;\n${record} \\; ${record};`;
+      await server.query(procedure);
+      const expected = await runReference(body, 'simple');
+      await server.query('DROP PROCEDURE twice');
+      const text = `-- setup\n${create}\n${procedure}\n-- script t\n${body}\n-- invariant i\n${select}`;
+      for (const user of ['admin', 'app'] as const)
+        await withFile(server, user, text, async (session) => {
+          const [, { changedLines }] = await session.transact(INVOCATION);
+          const { rows } = await session.client.query(select);
+          expect(rows.map((row) => `${row.join('|')}\n`).join('')).toBe(expected);
+          expect(changedLines.size).toBeGreaterThan(0);
+        });
+      await expect(
+        withFile(
+          server,
+          'app',
+          text.replace(/script t[^]*(?=-- inv)/, 'transaction t\nCALL twice(1);\n'),
+          (session) => session.transact(INVOCATION),
+        ),
+      ).rejects.toMatchObject({ hint: expect.stringContaining('-- script NAME') });
+    },
+  );
+
+  test('a -- script that fails releases its session lock, and one that stays in a transaction is a mistake', async () => {
+    const setup = 'CREATE TABLE t (a int PRIMARY KEY); INSERT INTO t VALUES (1);';
+    const held =
+      dialect === 'postgres'
+        ? "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"
+        : "SELECT count(IS_USED_LOCK('seven'))";
+    await withFile(
+      server,
+      'app',
+      withScript(setup, `${lock} INSERT INTO t VALUES (1); ${unlock}`),
+      async (session) => {
+        await expect(session.transact(INVOCATION)).rejects.toBeInstanceOf(Definite);
+        expect(await server.query(held)).toBe('0\n');
+      },
+    );
+    await expect(
+      withFile(server, 'app', withScript(setup, 'BEGIN; DELETE FROM t;'), (session) =>
+        session.transact(INVOCATION),
+      ),
+    ).rejects.toThrow('the script t ends inside a transaction');
+  });
+
+  test('a procedure that fails after a commit is indeterminate', async () => {
+    const body = 'BEGIN IF n = 1 THEN INSERT INTO t VALUES (1); COMMIT; END IF;';
+    const procedure =
+      dialect === 'postgres'
+        ? `CREATE PROCEDURE p(n int) LANGUAGE plpgsql AS $$ ${body} RAISE 'no'; END $$;`
+        : `DELIMITER //\nCREATE PROCEDURE p(n int) ${body} SIGNAL SQLSTATE '45000'; END//\nDELIMITER ;`;
+    await withFile(
+      server,
+      'app',
+      withScript(`${table}\n${procedure}`, 'CALL p(:key);'),
+      async (session) => {
+        await expect(session.transact({ ...INVOCATION, key: 2 })).rejects.toBeInstanceOf(Definite);
+        await expect(session.transact(INVOCATION)).rejects.not.toBeInstanceOf(Definite);
+      },
+    );
+  });
+
+  test('a variable in a statement without parameters becomes a literal', async () => {
+    const body =
+      dialect === 'postgres'
+        ? "SET LOCAL app.note = :text; SELECT current_setting('app.note') AS seen \\gset"
+        : 'CREATE TEMPORARY TABLE u (a varchar(9) DEFAULT :text); INSERT INTO u VALUES (); SELECT a AS seen FROM u \\gset';
+    const literal = dialect === 'postgres' ? "'it''s\\'" : "'it''s\\\\'";
+    const text = withScript(table, `SELECT ${literal} AS text \\gset\n${body}`, 'transaction');
+    const [variables] = await withFile(server, 'app', text, (session) =>
+      session.transact(INVOCATION),
+    );
+    expect(variables.get('seen')).toBe("it's\\");
+  });
+
+  test.each(only('mysql'))('binary values keep their bytes, and BIT is a number', async () => {
+    const setup = `CREATE TABLE t (a int, id binary(3), word varbinary(9), sold bit(1), mask bit(64), spot point);
+      INSERT INTO t VALUES (1, X'ffee00', '012', 0, ~0, point(1, 2));`;
+    // A query with a parameter uses the binary protocol.
+    for (const condition of ['true', ":'key' = '1'"]) {
+      const body = `SELECT id, word, sold, mask, spot, max(sold) + 0 AS most FROM t WHERE ${condition} \\gset
+        \\if :sold = 0 AND :word = '012'
+          UPDATE t SET a = -1 WHERE id = :id AND word = :word AND mask = :mask AND spot = :spot AND :most = 0;
+        \\endif`;
+      const text = withScript(setup, body).replace('SELECT a FROM', 'SELECT id, word, mask FROM');
+      const violations = await withFile(server, 'app', text, async (session) => {
+        await session.transact(INVOCATION);
+        return session.findViolations(1);
+      });
+      expect(violations[0]?.[3]).toEqual([['0xffee00', '012', '18446744073709551615']]);
+    }
+  });
+
+  test("a sandbox has the collation and the encoding of the URL's database", async () => {
+    const [options, query, expected] =
+      dialect === 'postgres'
+        ? [
+            "TEMPLATE template0 ENCODING 'LATIN1' LOCALE_PROVIDER icu ICU_LOCALE 'sv'",
+            "SELECT current_setting('server_encoding'), 'a' < 'B', 'ä' > 'z'",
+            ['LATIN1', 't', 't'],
+          ]
+        : ['COLLATE utf8mb4_bin', 'SELECT collation(b) FROM t', ['utf8mb4_bin']];
+    await server.query(`CREATE DATABASE other ${options}`);
+    const other = { ...server, url: (user: User) => server.url(user).replace(/shop$/, 'other') };
+    const setup = `${dialect === 'postgres' ? 'SET search_path = public;' : ''} CREATE TABLE t (b text); INSERT INTO t VALUES ('x');`;
+    const text = `-- setup\n${setup}\n-- transaction t\nSELECT 1;\n-- invariant i\n${query}`;
+    const violations = await withFile(other, 'admin', text, (session) => session.findViolations(0));
+    await server.query('DROP DATABASE other');
+    expect(violations[0]?.[3]).toEqual([expected]);
+  });
+
+  test.each(only('postgres'))(
+    '-D reaches the set-up and the invariants, the repeat command and a replay',
+    async () => {
+      const text = `-- setup\nCREATE TABLE t (k int, n int); INSERT INTO t VALUES (:key, :start);
+      -- transaction bump\nUPDATE t SET n = n + :step * :scale WHERE k = :key;
+      -- invariant i\nSELECT * FROM t WHERE n < :start OR n % 6 <> 0`;
+      const flags = ['-D', 'step=2', '-Dscale=3', '--define=start=12', '--ops', '60', '--json'];
+      const { stdout, stderr } = await fuzz(server, 'admin', text, ...flags).ended;
+      const { valid, again, notes } = JSON.parse(stdout) as Results;
+      expect(valid, stderr).toBe(true);
+      expect(again).toContain('--define step=2 --define scale=3 --define start=12');
+      expect(notes).toEqual([expect.stringContaining('hermes added BEGIN and COMMIT')]);
+      const replayed = await start(['replay', '--store', join(server.dir, 'runs')]).ended;
+      expect(replayed.code, replayed.stdout + replayed.stderr).toBe(0);
+    },
+  );
 
   test('a script that only rolls back fails', async () => {
     const text = '-- transaction t\nBEGIN; SELECT 1; ROLLBACK;\n-- invariant i\nSELECT 1';

@@ -21,6 +21,8 @@ export const SETS_LATER_LEVEL: Readonly<Record<Dialect, RegExp>> = {
 };
 export const SETS_LEVEL =
   /^(?:SET|ALTER DATABASE)\b.*(?:ISOLATION LEVEL|(?:tx|transaction)_isolation)/i;
+/** The functions that take a lock which outlasts the transaction. */
+export const SESSION_LOCK = /\b(?:pg_(?:try_)?advisory_lock(?:_shared)?|GET_LOCK) ?\(/i;
 export const SETS_SEARCH_PATH = /\bsearch_path\b|\bSET (?:SESSION |LOCAL )?SCHEMA\b/i;
 
 const ACCOUNT_PART = String.raw`(?:\x60[^\x60]*\x60|'[^']*'|"[^"]*"|[\w.%-]+)`;

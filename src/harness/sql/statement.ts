@@ -1,7 +1,7 @@
 /** A statement of a SQL workload, and the substitution of its variables. */
 import { WorkloadError } from '../../base/client-error.ts';
 import type { Dialect, SqlParameter } from './sql-access.ts';
-import { getVariable, type SqlValue, toText, type Variables } from './value.ts';
+import { getVariable, isBinary, type SqlValue, toText, type Variables } from './value.ts';
 
 export interface Reference {
   readonly name: string;
@@ -41,6 +41,13 @@ interface Parameter {
 
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]\d+)?$/;
 
+/** In any other statement, such as SET LOCAL, a variable becomes a literal. */
+const ACCEPTS_PARAMETERS: Readonly<Record<Dialect, RegExp>> = {
+  postgres:
+    /^(?:\(|(?:SELECT|INSERT|UPDATE|DELETE|MERGE|WITH|VALUES|TABLE|CALL|EXPLAIN|DECLARE)\b)/i,
+  mysql: /^(?:\(|(?:SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH|VALUES|CALL|DO|SET @\w+)\b)/i,
+};
+
 export function scriptError(
   file: string,
   line: number,
@@ -65,6 +72,11 @@ export function mentionsKey({ parts }: Statement): boolean {
   return parts.some((part) => typeof part !== 'string' && part.name === 'key');
 }
 
+/** Returns the statement as it is written in the file, without comments. */
+export function formatStatement({ parts }: Pick<Statement, 'parts'>): string {
+  return parts.map((part) => (typeof part === 'string' ? part : formatReference(part))).join('');
+}
+
 export function formatReference({ name, form }: Reference): string {
   return form === 'text' ? `:'${name}'` : `:${name}`;
 }
@@ -76,9 +88,16 @@ export function bind(file: string, statement: Statement, variables: Variables): 
   return { ...statement, parts };
 }
 
-/** Binds a statement of the set-up or an invariant, whose only variable is `:key`. */
-export function bindKey(file: string, statement: Statement, key: number): BoundStatement {
-  return bind(file, statement, new Map([['key', BigInt(key)]]));
+/** Binds a statement of the set-up or an invariant, whose variables are `:key` and those of `--define`. */
+export function bindKey(
+  {
+    file,
+    variables,
+  }: { readonly file: string; readonly variables: Readonly<Record<string, string>> },
+  statement: Statement,
+  key: number,
+): BoundStatement {
+  return bind(file, statement, new Map(Object.entries({ ...variables, key: BigInt(key) })));
 }
 
 function resolve(reference: Reference, variables: Variables): string | Parameter {
@@ -87,6 +106,7 @@ function resolve(reference: Reference, variables: Variables): string | Parameter
   if (form === 'inline' && !variables.has(name)) return formatReference(reference);
   const value = getVariable(variables, name);
   if (form === 'inline') return toInlineText(reference, value);
+  if (isBinary(value)) return `X'${value.hex}'`;
   if (value === null || (typeof value === 'boolean' && form === 'value'))
     return { value, isNumber: false };
   return { value: toText(value), isNumber: form === 'value' && NUMBER.test(toText(value)) };
@@ -97,7 +117,8 @@ function toInlineText({ name, quote }: Reference, value: SqlValue): string {
   const text = toText(value);
   const isSafe =
     quote === '' ? /^-?[\w.]+$/.test(text) : !/['\\]/.test(text) && !text.includes(quote);
-  if (isSafe && value !== null) return text;
+  const isExact = !isBinary(value) || Buffer.from(text).toString('hex') === value.hex;
+  if (isSafe && isExact && value !== null) return text;
   throw new Error(
     `:${name} is ${text}, which cannot be inserted here; use the parameter :'${name}'`,
   );
@@ -107,10 +128,14 @@ function toInlineText({ name, quote }: Reference, value: SqlValue): string {
  * Returns the text with placeholders, and their values. PostgreSQL cannot infer the types in `$1 - $2`, so numbers are
  * cast. MySQL would compute with doubles, and accepts no cast in LIMIT, so it receives numbers as literals.
  */
-export function toQuery({ parts }: BoundStatement, dialect: Dialect): [string, SqlParameter[]] {
+export function toQuery(
+  { parts, code }: BoundStatement,
+  dialect: Dialect,
+): [string, SqlParameter[]] {
   const values: SqlParameter[] = [];
   const texts = parts.map((part) => {
     if (typeof part === 'string') return part;
+    if (!ACCEPTS_PARAMETERS[dialect].test(code)) return toBareLiteral(part, dialect);
     if (dialect === 'mysql' && part.isNumber) return toLiteral(part);
     values.push(part.value);
     if (dialect === 'mysql') return '?';
@@ -119,6 +144,12 @@ export function toQuery({ parts }: BoundStatement, dialect: Dialect): [string, S
       : `$${values.length}`;
   });
   return [texts.join(''), values];
+}
+
+/** SET accepts no parentheses, so a space keeps the sign of a number from forming a comment with a preceding one. */
+function toBareLiteral(parameter: Parameter, dialect: Dialect): string {
+  if (parameter.isNumber) return ` ${parameter.value}`;
+  return toLiteral(parameter).replaceAll('\\', dialect === 'mysql' ? '\\\\' : '\\');
 }
 
 function getLiteralType(number: string): string {

@@ -1,6 +1,6 @@
 /**
  * Sends the statements of one execution of a script as they are written, and adds what makes `--mode` the default
- * isolation level. A script without BEGIN is one transaction. In any other, a statement outside BEGIN commits by itself.
+ * isolation level. A `-- transaction` without BEGIN is one transaction. Otherwise, a statement outside BEGIN commits by itself.
  */
 import {
   type Execute,
@@ -29,6 +29,8 @@ export interface TransactionOptions {
   readonly selection: string;
   /** All statements of the script, including those that this execution skips. */
   readonly script: readonly Pick<BoundStatement, 'code'>[];
+  /** Whether it is a `-- script` section, whose statements outside BEGIN are sent without a transaction block. */
+  readonly autocommits?: boolean;
   readonly execute: Execute;
   readonly step?: Stepper | undefined;
   /** Wraps each request that ends a transaction. With `autocommit`, the request is the whole transaction. */
@@ -53,9 +55,9 @@ export class Transaction {
   #ownsPath = false;
 
   constructor(options: TransactionOptions) {
-    const { script, dialect, step = (_, run) => run() } = options;
-    this.#options = { end: (_, request) => request(), ...options, step };
-    this.#isImplicit = !script.some(({ code }) => BEGIN.test(code));
+    const { script, dialect, autocommits = false, step = (_, run) => run() } = options;
+    this.#options = { end: (_, request) => request(), ...options, autocommits, step };
+    this.#isImplicit = !autocommits && !script.some(({ code }) => BEGIN.test(code));
     this.#managesSession =
       dialect === 'mysql' &&
       script.some(({ code }) => MANAGES_SESSION.test(code) || (this.#isImplicit && END.test(code)));
@@ -66,13 +68,19 @@ export class Transaction {
     const statement = this.#withLevel(original);
     const begin = this.#needsBegin(statement) ? [this.#formatBegin()] : [];
     const opening = [...this.#listSessionSettings(), ...begin];
+    const selection = this.#listSessionSelection();
     this.#hasStarted = true;
     const shown = [...opening.map((each) => `${each};`), withLiterals(statement)];
     return this.#options.step(shown, async () => {
-      for (const each of opening) await this.#options.client.query(each);
+      for (const each of [...selection, ...opening]) await this.#options.client.query(each);
       if (begin.length > 0) await this.#enter(this.#isImplicit ? 'open' : 'single');
       return this.#send(statement);
     });
+  }
+
+  /** Whether the script has begun a transaction and not ended it. */
+  get isOpen(): boolean {
+    return this.#state === 'open';
   }
 
   async finish(): Promise<void> {
@@ -115,15 +123,24 @@ export class Transaction {
   }
 
   #listSessionSettings(): string[] {
-    const { dialect, level } = this.#options;
-    if (this.#hasStarted || dialect !== 'mysql') return [];
-    return [`SET SESSION TRANSACTION ISOLATION LEVEL ${level.toUpperCase()}`];
+    const { dialect, level, autocommits } = this.#options;
+    if (this.#hasStarted || (dialect === 'postgres' && !autocommits)) return [];
+    const scope = dialect === 'mysql' ? 'SESSION' : 'SESSION CHARACTERISTICS AS';
+    return [`SET ${scope} TRANSACTION ISOLATION LEVEL ${level.toUpperCase()}`];
   }
 
-  /** PostgreSQL needs a transaction for every statement, because the search path is local to it. */
-  #needsBegin({ code }: BoundStatement): boolean {
+  /** Without a transaction block, the search path must belong to the session. */
+  #listSessionSelection(): string[] {
+    const { dialect, selection, autocommits } = this.#options;
+    const isNeeded = autocommits && dialect === 'postgres' && !this.#hasStarted;
+    return isNeeded ? [selection.replace('SET LOCAL', 'SET')] : [];
+  }
+
+  /** Except in a `-- script`, PostgreSQL needs a transaction for every statement, because the search path is local to it. */
+  #needsBegin({ code, batch }: BoundStatement): boolean {
     if (this.#state !== 'idle' || BEGIN.test(code) || END.test(code)) return false;
-    const { dialect, script } = this.#options;
+    const { dialect, script, autocommits } = this.#options;
+    if (autocommits && batch === undefined) return false;
     const choosesLevel = script.some((each) => SETS_LATER_LEVEL[dialect].test(each.code));
     // The level must be chosen before the transaction begins, and other settings may precede that statement.
     if (choosesLevel && SETTING[dialect].test(code) && !MANAGES_SESSION.test(code)) return false;

@@ -4,9 +4,15 @@
  * A `bigint` is one of pgbench's 64-bit integers, and a `number` is a double. A value from the database stays a string
  * until an operator needs its type, so that it loses no digits.
  */
-export type SqlValue = bigint | number | string | boolean | null;
+export type SqlValue = bigint | number | string | boolean | Binary | null;
 export type Numeric = bigint | number;
 export type Variables = ReadonlyMap<string, SqlValue>;
+
+/** A value of a binary column. Expressions and reports use its text, and statements its bytes. */
+interface Binary {
+  readonly text: string;
+  readonly hex: string;
+}
 
 const INTEGER = /^\s*[-+]?\d+$/;
 const DOUBLE = /^\s*[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?$|^(?:NaN|-?Infinity)$/;
@@ -15,12 +21,17 @@ const DIGITS = 15;
 
 export function getVariable(variables: Variables, name: string): SqlValue {
   const value = variables.get(name);
-  if (value === undefined) throw new Error(`the variable :${name} is not set`);
-  return value;
+  if (value !== undefined) return value;
+  throw new Error(`the variable :${name} is not set; add a \\set line, or pass -D ${name}=VALUE`);
+}
+
+export function isBinary(value: SqlValue): value is Binary {
+  return typeof value === 'object' && value !== null;
 }
 
 /** Converts a string that spells NULL, a boolean or a number. Any other value is returned unchanged. */
 export function inferType(value: SqlValue): SqlValue {
+  if (isBinary(value)) return inferType(value.text);
   if (typeof value !== 'string' || value === '') return value;
   const word = value.toLowerCase();
   if (word === 'null') return null;
@@ -61,6 +72,7 @@ export function requireInt64(value: bigint): bigint {
 
 /** Returns the text that pgbench substitutes for a value. */
 export function toText(value: SqlValue): string {
+  if (isBinary(value)) return value.text;
   if (typeof value !== 'number' || !Number.isFinite(value)) return String(value ?? 'NULL');
   const [mantissa = '', exponent = ''] = value.toExponential(DIGITS - 1).split('e');
   const trim = (digits: string): string => digits.replace(/(\.\d*?)0*$/, '$1').replace(/\.$/, '');

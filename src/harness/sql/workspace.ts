@@ -50,7 +50,7 @@ export class Workspace {
     const { script, access, node } = this.context;
     const statements = script.setup
       .filter((statement) => !isSkipped(statement, script.dialect))
-      .map((statement) => bindKey(script.file, statement, 0));
+      .map((statement) => bindKey(script, statement, 0));
     const generation = ++this.generation;
     return this.withSessions(signal, async (connect) => {
       const client = await this.sandbox.clear(connect);

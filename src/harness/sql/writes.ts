@@ -16,7 +16,7 @@ const SINGLE_TABLE = new RegExp(
   'i',
 );
 
-/** Both count the rows that the session has written. PostgreSQL's count is comparable only within a transaction. */
+/** Both count the rows that the session has written. PostgreSQL resets its count between transactions, at most twice a second. */
 const COUNTERS: Readonly<Record<Dialect, string>> = {
   postgres: `SELECT sum(pg_stat_get_xact_tuples_inserted(oid) + pg_stat_get_xact_tuples_updated(oid)
     + pg_stat_get_xact_tuples_deleted(oid)) FROM pg_catalog.pg_class WHERE relkind = 'r' AND relpersistence <> 't' AND oid >= 16384`,
@@ -29,12 +29,18 @@ export async function countWrites(client: SqlClient, dialect: Dialect): Promise<
   return rows.reduce((sum, row) => sum + Number(row.at(-1)), 0);
 }
 
+/** Returns the names of the routines that these statements create. */
+export function listRoutines(statements: readonly Statement[]): Set<string> {
+  const targets = statements.flatMap(({ code }) => listTargets(code));
+  return new Set(
+    targets.flatMap((target) => listNames(ROUTINE.exec(target)?.[1] ?? '').at(-1)?.name ?? []),
+  );
+}
+
 /** Returns the `code` of the statements whose changes only the server's counters can show. */
 export function listIndirectWrites(script: Script): Set<string> {
   const targets = script.setup.flatMap(({ code }) => listTargets(code));
-  const routines = new Set(
-    targets.flatMap((target) => listNames(ROUTINE.exec(target)?.[1] ?? '').at(-1)?.name ?? []),
-  );
+  const routines = listRoutines(script.setup);
   // In PostgreSQL, a trigger or a rule can redirect a write, which then reports no rows.
   const redirects =
     script.dialect === 'postgres' && targets.some((target) => /\b(?:TRIGGER|RULE)\b/i.test(target));

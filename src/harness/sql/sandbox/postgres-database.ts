@@ -1,7 +1,9 @@
 /** Runs a file in a temporary PostgreSQL database, from which no name can reach the user's objects. */
+import { listAllStatements } from '../script.ts';
 import type { SqlClient, SqlLogin, SqlRows } from '../sql-access.ts';
 import type { BoundStatement, Statement } from '../statement.ts';
-import { createSchema, listWords, terminate } from './postgres-schema.ts';
+import { listNames } from '../statement-kinds.ts';
+import { createSchema, terminate } from './postgres-schema.ts';
 import {
   cannotIsolate,
   type Connect,
@@ -21,6 +23,14 @@ const EXTENSIONS = `SELECT quote_ident(extname), extnamespace::regnamespace,
       AND substring(identity FROM '^[^.]*\\."?(\\w+)') = ANY (string_to_array($1, '\n')))
   FROM pg_extension JOIN pg_depend ON refobjid = pg_extension.oid AND deptype = 'e', pg_identify_object(classid, objid, 0)
   WHERE extname <> 'plpgsql' GROUP BY 1, 2`;
+/** The options that copy the encoding and the locale of the user's database. The columns vary between versions. */
+const LOCALE = `SELECT option || ' ' || quote_literal(value)
+  FROM (SELECT to_jsonb(d) AS db FROM pg_database d WHERE datname = current_database()) AS d,
+    LATERAL (VALUES ('ENCODING', current_setting('server_encoding')), ('LC_COLLATE', db->>'datcollate'), ('LC_CTYPE', db->>'datctype'),
+      ('LOCALE_PROVIDER', '{"b": "builtin", "c": "libc", "i": "icu"}'::jsonb->>(db->>'datlocprovider')),
+      (CASE db->>'datlocprovider' WHEN 'b' THEN 'BUILTIN_LOCALE' ELSE 'ICU_LOCALE' END, coalesce(db->>'datlocale', db->>'daticulocale')),
+      ('ICU_RULES', db->>'daticurules')) AS options (option, value)
+  WHERE value IS NOT NULL`;
 /** `pg_dump --clean` drops objects that an empty database lacks, and a dump grants to roles that the server may lack. */
 const OPTIONAL = /^(?:DROP|ALTER\b.* DROP|SELECT pg_catalog.lo_unlink|GRANT|REVOKE)\b/i;
 const UNDEFINED: ReadonlySet<unknown> = new Set(['42P01', '42704', '42883', '3F000']);
@@ -104,7 +114,7 @@ export class PostgresDatabase implements Sandbox {
   async drop(connect: Connect): Promise<void> {
     if (!this.#exists) return;
     const admin = await connect();
-    await terminate(admin, `datname = '${this.#context.name}'`);
+    await terminate(admin, `usename = session_user AND datname = '${this.#context.name}'`);
     await admin.query(`DROP DATABASE IF EXISTS ${this.#context.name}`);
   }
 
@@ -128,9 +138,18 @@ export class PostgresDatabase implements Sandbox {
   }
 
   async #createDatabase(admin: SqlClient): Promise<void> {
+    const options = (await queryColumn(admin, LOCALE)).join(' ');
     this.#exists = true;
-    await admin.query(`CREATE DATABASE ${this.#context.name} TEMPLATE template0`);
+    await admin.query(`CREATE DATABASE ${this.#context.name} TEMPLATE template0 ${options}`);
   }
+}
+
+/** Returns the words of the file in lower case, one per line, except where it only names an extension. */
+function listWords({ script }: SandboxContext): string {
+  const names = listAllStatements(script)
+    .filter(({ code }) => !/^\w+ (?:ON )?EXTENSION\b/i.test(code))
+    .flatMap(({ code }) => listNames(code));
+  return [...new Set(names.map(({ name }) => name))].join('\n');
 }
 
 function createsExtension(code: string, name: string | null | undefined): boolean {

@@ -19,6 +19,8 @@ const NO_OPERATION = 'DO 0';
 export class Redirection {
   /** The run's databases. The first one is selected at the start. */
   readonly databases: readonly string[];
+  /** The names that they replace, in the same order. */
+  readonly originals: readonly string[];
   readonly #byName: ReadonlyMap<string, string>;
   /** A table may have the name of its database, so a qualifier is replaced only before an object that the file defines. */
   readonly #objects: ReadonlySet<string>;
@@ -34,6 +36,7 @@ export class Redirection {
       ...sources,
     ]);
     this.#byName = new Map([...names].map((each, i) => [each, i === 0 ? name : `${name}_${i}`]));
+    this.originals = [...names];
     this.databases = [...new Set([name, ...this.#byName.values()])];
     this.#objects = new Set(targets.flatMap(listNames).map((each) => each.name));
   }

@@ -1,9 +1,12 @@
 /** The interface of the place on a server in which a SQL workload runs, and what its implementations share. */
+import { randomBytes } from 'node:crypto';
+import { rememberSecrets } from '../../../base/secrets.ts';
 import type { WorkloadError } from '../../../base/client-error.ts';
 import type { NodeInfo } from '../../target/node-info.ts';
 import type { Script } from '../script.ts';
-import type { SqlAccess, SqlClient, SqlLogin, SqlRows } from '../sql-access.ts';
+import type { Dialect, SqlAccess, SqlClient, SqlLogin, SqlRows } from '../sql-access.ts';
 import { type BoundStatement, scriptError, type Statement, toQuery } from '../statement.ts';
+import { adviseCopy } from './reach.ts';
 
 /** Opens a session, which is closed when the current task ends or is aborted. */
 export type Connect = (login?: SqlLogin) => Promise<SqlClient>;
@@ -34,6 +37,12 @@ export interface Sandbox {
   drop(connect: Connect): Promise<void>;
 }
 
+export const USE_DATABASE =
+  'To run the file in a temporary database, start its set-up with SET search_path = public;';
+const INVALID_TERMINATION = '2D000';
+/** The errors for a missing privilege on an object. */
+const DENIALS: ReadonlySet<unknown> = new Set(['42501', 1044, 1142, 1143, 1370]);
+
 export function sendAsWritten(
   client: SqlClient,
   statement: BoundStatement,
@@ -56,12 +65,19 @@ export function toSetupError(
   return isMistake ? toMistake(script, line, error) : Object.assign(error, { line });
 }
 
-export function toMistake({ file }: Script, line: number, { message }: Error): WorkloadError {
+export function toMistake({ file, dialect }: Script, line: number, error: Error): WorkloadError {
+  return scriptError(file, line, error.message, findHint(error, dialect));
+}
+
+function findHint(error: Error, dialect: Dialect): string | undefined {
   // `postgres-schema.ts` hides the user's tables behind composite types.
-  const hint = /is a composite type|is not a table/.test(message)
-    ? 'The set-up does not create that table. To use one of your own, qualify its name.'
-    : undefined;
-  return scriptError(file, line, message, hint);
+  if (/is a composite type|is not a table|cannot open relation/.test(error.message))
+    return 'The set-up does not create that table. Create it there, as a copy if it is one of your own, or qualify its name to use the original.';
+  if (getErrorCode(error) === INVALID_TERMINATION)
+    return 'hermes runs this statement in a transaction block. In a "-- script NAME" section, it adds none.';
+  if (!DENIALS.has(getErrorCode(error))) return undefined;
+  const alternative = dialect === 'postgres' ? ` ${USE_DATABASE}` : '';
+  return `A run may change one of your tables only if the file names it, with its schema, as the target of a write. ${adviseCopy(dialect)}${alternative}`;
 }
 
 /** Returns the error for a file that needs a stronger sandbox than the user may create. */
@@ -86,6 +102,28 @@ export async function queryColumn(
   parameters?: readonly string[],
 ): Promise<string[]> {
   return (await client.query(query, parameters)).rows.map(([value]) => value ?? '');
+}
+
+/** Returns the rows as objects whose fields are the columns. NULL becomes the empty string. */
+export async function queryRecords<T>(
+  client: SqlClient,
+  query: string,
+  parameters: readonly string[],
+): Promise<T[]> {
+  const { columns = [], rows } = await client.query(query, parameters);
+  return rows.map((row) => Object.fromEntries(columns.map((name, i) => [name, row[i] ?? ''])) as T);
+}
+
+/** Returns the password of a temporary login. Its prefix satisfies the usual password policies. */
+export function createPassword(): string {
+  const password = `Aa1-${randomBytes(12).toString('hex')}`;
+  rememberSecrets({ PASSWORD: password });
+  return password;
+}
+
+/** Returns whether hermes started the server, which then has neither accounts nor data of the user. */
+export function isDisposable({ dataDir, service }: NodeInfo): boolean {
+  return dataDir !== '' && service === undefined;
 }
 
 /** Returns the SQLSTATE of a server's error, or MySQL's number, which is more specific. */
