@@ -42,7 +42,7 @@ const SLOW = [
   'src/harness/cluster/proxy/streams.test.ts',
   'src/harness/nemesis/constraints.test.ts',
   'src/history/import/columnar/operation-rows.test.ts',
-  'src/history/columnar/read-columnar.test.ts',
+  'src/history/read-columnar.test.ts',
   'src/history/encodings.test.ts',
   'src/history/formats/write-history.test.ts',
   'src/history/limits.test.ts',

@@ -29,7 +29,7 @@ import { checkColumnar } from '../src/checkers/check-columnar.ts';
 import { checkTxnColumns } from '../src/checkers/elle/check-transactions.ts';
 import type { Level } from '../src/checkers/elle/store.case.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { readColumnar } from '../src/history/columnar/read-columnar.ts';
+import { readColumnar } from '../src/history/read-columnar.ts';
 import { isTxnKind } from '../src/history/columnar/txns.ts';
 import { writeTxns } from './txn-histories.ts';
 

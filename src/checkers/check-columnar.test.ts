@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { textToColumns } from '../history/columnar/columnar-text.case.ts';
+import { textToColumns } from '../history/columnar-text.case.ts';
 import { parseHistory } from '../history/read.ts';
 import { callsByKey } from './pair-calls.ts';
 import { checkHistory } from './check.ts';

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { textToColumns } from '../history/columnar/columnar-text.case.ts';
+import { textToColumns } from '../history/columnar-text.case.ts';
 import { checkHistory } from './check.ts';
 import { checkColumnar } from './check-columnar.ts';
 import { splitColumnsByKey } from './split-columns.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { testDirectory } from './directory.case.ts';
-import { readColumnar } from './columnar/read-columnar.ts';
+import { readColumnar } from './read-columnar.ts';
 import { readHistory } from './read.ts';
 
 const dir = testDirectory();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { readColumnar } from './columnar/read-columnar.ts';
+import { readColumnar } from './read-columnar.ts';
 import { testDirectory } from './directory.case.ts';
 import {
   GAP_MAX_BYTES,

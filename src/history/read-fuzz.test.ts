@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { TEST_SEED, cases } from '../base/cases.case.ts';
 import { type Random, random } from '../base/random.ts';
 import { UserError } from '../base/user-error.ts';
-import { textToColumns } from './columnar/columnar-text.case.ts';
+import { textToColumns } from './columnar-text.case.ts';
 import { testDirectory } from './directory.case.ts';
 import { normalizeHistory } from '../checkers/analyze/import/normalize-history.ts';
 import { parseHistory, readHistory } from './read.ts';

@@ -1,6 +1,6 @@
 /** Reads selected operations of a history file again as objects, after the file has been checked in columnar form. */
 import type { HistoryEvent } from './event.ts';
-import { fileChangedError, readEvents } from './columnar/read-columnar.ts';
+import { fileChangedError, readEvents } from './read-columnar.ts';
 import { type ReadOptions, readHistory } from './read.ts';
 
 /**

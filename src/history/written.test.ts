@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../base/operation.ts';
 import { callsByKey } from '../checkers/pair-calls.ts';
 import type { HistoryEvent } from './event.ts';
-import { textToColumns } from './columnar/columnar-text.case.ts';
+import { textToColumns } from './columnar-text.case.ts';
 import { parseHistory } from './read.ts';
 
 const txn = (...micros: Value[]): Value => micros;

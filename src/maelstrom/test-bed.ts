@@ -6,7 +6,7 @@ import { Network } from './network/network.ts';
 import { seededServices } from './network/services.ts';
 import { type NodeExit, Nodes, describeExit } from './nodes/nodes.ts';
 import { involvesClient, formatValue } from '../harness/wire/node-protocol/message.ts';
-import { BufferedFile } from './store/buffered-file.ts';
+import { BufferedFile } from './buffered-file.ts';
 import { operationText } from './store/history-text.ts';
 import type { TestOptions } from './test-options.ts';
 

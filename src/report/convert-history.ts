@@ -1,7 +1,7 @@
 /** Converts a history into the format of another tool. */
 import { statSync } from 'node:fs';
 import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
-import { inferModel } from '../checkers/models/infer.ts';
+import { inferModel } from '../checkers/infer-model.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
 import { type Conversion, importForConversion } from '../checkers/analyze/import/importer.ts';

@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 import { DEFAULT_CHECKERS, hasCustomChecks } from '../check-names.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
-import { readEvents, readColumnar } from '../../history/columnar/read-columnar.ts';
+import { readEvents, readColumnar } from '../../history/read-columnar.ts';
 import { converterFor } from '../../history/conventions/canonical-text.ts';
 import { parseAlternativeSyntax } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { serializeHistory } from '../../history/formats/write-history.ts';
-import { readColumnar } from '../../history/columnar/read-columnar.ts';
+import { readColumnar } from '../../history/read-columnar.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { checkJob } from './check-job.ts';
 import { RegisterCheck } from './check-registers.ts';

@@ -15,7 +15,7 @@ import {
 import type { CheckProgress } from '../linearizable.ts';
 import { headerNilRead } from '../../history/history-parser.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
-import type { PartConsumer } from '../../history/columnar/read-columnar.ts';
+import type { PartConsumer } from '../../history/read-columnar.ts';
 import { canonicalize, numbersNote } from '../../history/conventions/canonical-text.ts';
 import {
   asRegisterNames,

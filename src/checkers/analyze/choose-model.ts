@@ -6,7 +6,7 @@ import type { History } from '../../history/event.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { type CheckRequest, checkHistory } from '../check.ts';
 import { isCustomName } from '../check-names.ts';
-import { inferModel } from '../models/infer.ts';
+import { inferModel } from '../infer-model.ts';
 import { KNOWN_OPERATIONS } from '../models/models.ts';
 import { hasStandardOperations } from './import/importer.ts';
 import { isPath, loadCustomChecks } from './user-modules.ts';

@@ -13,7 +13,7 @@ import { checkColumnar, prepareColumnarCheck } from '../check-columnar.ts';
 import { isInapplicable, registerColumns } from '../columns.ts';
 import { randomEvents, registerFamily } from '../random-history.case.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { textToColumns } from '../../history/columnar/columnar-text.case.ts';
+import { textToColumns } from '../../history/columnar-text.case.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { checkFile } from './check-in-worker.ts';
 import { KeyHelpers } from './key-helpers.ts';

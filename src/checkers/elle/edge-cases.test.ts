@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { blocksToColumns } from '../../history/columnar/columnar-text.case.ts';
+import { blocksToColumns } from '../../history/columnar-text.case.ts';
 import { TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import { parseHistory } from '../../history/read.ts';
 import { analyzeTxns } from './analyze.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Outcome, Value } from '../../base/operation.ts';
 import { parseEvents } from '../history.case.ts';
 import { appendListModel } from './append-list.ts';
-import { inferModel } from './infer.ts';
+import { inferModel } from '../infer-model.ts';
 import { registerModel } from './register.ts';
 
 const ok = (value: Value, result?: Value): Outcome =>

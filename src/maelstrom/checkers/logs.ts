@@ -8,7 +8,7 @@ import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import type { TestEvent } from '../history.ts';
-import { polledEntries } from '../workloads/log-steps.ts';
+import { polledEntries } from './log-steps.ts';
 import type { WorkloadResult } from '../workloads/workload.ts';
 import { computeLags, worstLag } from './realtime-lag.ts';
 import { toValue } from './values.ts';

@@ -2,7 +2,7 @@
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TestEvent } from '../history.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';
-import { highestOffsets } from '../workloads/log-steps.ts';
+import { highestOffsets } from './log-steps.ts';
 
 export interface Lag {
   /** The time at which the poll was invoked, in ns since the test began. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseJson } from '../../harness/wire/node-protocol/json.ts';
 import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
-import { BufferedFile } from '../store/buffered-file.ts';
+import { BufferedFile } from '../buffered-file.ts';
 
 export interface JournalEvent {
   /** The time at which the message was sent, received or dropped, in µs since the test began. */

@@ -1,6 +1,6 @@
 /** Formats a history as Jepsen does: `history.edn` has one map per line, and `history.txt` has tab-separated fields. */
 import type { TestEvent } from '../history.ts';
-import type { LogStep } from '../workloads/log-steps.ts';
+import type { LogStep } from '../checkers/log-steps.ts';
 import { edn, fromJson, keyword } from '../../history/formats/write-edn.ts';
 
 export function historyEdn(history: readonly TestEvent[]): string {

@@ -10,7 +10,7 @@ import {
   tuple,
   integer,
 } from '../../harness/wire/node-protocol/schema.ts';
-import { type Entries, type LogStep, highestOffsets } from './log-steps.ts';
+import { type Entries, type LogStep, highestOffsets } from '../checkers/log-steps.ts';
 import {
   type Client,
   type FinalRequests,

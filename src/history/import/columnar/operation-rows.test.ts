@@ -6,9 +6,9 @@ import { type Random, random } from '../../../base/random.ts';
 import { splitColumnsByKey } from '../../../checkers/split-columns.ts';
 import { testDirectory } from '../../directory.case.ts';
 import { parseHistory } from '../../read.ts';
-import { textToColumns } from '../../columnar/columnar-text.case.ts';
+import { textToColumns } from '../../columnar-text.case.ts';
 import type { ColumnarHistory } from '../../columnar/columnar-history.ts';
-import { readEvents, readColumnar } from '../../columnar/read-columnar.ts';
+import { readEvents, readColumnar } from '../../read-columnar.ts';
 
 const HEAD = 'client,op,key,value,start,end\n';
 

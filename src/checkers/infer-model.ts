@@ -1,9 +1,9 @@
 /** Infers the model for a history when neither the user nor the header specifies one. */
-import { given } from '../../base/given.ts';
-import type { HistoryEvent } from '../../history/event.ts';
-import { TXN_KINDS, isTxnKind } from '../../history/columnar/txns.ts';
-import { inferKind } from '../elle/txns.ts';
-import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
+import { given } from '../base/given.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { TXN_KINDS, isTxnKind } from '../history/columnar/txns.ts';
+import { inferKind } from './elle/txns.ts';
+import { MODEL_NAMES, OPERATIONS, isModelName } from './models/models.ts';
 
 export type InferredModel =
   | { readonly model: string; readonly how: 'named' | 'inferred from the operations' }

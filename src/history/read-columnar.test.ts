@@ -7,25 +7,25 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { type Random, random } from '../../base/random.ts';
-import { UserError } from '../../base/user-error.ts';
-import { callsByKey } from '../../checkers/pair-calls.ts';
-import { type Columns, isInapplicable, registerColumns } from '../../checkers/columns.ts';
-import { storeEvents } from '../../checkers/elle/store.case.ts';
-import { toTxnColumns } from '../../checkers/elle/txns.ts';
-import { compactRanks } from '../../checkers/linearizability/ranks.ts';
-import { splitColumnsByKey } from '../../checkers/split-columns.ts';
-import { randomEvents, registerFamily } from '../../checkers/random-history.case.ts';
-import type { History, HistoryEvent } from '../event.ts';
-import { testDirectory } from '../directory.case.ts';
-import { serializeHistory } from '../formats/write-history.ts';
-import { splitKeys } from '../independent.ts';
-import { parseHistory } from '../read.ts';
-import { readOperations } from '../read-operations.ts';
+import { type Random, random } from '../base/random.ts';
+import { UserError } from '../base/user-error.ts';
+import { callsByKey } from '../checkers/pair-calls.ts';
+import { type Columns, isInapplicable, registerColumns } from '../checkers/columns.ts';
+import { storeEvents } from '../checkers/elle/store.case.ts';
+import { toTxnColumns } from '../checkers/elle/txns.ts';
+import { compactRanks } from '../checkers/linearizability/ranks.ts';
+import { splitColumnsByKey } from '../checkers/split-columns.ts';
+import { randomEvents, registerFamily } from '../checkers/random-history.case.ts';
+import type { History, HistoryEvent } from './event.ts';
+import { testDirectory } from './directory.case.ts';
+import { serializeHistory } from './formats/write-history.ts';
+import { splitKeys } from './independent.ts';
+import { parseHistory } from './read.ts';
+import { readOperations } from './read-operations.ts';
 import { blocksToColumns, textToColumns } from './columnar-text.case.ts';
-import type { ColumnarHistory } from './columnar-history.ts';
+import type { ColumnarHistory } from './columnar/columnar-history.ts';
 import { readEvents, readColumnar } from './read-columnar.ts';
-import { TXN_KINDS, type Txns } from './txns.ts';
+import { TXN_KINDS, type Txns } from './columnar/txns.ts';
 
 const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 type Format = (typeof FORMATS)[number];
@@ -367,7 +367,7 @@ describe('from files', () => {
   });
 });
 
-const beside = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
+const beside = fileURLToPath(new URL('../../../shared/corpus/checkers', import.meta.url));
 const corpus = process.env['HERMES_CORPUS'] ?? beside;
 
 test.skipIf(!existsSync(corpus))(

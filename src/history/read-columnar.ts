@@ -4,31 +4,31 @@
  * `read.ts`.
  */
 import { basename } from 'node:path';
-import type { Value } from '../../base/operation.ts';
-import { UserError } from '../../base/user-error.ts';
-import type { HistoryEvent } from '../event.ts';
-import type { BlockConsumer } from '../block-feeder.ts';
-import type { Independent } from '../independent.ts';
-import { limitingGaps } from '../limits.ts';
-import { hasMixedForms } from '../conventions/canonical-text.ts';
-import { HistoryParser } from '../history-parser.ts';
+import type { Value } from '../base/operation.ts';
+import { UserError } from '../base/user-error.ts';
+import type { HistoryEvent } from './event.ts';
+import type { BlockConsumer } from './block-feeder.ts';
+import type { Independent } from './independent.ts';
+import { limitingGaps } from './limits.ts';
+import { hasMixedForms } from './conventions/canonical-text.ts';
+import { HistoryParser } from './history-parser.ts';
 import {
   type ColumnMap,
   createColumnarImport,
   createImportParser,
   OutOfOrderRow,
-} from '../import/importer.ts';
-import { isRecording } from '../recording.ts';
-import { eachText } from '../text-blocks.ts';
-import type { TimeoutPolicy } from '../timed-out.ts';
-import { EventPicker } from './event-picker.ts';
-import type { EventReader } from './event-reader.ts';
-import { JsonlReader } from './jsonl-reader.ts';
-import { KeyGroups } from './key-groups.ts';
-import type { ColumnarHistory } from './columnar-history.ts';
-import { ColumnBuilder } from './column-builder.ts';
-import { TxnBuilder } from './txn-builder.ts';
-import { NIL, READ, type TxnKind, type Txns, UNKNOWN, isTxnKind } from './txns.ts';
+} from './import/importer.ts';
+import { isRecording } from './recording.ts';
+import { eachText } from './text-blocks.ts';
+import type { TimeoutPolicy } from './timed-out.ts';
+import { EventPicker } from './columnar/event-picker.ts';
+import type { EventReader } from './columnar/event-reader.ts';
+import { JsonlReader } from './columnar/jsonl-reader.ts';
+import { KeyGroups } from './columnar/key-groups.ts';
+import type { ColumnarHistory } from './columnar/columnar-history.ts';
+import { ColumnBuilder } from './columnar/column-builder.ts';
+import { TxnBuilder } from './columnar/txn-builder.ts';
+import { NIL, READ, type TxnKind, type Txns, UNKNOWN, isTxnKind } from './columnar/txns.ts';
 
 export interface ColumnarOptions {
   /**

@@ -1,6 +1,6 @@
 /** Test helpers that read a history from a string into columns, exactly as from a file. */
-import { EMPTY, createFeeder } from '../block-feeder.ts';
-import type { ColumnarHistory } from './columnar-history.ts';
+import { EMPTY, createFeeder } from './block-feeder.ts';
+import type { ColumnarHistory } from './columnar/columnar-history.ts';
 import { type ColumnarOptions, ColumnarRead } from './read-columnar.ts';
 
 /** Returns undefined if the columnar reader does not support the text. */
