@@ -9,7 +9,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import type { TestEvent } from '../history.ts';
 import { polledEntries } from './log-steps.ts';
-import type { WorkloadResult } from '../workloads/workload.ts';
+import type { WorkloadResult } from './workload-result.ts';
 import { computeLags, worstLag } from './realtime-lag.ts';
 import { toValue } from './values.ts';
 

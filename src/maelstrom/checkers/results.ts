@@ -4,7 +4,7 @@ import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { keyword } from '../../history/formats/write-edn.ts';
-import type { WorkloadResult, Problem } from '../workloads/workload.ts';
+import type { WorkloadResult, Problem } from './workload-result.ts';
 
 export type Valid = boolean | 'unknown';
 

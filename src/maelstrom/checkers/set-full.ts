@@ -9,7 +9,7 @@ import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
 import { Seq, fromJson, keyword } from '../../history/formats/write-edn.ts';
-import type { WorkloadResult, Problem } from '../workloads/workload.ts';
+import type { WorkloadResult, Problem } from './workload-result.ts';
 
 interface Element {
   readonly value: unknown;

@@ -9,7 +9,7 @@ import {
   involvesClient,
   formatValue,
 } from '../../harness/wire/node-protocol/message.ts';
-import type { Problem } from '../workloads/workload.ts';
+import type { Problem } from '../checkers/workload-result.ts';
 
 /** A message with the times at which it was sent and delivered or dropped. */
 export interface TrackedMessage extends Message {

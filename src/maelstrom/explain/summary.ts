@@ -7,7 +7,7 @@ import { type NodeExit, describeExit } from '../nodes/nodes.ts';
 import type { TestResult } from '../run-test.ts';
 import type { Analysis } from '../store/stored-test.ts';
 import type { TestOptions } from '../test-options.ts';
-import type { Problem } from '../workloads/workload.ts';
+import type { Problem } from '../checkers/workload-result.ts';
 import { type TrackedMessage, selectRelevantMessages, toTraceEvents } from './relevant-messages.ts';
 
 const COLUMNS = 100;

@@ -16,7 +16,7 @@ import type { TestPlan } from '../plan.ts';
 import { involvesClient } from '../../harness/wire/node-protocol/message.ts';
 import { type TestHooks, type TestResult, QUIET_MS, runTest } from '../run-test.ts';
 import type { StoredTest } from '../store/stored-test.ts';
-import type { Problem } from '../workloads/workload.ts';
+import type { Problem } from '../checkers/workload-result.ts';
 
 export interface ShrinkOptions {
   /** A program to run instead of the recorded one. */

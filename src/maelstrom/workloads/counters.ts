@@ -4,7 +4,8 @@ import { integer } from '../../harness/wire/node-protocol/schema.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { Seq } from '../../history/formats/write-edn.ts';
 import { finalRead } from './sets.ts';
-import { type WorkloadResult, type MaelstromWorkload, addAndReadClient, mix } from './workload.ts';
+import type { WorkloadResult } from '../checkers/workload-result.ts';
+import { type MaelstromWorkload, addAndReadClient, mix } from './workload.ts';
 
 function counter(
   name: string,

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { type Op, sequential } from '../history.case.ts';
 import { linKv } from './lin-kv.ts';
-import type { WorkloadOptions, WorkloadResult } from './workload.ts';
+import type { WorkloadResult } from '../checkers/workload-result.ts';
+import type { WorkloadOptions } from './workload.ts';
 
 const check = (...ops: Op[]): WorkloadResult => linKv.check(sequential(ops), {} as WorkloadOptions);
 const rejected: Op = [2, 'write', [1, 4], 'fail'];

@@ -5,7 +5,8 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../checkers/values.ts';
-import type { WorkloadResult, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
+import type { WorkloadResult } from '../checkers/workload-result.ts';
+import type { MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
 import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
 
 /** After this many processes have used a key, the clients move on to a new key, which keeps the check tractable. */

@@ -7,8 +7,8 @@ import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../checkers/values.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
+import type { WorkloadResult } from '../checkers/workload-result.ts';
 import {
-  type WorkloadResult,
   type MaelstromWorkload,
   type Requests,
   type WorkloadOptions,

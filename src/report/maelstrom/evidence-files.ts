@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escapeXml } from '../../base/escape-xml.ts';
-import type { Evidence } from '../../maelstrom/workloads/workload.ts';
+import type { Evidence } from '../../maelstrom/checkers/workload-result.ts';
 import { cycleFile } from '../charts/cycle-figure.ts';
 import { pairOperations } from '../html/operations.ts';
 import { PAGE_STYLE } from '../html/page-style.ts';
