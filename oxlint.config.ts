@@ -154,7 +154,7 @@ export default defineConfig({
     },
     // Type-only import cycles are allowed in these files, because a protocol and its models refer to each other's types.
     {
-      files: ['src/kv/protocols/**', 'src/history/{columnar,import/columnar}/**', ...TESTS],
+      files: ['src/kv/protocols/**', ...TESTS],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     ...PARTS.flatMap(restrictPart),
