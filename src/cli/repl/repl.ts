@@ -9,6 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
 import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
 import { stateRoot } from '../../harness/cluster/state/state-directory.ts';
+import { disableOrder } from '../../kv/resp/disable-order.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
 import { restoreTarget } from '../../harness/target/restore-target.ts';
 import { isReplica } from '../../harness/target/target-spec.ts';
@@ -100,7 +101,7 @@ class ClusterHost implements ReplHost {
     if (this.#target !== undefined) return openTargetConnection(this.#target, info);
     const { socket, host, port } = info;
     const address: NetConnectOpts = socket === undefined ? { host, port } : { path: socket };
-    return RespClient.open(address, AbortSignal.timeout(CONNECT_TIMEOUT_MS));
+    return RespClient.open(address, AbortSignal.timeout(CONNECT_TIMEOUT_MS)).then(disableOrder);
   }
 
   /** Runs a `hermes cluster` subcommand in a child process that cannot consume our standard input. */

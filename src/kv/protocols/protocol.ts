@@ -114,15 +114,10 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   /** Whether losing one particular node interrupts writes. `status` reports that node so that faults can target it. */
   readonly hasLeader: boolean;
   /**
-   * Whether concurrent blind writes of one key at one node may take effect out of order. The server then submits a
-   * connection's pipelined writes of a key one at a time.
+   * Whether a node serves concurrent reads in the order of their arrival, from one state of all keys that only advances.
+   * The server then submits a connection's consecutive reads without waiting.
    */
-  readonly reordersWrites?: boolean;
-  /**
-   * Reports whether a read-modify-write takes effect after all earlier updates of its key at the same node, even if those
-   * are retried. The server then submits a connection's pipelined read-modify-writes without waiting.
-   */
-  ordersUpdates?(config: Config): boolean;
+  readonly ordersReads?: boolean;
   /** Whether the server writes the replies to a deep pipeline together. That helps Hermes, but slows down ZAB and CRAQ. */
   readonly delaysResponses?: boolean;
   /** The membership commands, or undefined if membership is static. */

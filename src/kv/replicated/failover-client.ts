@@ -55,9 +55,9 @@ export class FailoverClient {
   #toAttempt(reply: Reply, connection: Promise<RespClient>): Attempt {
     if (reply.type !== 'error') return { value: reply.type === 'bulk' ? reply.value : undefined };
     const { code, message } = reply;
-    if (!DEFINITE.has(code)) return { error: new Error(message), isPermanent: false };
-    // Any other definite error is specific to this replica, so another one may serve the request.
+    // Any other error is specific to this replica, which may also close the connection after it.
     if (code !== 'ERR') this.#failOver(connection);
+    if (!DEFINITE.has(code)) return { error: new Error(message), isPermanent: false };
     return { error: new Definite(message), isPermanent: code === 'ERR' };
   }
 

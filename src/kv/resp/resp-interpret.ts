@@ -175,7 +175,9 @@ function interpretMset(args: readonly Uint8Array[]): InterpretedRequest {
   const commands: Command[] = [];
   for (let at = 1; at < args.length; at += 2) commands.push({ f: 'set', ...pairAt(args, at) });
   if (commands.some(writesMagicPrefix)) return reject(`ERR ${RESERVED_PREFIX_MESSAGE}`);
-  return { kind: 'many', commands, write: asOkIfAllDone };
+  // The commands run concurrently, so only the last value of a repeated key is written.
+  const lastByKey = new Map(commands.map((command) => [command.key, command]));
+  return { kind: 'many', commands: [...lastByKey.values()], write: asOkIfAllDone };
 }
 
 /**

@@ -1,16 +1,15 @@
 /**
- * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
- * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
- * so that a client reads its own writes as with Redis. Such a request is postponed, and later ones proceed. When too
- * many requests are in flight on the connection or the node, reading stops, which applies backpressure instead of
- * returning errors. The reply to a GET, SET or INCR is encoded as soon as its turn has come. `flush` encodes the others
+ * A client connection. Requests are read ahead and passed to a `Sequencer`, which decides when each is submitted. Replies
+ * are sent in request order, regardless of the order in which they complete. When too many requests are in flight on the
+ * connection or the node, reading stops, which applies backpressure instead of returning errors.
+ * The reply to a GET, SET or INCR is encoded as soon as its turn has come. `flush` encodes the others
  * and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them,
  * unless `response-delay.ts` postpones the write.
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
-import { isSameKey } from '../../base/key-view.ts';
-import { interpret } from '../resp/resp-interpret.ts';
+import type { Result } from '../../base/operation.ts';
+import { interpret, type InterpretedRequest } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asEditReply, asString } from '../resp/resp-results.ts';
 import { OK, parseErrorReply, type Reply, RespError } from '../../harness/wire/resp.ts';
@@ -20,28 +19,25 @@ import {
   type ClientRequest,
   PendingHostReply,
   MultiCommandRequest,
-  listConflicts,
   SingleCommandRequest,
   type PendingRequest,
-  type Pipelining,
 } from './client-request.ts';
 import type { ClientSession } from './client-session.ts';
 import { IN_REJECTED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
 import { MAX_HELD_BYTES, type ReplyListener, ReusableRequest } from './reusable-request.ts';
 import { ResponseDelay } from './response-delay.ts';
+import { type CommandSink, Sequencer } from './sequencer.ts';
 import { Channel, newSendBuffer } from './channel.ts';
 
 /** The interface of the server that a connection uses. */
-export interface Submitter {
-  readonly pipelining: Pipelining;
-  /** Reports whether the server can accept another command. */
-  hasCapacity(): boolean;
-  /** Assigns an id to a request and submits it. */
-  submit(request: ClientRequest): void;
+export interface Submitter extends CommandSink {
+  readonly counters: { commandsAnswered: number };
   /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
   /** Registers a connection that has stopped reading, so that `resume` is called when there is capacity. */
   stalled(connection: ClientConnection): void;
+  /** Schedules a call to the connection's `resume`, because the commands that it waited for have completed. */
+  ready(connection: ClientConnection): void;
   /** Schedules a call to the connection's `flush` at the end of this event-loop iteration. */
   dirty(connection: ClientConnection): void;
   readonly handleHostCommand: HostCommandHandler;
@@ -57,16 +53,9 @@ const MAX_UNPARSED_BYTES = 16 * 1024;
 const MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
 /** Beyond this many buffered bytes, replies are left to `flush`, which shares its limit among the connections. */
 const MAX_EARLY_BYTES = 16 * 1024;
-/** The maximum number of requests that wait for an earlier one on their key while later requests are submitted. */
-const MAX_POSTPONED = 8;
+/** A connection stops reading after this many bytes have arrived behind a request that waits for its turn. */
+const MAX_READ_AHEAD_BYTES = 1024 * 1024;
 const HELD_BUFFER_BYTES = 4096;
-
-/** A request with commands that have not been submitted yet. */
-interface PartiallySubmittedRequest {
-  readonly pending: PendingRequest;
-  readonly requests: readonly ClientRequest[];
-  next: number;
-}
 
 export class ClientConnection implements ReplyListener {
   readonly session: ClientSession;
@@ -83,13 +72,12 @@ export class ClientConnection implements ReplyListener {
   readonly #delay: ResponseDelay | undefined;
   /** The socket's `writableLength`, which is cached because it is needed for every request. */
   #unsentBytes = 0;
-  #submitting: PartiallySubmittedRequest | undefined;
-  readonly #postponed: (PendingRequest & ClientRequest)[] = [];
+  readonly #sequencer: Sequencer;
+  #readAheadBytes = 0;
+  /** A host command that has been parsed, and that stops reading until its turn has come. */
+  #hostCommand: (InterpretedRequest & { kind: 'host' }) | undefined;
   /** The encoded replies that wait for earlier ones. */
   #held: Writer | undefined;
-  /** The number of in-flight commands of each kind (reads, blind writes, collection edits and other updates). */
-  readonly #inFlight = [0, 0, 0, 0];
-  readonly #conflicts: readonly number[];
   #waiting = false;
   #ending = false;
   /** Whether the client has closed its direction. The parser may still hold some of its requests. */
@@ -103,7 +91,7 @@ export class ClientConnection implements ReplyListener {
     const socket = (this.#socket = this.#channel.socket);
     this.session = session;
     this.#node = node;
-    this.#conflicts = listConflicts(node.pipelining);
+    this.#sequencer = new Sequencer(node, session, () => node.ready(this));
     if (node.pipelining.delaysResponses === true)
       this.#delay = new ResponseDelay(() => this.#scheduleFlush());
     session.held = () => ({
@@ -126,17 +114,17 @@ export class ClientConnection implements ReplyListener {
   }
 
   #receive(chunk: Uint8Array): void {
+    if (this.#ending) return;
     this.session.lastActiveMs = performance.now();
+    this.#readAheadBytes = this.#sequencer.hasWaiting ? this.#readAheadBytes + chunk.length : 0;
     this.#parser.push(chunk);
     this.#read();
     if (this.#waiting && this.#parser.bufferedBytes > MAX_UNPARSED_BYTES) this.#socket.pause();
   }
 
-  /** Resumes reading after a stall. */
+  /** Submits the requests whose turn has come, and resumes reading after a stall. */
   resume(): void {
-    if (this.#closed) return;
-    this.#submitPostponed();
-    if (!this.#waiting) return;
+    if (this.#closed || !this.#waiting) return this.#advance();
     this.#waiting = false;
     this.#read();
     if (this.#waiting) return;
@@ -155,6 +143,8 @@ export class ClientConnection implements ReplyListener {
     if (this.#first === undefined) this.#held?.reset();
     const bytesWritten = this.#mayWrite() ? this.#write() : 0;
     this.#unsentBytes = this.#socket.writableLength;
+    if (this.#sequencer.hasFailed && this.#pipelined === 0 && !this.#waiting)
+      this.#ending ||= this.#parser.bufferedBytes > 0 || !this.#sequencer.recover();
     const hasReadAll = this.#ending || (this.#inputEnded && !this.#waiting);
     if (hasReadAll && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
@@ -219,30 +209,37 @@ export class ClientConnection implements ReplyListener {
     this.#socket.destroy();
   }
 
-  /** Returns a bitmask of the ordering classes that have commands in flight. */
-  #classesInFlight(): number {
-    const counts = this.#inFlight;
-    return (counts[0]! && 1) | (counts[1]! && 2) | (counts[2]! && 4) | (counts[3]! && 8);
-  }
-
   #isFull(): boolean {
-    return this.#pipelined >= MAX_PIPELINE || this.#isBackedUp();
+    const isFarAhead = this.#readAheadBytes > MAX_READ_AHEAD_BYTES && this.#sequencer.hasWaiting;
+    return this.#pipelined >= MAX_PIPELINE || isFarAhead || this.#isBackedUp();
   }
 
+  /** Parses all available requests before it submits any, so that the sequencer can merge them. */
   #read(): void {
     this.#unsentBytes = this.#socket.writableLength;
     try {
-      while (!this.#waiting && !this.#ending) {
-        if (this.#isFull() || !this.#node.hasCapacity()) return this.#stall();
-        if (this.#submitting !== undefined) {
-          if (!this.#submitMore(this.#submitting)) return this.#stall(true);
-        } else if (!this.#readFast() && !this.#readAny()) return;
-      }
+      this.#parse();
     } catch (error) {
       if (!(error instanceof RespError)) throw error;
       this.#reject(error.message);
       this.#ending = true;
     }
+    this.#advance();
+  }
+
+  #parse(): void {
+    while (!this.#waiting && !this.#ending) {
+      if (this.#isFull() || !this.#node.hasCapacity()) return this.#stall();
+      if (this.#hostCommand !== undefined) {
+        this.#advance();
+        if (!this.#sequencer.isCaughtUp) return this.#stall(true);
+        this.#runHostCommand(this.#hostCommand);
+      } else if (!this.#readFast() && !this.#readAny()) return;
+    }
+  }
+
+  #advance(): void {
+    if (!this.#sequencer.advance()) this.#node.stalled(this);
   }
 
   #readFast(): boolean {
@@ -288,69 +285,24 @@ export class ClientConnection implements ReplyListener {
         return this.#enqueue(
           new SingleCommandRequest(this, version, toEditCommand(request, version), asEditReply),
         );
-      case 'many': {
-        const pending = new MultiCommandRequest(this, version, request.commands, request.write);
-        this.#push(pending);
-        this.#submitting = { pending, requests: pending.requests, next: 0 };
-        return;
-      }
+      case 'many':
+        return this.#enqueue(
+          new MultiCommandRequest(this, version, request.commands, request.write),
+        );
       case 'error':
         return this.#reject(request.message);
       case 'host':
-        return this.#runHostCommand(request.name, request.args);
+        this.#hostCommand = request;
     }
   }
 
-  #enqueue(single: PendingRequest & ClientRequest): void {
-    this.#push(single);
-    if (this.#canSubmit(single, single)) this.#submit(single, single);
-    else if (this.#postponed.length < MAX_POSTPONED) this.#postponed.push(single);
-    else this.#submitting = { pending: single, requests: single.requests, next: 0 };
+  #enqueue(request: PendingRequest): void {
+    this.#push(request);
+    this.#sequencer.add(request);
   }
 
-  #submitPostponed(): void {
-    const postponed = this.#postponed;
-    for (let i = 0; i < postponed.length; i++) {
-      const single = postponed[i]!;
-      if (!this.#node.hasCapacity()) return this.#node.stalled(this);
-      if (!this.#canSubmit(single, single)) continue;
-      postponed.splice(i--, 1);
-      this.#submit(single, single);
-    }
-  }
-
-  /** Submits the next command of a request. Returns false if it must wait for an earlier one. */
-  #submitMore(submitting: PartiallySubmittedRequest): boolean {
-    const { pending, requests } = submitting;
-    const request = requests[submitting.next] as ClientRequest;
-    if (!this.#canSubmit(request, pending)) return false;
-    if (++submitting.next >= requests.length) this.#submitting = undefined;
-    this.#submit(request, pending);
-    return true;
-  }
-
-  #submit(request: ClientRequest, { order }: PendingRequest): void {
-    this.#inFlight[order] = (this.#inFlight[order] as number) + 1;
-    this.#node.submit(request);
-  }
-
-  /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
-  #canSubmit({ command }: ClientRequest, pending: PendingRequest): boolean {
-    const postponed = this.#postponed;
-    for (let i = 0; i < postponed.length && postponed[i] !== pending; i++)
-      if (isSameKey(postponed[i]!.command.key, command.key)) return false;
-    const conflicts = this.#conflicts[pending.order] as number;
-    if ((this.#classesInFlight() & conflicts) === 0) return true;
-    for (let earlier = this.#first; earlier !== undefined; earlier = earlier.next) {
-      if (earlier === pending) return true;
-      if (earlier.missing === 0 || (conflicts & (1 << earlier.order)) === 0) continue;
-      if (earlier.command === undefined || isSameKey(earlier.command.key, command.key))
-        return false;
-    }
-    return true;
-  }
-
-  #runHostCommand(name: string, args: readonly Uint8Array[]): void {
+  #runHostCommand({ name, args }: InterpretedRequest & { kind: 'host' }): void {
+    this.#hostCommand = undefined;
     const result = this.#node.handleHostCommand(this.session, name, args);
     if (result !== 'close' && 'submit' in result)
       return this.#enqueue(
@@ -358,7 +310,11 @@ export class ClientConnection implements ReplyListener {
       );
     const pending = this.#expectHost();
     if (result instanceof Promise) {
-      void result.then((reply) => this.#completeHostCommand(pending, reply));
+      this.#sequencer.beginExternal();
+      void result.then((reply) => {
+        pending.reply = reply;
+        this.decided(pending);
+      });
       return;
     }
     if (result === 'close') this.#ending = true;
@@ -397,10 +353,10 @@ export class ClientConnection implements ReplyListener {
   }
 
   /** Handles a completed command, which may unblock the commands that wait for it. */
-  decided(pending: PendingRequest): void {
-    this.#inFlight[pending.order] = (this.#inFlight[pending.order] as number) - 1;
+  decided(pending: PendingRequest, result?: Result): void {
+    this.#node.counters.commandsAnswered++;
+    this.#sequencer.complete(result?.type === 'error' ? result : undefined);
     this.#completePart(pending);
-    if ((this.#waiting || this.#postponed.length > 0) && !this.#closed) this.#node.stalled(this);
   }
 
   /**
@@ -417,10 +373,14 @@ export class ClientConnection implements ReplyListener {
     this.#closed = true;
     const unanswered: PendingRequest[] = [];
     while (this.#first !== undefined) unanswered.push(this.#shift());
+    // As in Redis, a client may send a pipeline and disconnect without waiting for it to be executed.
+    const isDraining = this.#sequencer.hasWaiting;
     for (const pending of unanswered) {
-      for (const request of pending.requests) this.#node.drop(request);
+      for (let i = 0; i < pending.partCount && !isDraining; i++)
+        this.#node.drop(pending.getPart(i));
       if (pending instanceof ReusableRequest) pending.abandon();
     }
     this.#node.closed(this);
+    if (isDraining) this.#node.ready(this);
   }
 }

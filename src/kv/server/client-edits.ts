@@ -8,6 +8,7 @@ import { packEdit, splitReplies } from '../resp/collections/edits.ts';
 import type { InterpretedRequest } from '../resp/resp-interpret.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
 import type { ClientRequest } from './client-request.ts';
+import { toRejection } from './sequencer.ts';
 
 /** The maximum size in bytes of a batch of collection edits. A single edit may be larger. */
 const MAX_BATCH_BYTES = 1024 * 1024;
@@ -50,9 +51,11 @@ export class EditBatcher {
     const batch = nextBatch(edits);
     const take = (result: Result): void => {
       // The state machine may have applied only a prefix of the batch, and the remaining edits stay at the front of the
-      // queue. An error applies to the whole batch.
+      // queue. An error applies to the whole batch, and the edits behind it must not overtake it.
       const results =
-        result.type === 'value' ? splitResults(result.value) : batch.map(() => result);
+        result.type === 'error'
+          ? edits.map((_, i) => (i < batch.length ? result : toRejection(result)))
+          : splitResults((result as Result & { type: 'value' }).value);
       this.size -= results.length;
       for (const [i, edit] of edits.splice(0, results.length).entries())
         edit.take(results[i] as Result);

@@ -23,6 +23,8 @@ export function session(request: HostRequest): HostResult {
   if (parsed === undefined) return error(USAGE);
   if (parsed.kind === 'open' && (parsed.leaseMs < LEASE_TICK_MS || parsed.leaseMs > MAX_LEASE_MS))
     return error(`the lease must be from ${LEASE_TICK_MS} to ${MAX_LEASE_MS} ms`);
+  // A client retries these commands independently of each other, so they have no order to preserve.
+  request.session.isOrdered = false;
   return { submit: toSessionCommand(parsed) };
 }
 

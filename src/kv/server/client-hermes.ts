@@ -18,6 +18,7 @@ const helpLines = ({ adminHelp }: Replica): readonly string[] => [
   'HERMES STATUS       the status of this replica, as JSON',
   'HERMES VIEW         the epoch and members, as JSON',
   'HERMES PEEK key     the local value, timestamp and state of a key, bypassing the protocol',
+  'HERMES ORDER ON|OFF  with OFF, the pipelined commands of this connection take effect in any order',
   ...adminHelp,
   'HERMES SESSION …    the exactly-once commands of connect(); requires a replica started by serve()',
   'HERMES FAULT …      inject clock or disk faults for testing; requires --fault-points',
@@ -52,6 +53,11 @@ export function hermes(request: HostRequest): HostResult {
       if (!/^(on|off)$/i.test(rest[0] ?? '') || rest.length !== 1)
         return error('HERMES TRACE expects ON or OFF');
       return setTracing(replica, rest[0]?.toLowerCase() === 'on');
+    }
+    case 'order': {
+      if (!/^(on|off)$/i.test(rest.join(' '))) return error('HERMES ORDER expects ON or OFF');
+      request.session.isOrdered = rest[0]?.toLowerCase() === 'on';
+      return OK;
     }
     case 'session':
       return session(request);

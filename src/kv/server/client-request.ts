@@ -23,61 +23,33 @@ export interface ClientRequest {
   takeValue?(value: BorrowedResult): void;
 }
 
-/** The classes of commands, which determine whether two may be in flight together on one key. */
-export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
-export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
-
 /** The properties of a `Protocol` that determine how pipelined requests are handled. */
 export interface Pipelining {
-  readonly reordersWrites?: boolean;
-  readonly ordersUpdates?: boolean;
+  readonly ordersReads?: boolean;
   readonly delaysResponses?: boolean;
-}
-
-/**
- * Returns, for each class, a bitmask of the earlier classes that it must wait for. Reads may be reordered freely, the host
- * preserves the order of edits, and the protocol declares the orders that it preserves. Any other combination must wait,
- * because a read could overtake a write, or a write could overtake a read-modify-write.
- */
-export function listConflicts(protocol: Pipelining): number[] {
-  const allBut = (...classes: OrderingClass[]): number =>
-    classes.reduce<number>((mask, order) => mask & ~(1 << order), (1 << ORDER.host) - 1);
-  return [
-    allBut(ORDER.read),
-    protocol.reordersWrites === true ? allBut() : allBut(ORDER.write),
-    allBut(ORDER.edit),
-    protocol.ordersUpdates === true ? allBut(ORDER.write, ORDER.update) : allBut(),
-  ];
-}
-
-export function orderingClass(command: CommandLike): OrderingClass {
-  if (command.f === 'get') return ORDER.read;
-  if (command.f === 'edit') return ORDER.edit;
-  return command.f === 'set' ? ORDER.write : ORDER.update;
 }
 
 /** A request that has been parsed but has no reply yet. */
 export interface PendingRequest {
-  /**
-   * The class of the request's commands, which determines whether they may be in flight together with others on the
-   * same key.
-   */
-  readonly order: OrderingClass;
   /** The request's command, or undefined unless it consists of exactly one. */
   readonly command: CommandLike | undefined;
-  /** The commands that the request submits to the state machine. */
-  readonly requests: readonly ClientRequest[];
+  /** The number of commands that the request submits to the state machine. */
+  readonly partCount: number;
+  getPart(index: number): ClientRequest;
   /** The number of outstanding results. The reply can be written when it reaches 0. */
   missing: number;
   /** The connection's next request. */
   next: PendingRequest | undefined;
+  /** The next request that waits in the connection's `Sequencer`. */
+  nextWaiting: PendingRequest | undefined;
   /** Writes the reply. It is called at most once. */
   write(w: Writer): void;
 }
 
 /** A listener that is notified whenever one command of a request completes. */
 export interface CompletionListener {
-  decided(pending: PendingRequest): void;
+  /** `result` may be omitted unless it is an error. */
+  decided(pending: PendingRequest, result?: Result): void;
 }
 
 /** A request that consists of one command. */
@@ -86,9 +58,10 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
   id = 0;
   readonly command: CommandLike;
   deadlineUs = 0;
-  readonly order: OrderingClass;
+  readonly partCount = 1;
   missing = 1;
   next: PendingRequest | undefined;
+  nextWaiting: PendingRequest | undefined;
   readonly #listener: CompletionListener;
   readonly #version: RespVersion;
   readonly #write: WriteResult;
@@ -101,19 +74,18 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
     write: WriteResult,
   ) {
     this.command = command;
-    this.order = orderingClass(command);
     this.#listener = listener;
     this.#version = version;
     this.#write = write;
   }
 
-  get requests(): readonly ClientRequest[] {
-    return [this];
+  getPart(): ClientRequest {
+    return this;
   }
 
   take(result: Result): void {
     this.#result = result;
-    this.#listener.decided(this);
+    this.#listener.decided(this, result);
   }
 
   write(w: Writer): void {
@@ -124,10 +96,11 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
 /** A request that was split into one command per key. */
 export class MultiCommandRequest implements PendingRequest {
   readonly command = undefined;
-  readonly order: OrderingClass;
-  readonly requests: readonly ClientRequest[];
+  readonly partCount: number;
   missing: number;
   next: PendingRequest | undefined;
+  nextWaiting: PendingRequest | undefined;
+  readonly #parts: readonly ClientRequest[];
   readonly #version: RespVersion;
   readonly #write: WriteResults;
   readonly #results: Result[] = [];
@@ -138,20 +111,23 @@ export class MultiCommandRequest implements PendingRequest {
     commands: readonly Command[],
     write: WriteResults,
   ) {
-    this.order = orderingClass(commands[0] as Command);
-    this.missing = commands.length;
+    this.partCount = this.missing = commands.length;
     this.#version = version;
     this.#write = write;
-    this.requests = commands.map((command, at) => ({
+    this.#parts = commands.map((command, at) => ({
       kind: 'request',
       id: 0,
       command,
       deadlineUs: 0,
       take: (result) => {
         this.#results[at] = result;
-        listener.decided(this);
+        listener.decided(this, result);
       },
     }));
+  }
+
+  getPart(index: number): ClientRequest {
+    return this.#parts[index] as ClientRequest;
   }
 
   write(w: Writer): void {
@@ -162,15 +138,19 @@ export class MultiCommandRequest implements PendingRequest {
 /** A request that the host handles itself, possibly asynchronously. */
 export class PendingHostReply implements PendingRequest {
   readonly command = undefined;
-  readonly order = ORDER.host;
-  readonly requests = [];
+  readonly partCount = 0;
   missing = 1;
   next: PendingRequest | undefined;
+  nextWaiting: PendingRequest | undefined;
   readonly #version: RespVersion;
   reply: Reply | undefined;
 
   constructor(version: RespVersion) {
     this.#version = version;
+  }
+
+  getPart(): never {
+    throw new Error('A host command submits nothing to the state machine');
   }
 
   write(w: Writer): void {

@@ -162,59 +162,17 @@ test('a client that does not read blocks only itself, and receives the rest when
 });
 
 test.each([
-  [false, [3]],
-  [true, [2, 1]],
-])(
-  'if reordersWrites is %s, pipelined writes of a, b and a arrive as %j',
-  async (flag, batches) => {
-    const lab = createHarness({ reordersWrites: flag });
-    const socket = await lab.open();
-    const all = replies(socket, 3);
-    socket.write(Buffer.concat(['a', 'b', 'a'].map((key) => encodeRequest(['SET', key, 'v']))));
-    await all;
-    expect(lab.batches).toEqual(batches);
-  },
-);
-
-test('a request that waits for an earlier one on its key does not delay those on other keys', async () => {
-  const lab = createHarness();
-  const socket = await lab.open();
-  const commands = ['SET a 1', 'GET a', 'GET b', 'SET a 2', 'SET c 1', 'GET a'];
-  const all = replies(socket, commands.length);
-  socket.write(Buffer.concat(commands.map((command) => encodeRequest(command.split(' ')))));
-  expect(text((await all)[2])).toBe('of b');
-  expect(lab.batches).toEqual([3, 1, 1, 1]);
-});
-
-test.each([
-  [false, [1, 1, 1, 1, 1, 1]],
-  [true, [3, 2, 1]],
-])(
-  'if ordersUpdates is %s, SET, INCR, INCR, SET, INCR and GET of one key arrive as %j',
-  async (flag, batches) => {
-    const lab = createHarness({ ordersUpdates: flag });
-    const socket = await lab.open();
-    const all = replies(socket, 6);
-    const commands = ['SET k 1', 'INCR k', 'INCR k', 'SET k 1', 'INCR k', 'GET k'];
-    socket.write(Buffer.concat(commands.map((command) => encodeRequest(command.split(' ')))));
-    await all;
-    expect(lab.batches).toEqual(batches);
-  },
-);
-
-test.each([
-  [false, 3],
+  [false, 9],
   [true, 1],
 ])(
-  'if delaysResponses is %s, the replies of three turns take %i writes',
+  'if delaysResponses is %s, the replies of nine turns take %i writes',
   async (delaysResponses, writes) => {
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
     const lab = createHarness({ delaysResponses });
     const socket = await lab.open();
     const all = replies(socket, 9);
-    const conflicting = [gets('a'), encodeRequest(['SET', 'a', '1']), gets('a')];
-    socket.write(Buffer.concat([gets('b', 'c', 'd', 'e', 'f', 'g'), ...conflicting]));
+    socket.write(gets('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i'));
     await all;
     expect(lab.turns.filter((bytes) => bytes > 0)).toHaveLength(writes);
   },

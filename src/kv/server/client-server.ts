@@ -45,6 +45,9 @@ export class ClientServer implements Submitter {
   readonly #inFlight = new InFlightRequests();
   readonly #edits = new EditBatcher((batch) => this.#submitToMachine(batch));
   readonly #stalled = new Set<ClientConnection>();
+  /** The connections to resume. They are counted separately, because emptying the list would free its storage. */
+  readonly #ready: (ClientConnection | undefined)[] = [];
+  #readyCount = 0;
   #dirty: ClientConnection[] = [];
   #lastSession = 0;
   counters = { connectionsAccepted: 0, commandsAnswered: 0, stalls: 0 };
@@ -84,17 +87,13 @@ export class ClientServer implements Submitter {
 
   /** Completes a request with the state machine's result. The result is dropped if the client has disconnected. */
   reply(id: number, result: Result): void {
-    const request = this.#inFlight.take(id);
-    if (request === undefined) return;
-    this.counters.commandsAnswered++;
-    request.take(result);
+    this.#inFlight.take(id)?.take(result);
   }
 
   /** Like `reply`, for a borrowed result. */
   replyValue(id: number, value: BorrowedResult): void {
     const request = this.#inFlight.take(id);
     if (request === undefined) return;
-    this.counters.commandsAnswered++;
     if (request.takeValue === undefined) request.take(retainResult(value));
     else request.takeValue(value);
   }
@@ -130,6 +129,11 @@ export class ClientServer implements Submitter {
 
   /** Lets the connections submit the requests that waited for capacity or for earlier requests. */
   resumeStalled(): void {
+    for (let i = 0; i < this.#readyCount; i++) {
+      this.#ready[i]?.resume();
+      this.#ready[i] = undefined;
+    }
+    this.#readyCount = 0;
     if (this.#stalled.size === 0) return;
     for (const connection of this.#stalled) {
       if (!this.hasCapacity()) return;
@@ -166,6 +170,11 @@ export class ClientServer implements Submitter {
     this.counters.stalls++;
     this.#stalled.add(connection);
     this.#options.wake();
+  }
+
+  ready(connection: ClientConnection): void {
+    this.#ready[this.#readyCount++] = connection;
+    if (this.#readyCount === 1) this.#options.wake();
   }
 
   dirty(connection: ClientConnection): void {

@@ -11,6 +11,8 @@ export interface ClientSession {
   libVersion: string;
   /** Whether a rejected `MULTI` is still open. Until `EXEC` or `DISCARD`, all commands are rejected. */
   inRejectedTransaction: boolean;
+  /** Whether commands take effect in the order in which they were sent. `HERMES ORDER` changes it. */
+  isOrdered: boolean;
   /** The time at which the client last sent data. */
   lastActiveMs: number;
   /** Returns the buffered bytes of unparsed requests and of unread replies. */
@@ -28,6 +30,7 @@ export function newSession(id: number, address: string): ClientSession {
     libName: '',
     libVersion: '',
     inRejectedTransaction: false,
+    isOrdered: true,
     lastActiveMs: now,
     held: () => ({ requests: 0, replies: 0 }),
   };

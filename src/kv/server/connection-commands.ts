@@ -27,6 +27,7 @@ export function reset({ session }: HostRequest): HostResult {
   session.version = 2;
   session.name = '';
   session.inRejectedTransaction = false;
+  session.isOrdered = true;
   return simple('RESET');
 }
 

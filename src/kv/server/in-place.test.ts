@@ -21,6 +21,11 @@ class Pipeline {
   replies = '';
   readonly #values = new Map<string, string>();
 
+  disableOrder(): void {
+    this.requests.push(encodeRequest(['HERMES', 'ORDER', 'OFF']));
+    this.replies += '+OK\r\n';
+  }
+
   set(key: string, value: string): void {
     this.requests.push(encodeRequest(['SET', key, value]));
     this.#values.set(key, value);
@@ -129,6 +134,8 @@ test('three replicas allocate no object per GET, SET or message', async () => {
   const pipeline = new Pipeline();
   await expectNoAllocations(() => {
     for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
+    // Ordered writes of one connection would take one socket call each.
+    pipeline.disableOrder();
     for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
     return () => pipeline.run(0);
   });

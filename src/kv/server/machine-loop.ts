@@ -34,6 +34,8 @@ interface ReusableInput {
 
 /** A group is large enough to overlap the cache misses of its lookups, and small enough to stay in the cache. */
 const GROUP_SIZE = 64;
+/** A batch stops resuming connections after this many inputs, so that deep pipelines cannot delay timers and peers. */
+const MAX_RESUMED_INPUTS = 2048;
 
 export interface MachineLoopOptions {
   readonly protocol: Protocol;
@@ -57,6 +59,8 @@ export class MachineLoop {
   readonly #protocol: Protocol;
   readonly #effects: HostEffects;
   readonly #alarm = new Alarm(() => this.wake());
+  /** A closure in `wake` would make every call allocate its context. */
+  readonly #onBatch = (): void => this.#processBatch();
   #incarnation = 0;
   /**
    * The time at the end of the previous batch, which the injected bug `cached-clock` (M34) uses instead of the current
@@ -71,6 +75,7 @@ export class MachineLoop {
   /** One input for each position in a group, if the protocol accepts borrowed messages. */
   readonly #reusableInputs: readonly ReusableInput[];
   #reusedCount = 0;
+  #appliedCount = 0;
   #batchScheduled = false;
   /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
   #isStepping = false;
@@ -152,7 +157,7 @@ export class MachineLoop {
 
   #push(input: QueuedInput, isLate: boolean): void {
     const length = (isLate ? this.#lateInputs : this.#inputs).push(input);
-    if (!this.#batchScheduled) this.wake();
+    this.wake();
     if (this.#isStepping) return;
     if (this.#lateInputs.length >= GROUP_SIZE) this.#applyAll();
     else if (length >= GROUP_SIZE) this.#applyEarly();
@@ -169,7 +174,7 @@ export class MachineLoop {
   wake(): void {
     if (this.#batchScheduled) return;
     this.#batchScheduled = true;
-    afterRead(() => this.#processBatch());
+    afterRead(this.#onBatch);
   }
 
   /** Sets the alarm again after the clock has been changed. */
@@ -187,13 +192,27 @@ export class MachineLoop {
 
   #processBatch(): void {
     if (this.phase === 'stopped') return;
-    this.#applyEarly();
-    this.#options.resume();
-    this.#applyAll();
+    this.#applyPipelines();
     if (this.phase === 'running') this.#fireTimers();
     this.#batchScheduled = false;
-    if (this.phase === 'running' && this.#inputs.length + this.#lateInputs.length > 0) this.wake();
+    if (this.#hasInputs()) this.wake();
     this.#options.flush();
+  }
+
+  /** Applies the inputs, and the requests that were waiting for those that complete at once, such as local reads. */
+  #applyPipelines(): void {
+    this.#appliedCount = 0;
+    this.#options.resume();
+    do {
+      if (this.#inputs.length > 0) this.#applyEarly();
+      else this.#applyAll();
+      this.#options.resume();
+    } while (this.#hasInputs() && this.#appliedCount < MAX_RESUMED_INPUTS);
+    if (this.#hasInputs()) this.#applyAll();
+  }
+
+  #hasInputs(): boolean {
+    return this.phase === 'running' && this.#inputs.length + this.#lateInputs.length > 0;
   }
 
   #applyEarly(): void {
@@ -213,6 +232,7 @@ export class MachineLoop {
   }
 
   #applyInputs(inputs: QueuedInput[]): void {
+    this.#appliedCount += inputs.length;
     const nowUs = this.#readClock();
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
     if (inputs.length > 1) this.#protocol.inPlace?.prefetch(this.state, inputs);

@@ -144,7 +144,9 @@ describe('the durability contract', () => {
     const [one, two] = (await start(2)) as [LedgerState, LedgerState];
     await linked(0, 1);
     await using a = await client(0);
-    const output = [a.command('SET k 1'), a.command('HERMES tell first'), a.command('GET k')];
+    await using b = await client(0);
+    await Promise.all([a.command('PING'), b.command('PING')]);
+    const output = [a.command('SET k 1'), b.command('HERMES tell first'), a.command('GET k')];
     expect(await Promise.all(output)).toEqual(['OK', 'first', '1']);
     await eventually(async () => two.heard.length === 2);
     expect(two.heard.map((h) => h.text)).toEqual(['first', 'k=1']);
@@ -193,7 +195,7 @@ test('a removed node restarts with a higher incarnation, new links and its log',
   await eventually(
     async () => hosts[1]?.status().links[0]?.incarnation === reincarnated.incarnation,
   );
-  expect(await a.command('HERMES tell back')).toBe('back');
+  expect(await other.command('HERMES tell back')).toBe('back');
   await eventually(async () => two.heard.at(-1)?.from.inc === reincarnated.incarnation);
 });
 
@@ -209,6 +211,7 @@ test('fires timers once in local time, and never fires cancelled ones', async ()
 test('notifies the state machine when a client resets its connection before the response', async () => {
   const [one] = (await start(1)) as [LedgerState];
   const a = await client(0);
+  await a.command('HERMES ORDER OFF');
   void a.command('INCR k').catch(() => undefined);
   void a.command('MSET b 1 k 2').catch(() => undefined);
   await eventually(async () => lines.some((line) => line.includes('"machine asked","key":"b"')));

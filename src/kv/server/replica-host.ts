@@ -77,8 +77,7 @@ export class ReplicaHost implements Replica {
       onGone: (id) => this.#loop.enqueue({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
       wake: () => this.#loop.wake(),
-      reordersWrites: protocol.reordersWrites === true,
-      ordersUpdates: protocol.ordersUpdates?.(config) === true,
+      ordersReads: protocol.ordersReads === true,
       delaysResponses: protocol.delaysResponses === true,
     });
     this.#effects = new HostEffects({

@@ -177,7 +177,9 @@ test('an operation that cannot complete fails at its deadline', async () => {
   await using client = await Connection.open(n1.socket);
   n3.kill('SIGSTOP');
   const started = performance.now();
-  expect(await client.command('SET k 1')).toMatch(/^-UNKNOWN /);
+  await using writer = await Connection.open(n1.socket);
+  expect(await writer.command('SET k 1')).toMatch(/^-UNKNOWN /);
+  await writer.closed;
   expect(await client.command('GET k')).toMatch(/^-EXPIRED /);
   expect(performance.now() - started).toBeGreaterThan(500);
   n3.kill('SIGCONT');

@@ -12,14 +12,7 @@ import { ReusableCommand } from '../resp/resp-fast-path.ts';
 import { asDone, asInteger, asString } from '../resp/resp-results.ts';
 import { writeBulk, writeInteger, writeNull, writeOk } from '../resp/resp-write.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
-import {
-  type ClientRequest,
-  type CompletionListener,
-  ORDER,
-  type OrderingClass,
-  orderingClass,
-  type PendingRequest,
-} from './client-request.ts';
+import type { ClientRequest, CompletionListener, PendingRequest } from './client-request.ts';
 
 /** A longer value is copied instead of encoded if its reply has to wait. */
 export const MAX_HELD_BYTES = 256;
@@ -43,9 +36,9 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
   readonly slot: number;
   id = 0;
   deadlineUs = 0;
-  order: OrderingClass = ORDER.read;
   missing = 0;
   next: PendingRequest | undefined = undefined;
+  nextWaiting: PendingRequest | undefined = undefined;
   #listener: ReplyListener | undefined = undefined;
   #version: RespVersion = 2;
   /** A reply that waits for earlier ones is either a result, or already encoded and viewed in place of the key. */
@@ -64,14 +57,13 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
   /** Starts the request after its command has been parsed. */
   begin(listener: ReplyListener, version: RespVersion): void {
     this.id = 0;
-    this.order = orderingClass(this.command);
     this.missing = 1;
     this.#listener = listener;
     this.#version = version;
   }
 
   release(): void {
-    this.next = this.#listener = this.#result = undefined;
+    this.next = this.nextWaiting = this.#listener = this.#result = undefined;
     requests.release(this);
   }
 
@@ -80,8 +72,12 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
     requests.abandon(this);
   }
 
-  get requests(): readonly ClientRequest[] {
-    return [this];
+  get partCount(): number {
+    return 1;
+  }
+
+  getPart(): ClientRequest {
+    return this;
   }
 
   take(result: Result): void {
@@ -90,7 +86,7 @@ export class ReusableRequest extends ReusableCommand implements PendingRequest, 
     const out = isSuccess ? listener.replyNow(this) : undefined;
     if (out === undefined) {
       this.#result = result;
-      return listener.decided(this);
+      return listener.decided(this, result);
     }
     if (result.type === 'integer') writeInteger(out, result.value);
     else writeOk(out);

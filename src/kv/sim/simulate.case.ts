@@ -36,13 +36,22 @@ export interface Run {
 /** Runs a scenario. The same scenario always produces the same steps. */
 export function simulate(protocol: Protocol, scenario: Scenario, options: RunOptions = {}): Run {
   const world = new World(protocol, scenario.world, options);
-  const driver = new Driver(world, createNetwork(scenario), createFsyncLatency(scenario));
+  const driver = createDriver(world, scenario);
   const clients = new SimulatedClients(driver, scenario);
-  for (const fault of scenario.disturbances) injectFault(driver, fault);
+  scheduleFaults(driver, scenario);
   driver.run(scenario.endUs ?? longestUs(scenario), () => clients.done);
   healAndSettle(world, options);
   checkWorldHistory(world, options);
   return { world, failure: world.failure, delivered: driver.delivered };
+}
+
+/** Attaches a driver with the scenario's network and disks. */
+export function createDriver(world: World, scenario: Scenario): Driver<LossyNetwork> {
+  return new Driver(world, createNetwork(scenario), createFsyncLatency(scenario));
+}
+
+export function scheduleFaults(driver: Driver<LossyNetwork>, scenario: Scenario): void {
+  for (const fault of scenario.disturbances) injectFault(driver, fault);
 }
 
 /** Converts run options into the equivalent replay options. */

@@ -146,5 +146,5 @@ test('a session at a wrong replica reports it, stays disconnected, and connects 
   await new Promise<void>((up) => session.onUp(up));
   expect(await new Promise((done) => session.submit(op, done))).toMatchObject({ type: 'ok' });
   session.close();
-  expect(fake.asked.filter((text) => text !== 'HERMES WHO')).toHaveLength(1);
+  expect(fake.asked.filter((text) => !text.startsWith('HERMES '))).toHaveLength(1);
 });

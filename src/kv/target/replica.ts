@@ -20,6 +20,7 @@ import type { NodeInfo } from '../../harness/target/node-info.ts';
 import type { Peek, Target } from '../../harness/target.ts';
 import type { Program, StartOptions } from '../../harness/target/program.ts';
 import { FRAME_FORMAT } from '../../harness/wire/frames.ts';
+import { disableOrder } from '../resp/disable-order.ts';
 import { toRespArgs, parseResult } from '../resp/resp-command.ts';
 import { withSpec } from '../../harness/target/target-spec.ts';
 
@@ -141,7 +142,7 @@ async function connect(
   encoding: ValueEncoding,
   signal: AbortSignal,
 ): Promise<Client> {
-  const resp = await connectTo(node, signal);
+  const resp = disableOrder(await connectTo(node, signal));
   return {
     closed: resp.closed,
     close: async () => resp.close(),

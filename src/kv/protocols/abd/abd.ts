@@ -35,8 +35,6 @@ export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   survives: { data: 'disk', clocks: 'free' },
   converges: false,
   hasLeader: false,
-  // After a retransmission, a later write can finish its query phase first.
-  reordersWrites: true,
   bugs: ABD_BUGS,
   show: formatAbdMessage,
   explainViolation: (invariant) => ABD_EXPLANATIONS[invariant],

@@ -54,7 +54,6 @@ export const epaxos: Protocol<EpaxosState, EpaxosMessage, EpaxosRecord, never, C
   survives: { data: 'disk', clocks: 'free' },
   converges: false,
   hasLeader: false,
-  reordersWrites: true,
   bugs: EPAXOS_BUGS,
   published: ['single-ballot'],
   show: formatCoreMessage,

@@ -39,7 +39,6 @@ export const gryff: Protocol<GryffState, GryffMessage, GryffRecord, never, Gryff
   survives: abd.survives,
   converges: false,
   hasLeader: false,
-  reordersWrites: true,
   bugs: GRYFF_BUGS,
   show: formatGryffMessage,
   explainViolation: (invariant) => ABD_EXPLANATIONS[invariant] ?? CORE_EXPLANATIONS[invariant],

@@ -2,12 +2,12 @@
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
-import type { Config, Input } from '../machine.ts';
+import type { Input } from '../machine.ts';
 import type { Protocol } from '../protocol.ts';
 import { explainViolation } from './explain-violation.ts';
 import { decodeInPlace, encodeKeyMessage } from './codec.ts';
 import { ReusableMessage } from './messages.ts';
-import { HERMES_OPTIONS, resolveOptions } from './options.ts';
+import { HERMES_OPTIONS } from './options.ts';
 import type { CoreHolder } from './invariants.ts';
 import { annotateEvent } from '../membership/annotate-event.ts';
 import { type Core, stateName } from './state.ts';
@@ -30,7 +30,6 @@ export const COMMON = {
   survives: { data: 'memory', clocks: 'leases' },
   converges: true,
   hasLeader: true,
-  ordersUpdates: (config: Config) => resolveOptions(config).turns,
   delaysResponses: true,
   annotate: annotateEvent,
   explainViolation,

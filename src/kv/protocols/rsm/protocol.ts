@@ -10,6 +10,7 @@ export const LOG_PROTOCOL = {
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   converges: true,
   hasLeader: true,
+  ordersReads: true,
   members: { join: 'JOIN', leave: 'LEAVE' },
   admin: parseMemberCommand,
   adminHelp: MEMBER_HELP,
