@@ -35,7 +35,7 @@ test('benchmarks two protocols in turn, and both serve requests', async () => {
     expect(row.perSecond.all).toHaveLength(2);
     expect(row.perSecond.least).toBeGreaterThan(0);
     expect(row.latencyMs['50']).toBeGreaterThan(0);
-    expect(row).toMatchObject({ failed: 0, error: null });
+    expect(row).toMatchObject({ failed: 0, error: null, unordered: true });
   }
   const turns = steps.filter((text) => text.includes('round')).map((text) => text.split(':')[0]);
   expect(turns).toEqual(['hermes', 'raft', 'hermes', 'raft']);

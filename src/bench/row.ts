@@ -23,6 +23,8 @@ export interface Row
   readonly session: number;
   readonly store: string;
   readonly nodes: number;
+  /** Whether the requests in flight on a connection were independent, because it had sent `HERMES ORDER OFF`. */
+  readonly unordered?: true;
   /** The open-loop rate in requests per second, `recorded` for a trace's timing, or null for a closed loop. */
   readonly rate: number | 'recorded' | null;
   /** The CPU limit of each node in cores, or null if there is no limit. */
@@ -61,6 +63,7 @@ export function buildRow(
     mix,
     clients,
     depth,
+    ...(depth > 1 && 'unordered' in subject.wireProtocol(nodes) && { unordered: true }),
     rate: rate ?? null,
     cores: cores ?? null,
     perSecond: computeSpread(turns.map((turn) => turn.perSecond)),

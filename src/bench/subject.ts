@@ -61,7 +61,7 @@ export function protocolSubject(name: string, sync: boolean): Subject {
     durability: protocol.survives.data === 'memory' ? 'in memory' : diskDurability,
     reads: mode.promises.join(', '),
     rmws: protocol.operations.includes('getset'),
-    wireProtocol: () => ({ type: 'resp' }),
+    wireProtocol: () => ({ type: 'resp', unordered: true }),
     warmUpMs: WARM_UP_MS,
     target: ({ nodes, timeScale, regions }) =>
       replicaTarget({

@@ -23,9 +23,9 @@ export function connectionFactory(
     case 'etcd':
       return () => new EtcdConnection(parts, wireProtocol.serializable);
     case 'resp': {
-      const { copies, primaryOnly } = wireProtocol;
+      const { copies } = wireProtocol;
       return copies === undefined
-        ? () => new RespConnection(parts, primaryOnly)
+        ? () => new RespConnection(parts, wireProtocol)
         : () => new WaitConnection(parts, copies);
     }
   }

@@ -7,9 +7,15 @@ import type { Mix } from '../mix.ts';
 export type WireProtocol =
   /**
    * The Redis protocol, RESP. With `primaryOnly`, requests go only to the Redis primary. `copies` is the number of
-   * replicas that WAIT requires for each write.
+   * replicas that WAIT requires for each write. With `unordered`, the built-in store executes the requests of a
+   * connection in any order, as if each came from its own session.
    */
-  | { readonly type: 'resp'; readonly primaryOnly?: true; readonly copies?: number }
+  | {
+      readonly type: 'resp';
+      readonly primaryOnly?: true;
+      readonly copies?: number;
+      readonly unordered?: true;
+    }
   /** ZooKeeper's protocol. With `sync`, each read is preceded by a sync, without which it may be stale. */
   | { readonly type: 'zookeeper'; readonly sync: boolean }
   /** etcd's gRPC protocol. With `serializable`, reads are served from the node's local copy and may be stale. */

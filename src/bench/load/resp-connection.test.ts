@@ -48,7 +48,7 @@ async function connectToServer(
   };
   const connection = new RespConnection(
     { requests, listener, values: new Values(3, 'test'), depth: 2 },
-    primaryOnly,
+    { primaryOnly },
   );
   connection.dial(address, up);
   await isUp;

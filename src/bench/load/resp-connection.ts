@@ -17,6 +17,7 @@ const SET = Buffer.from('*3\r\n$3\r\nSET\r\n$');
 const SET_GET = Buffer.from('*4\r\n$3\r\nSET\r\n$');
 /** A WAIT command that tests whether a Redis server is the primary, because replicas reject it. */
 const IS_PRIMARY = Buffer.from('*3\r\n$4\r\nWAIT\r\n$1\r\n0\r\n$1\r\n0\r\n');
+const ORDER_OFF = Buffer.from('*3\r\n$6\r\nHERMES\r\n$5\r\nORDER\r\n$3\r\nOFF\r\n');
 
 export class RespConnection extends Connection {
   readonly #due: DueTimes;
@@ -27,20 +28,21 @@ export class RespConnection extends Connection {
   #number = 0;
   #negative = false;
   #error: number[] = [];
-  readonly #primaryOnly: boolean;
-  /** The pending handshake callback. The first response shows whether the server is the primary. */
+  /** The request that must succeed before the connection is used, if there is one. */
+  readonly #greeting: Buffer | undefined;
+  /** The pending handshake callback. */
   #onHandshake: (() => void) | undefined;
 
-  constructor(parts: ConnectionOptions, primaryOnly = false) {
+  constructor(parts: ConnectionOptions, { primaryOnly = false, unordered = false } = {}) {
     super(parts);
-    this.#primaryOnly = primaryOnly;
+    if (primaryOnly || unordered) this.#greeting = primaryOnly ? IS_PRIMARY : ORDER_OFF;
     this.#due = new DueTimes(parts.depth);
   }
 
   protected override handshake(done: () => void): void {
-    if (!this.#primaryOnly) return done();
+    if (this.#greeting === undefined) return done();
     this.#onHandshake = done;
-    this.put(IS_PRIMARY);
+    this.put(this.#greeting);
     super.flush();
   }
 

@@ -19,7 +19,7 @@ export class WaitConnection extends RespConnection {
   #unconfirmed: number[] = [];
 
   constructor(parts: ConnectionOptions, copies: number) {
-    super({ ...parts, depth: 2 * parts.depth }, true);
+    super({ ...parts, depth: 2 * parts.depth }, { primaryOnly: true });
     this.#copies = copies;
     const words = ['WAIT', String(copies), String(WAIT_TIMEOUT_MS)];
     this.#wait = Buffer.from(

@@ -8,7 +8,14 @@ import { type Html, html, trusted } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';
 import { benchCharts, crashCharts, storeLabeler, ratioCharts } from './bench-charts.ts';
-import { LOAD_COLUMNS, performanceCells, cpuCells, limitText, loadCells } from './cells.ts';
+import {
+  LOAD_COLUMNS,
+  performanceCells,
+  cpuCells,
+  limitText,
+  loadCells,
+  UNORDERED_REMARK,
+} from './cells.ts';
 import { ratioTables } from './ratio-table.ts';
 
 export const BENCH_STYLE = [
@@ -66,6 +73,7 @@ function renderConditions({
       html`<dt>clients</dt>
         <dd>
           ${clients}, on ${count(mix.keys)} keys with values of ${count(mix.valueBytes)} bytes
+          ${rows.some((row) => row.unordered) && html`<p>${UNORDERED_REMARK}</p>`}
         </dd>`
     }
     <dt>when</dt>

@@ -8,7 +8,7 @@ import type { Row } from '../../bench/row.ts';
 import { describePlacement } from '../../harness/regions/regions.ts';
 import { aligned } from '../text.ts';
 import { storeLabeler } from './bench-charts.ts';
-import { performanceCells, cpuCells, limitText } from './cells.ts';
+import { performanceCells, cpuCells, limitText, UNORDERED_REMARK } from './cells.ts';
 import { wanText } from './wan-text.ts';
 
 /** Formats one table per load, with a row for each store. */
@@ -68,6 +68,7 @@ function remarks(rows: readonly Row[]): string[] {
   const limits = new Set(rows.map(({ limit }) => limit));
   const failed = rows.filter((row) => row.failed > 0);
   return [
+    ...(rows.some((row) => row.unordered) ? [UNORDERED_REMARK] : []),
     ...(limits.has('generators')
       ? ['GENERATOR: the load generators were saturated, so the store can go faster.']
       : []),

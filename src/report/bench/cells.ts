@@ -10,6 +10,9 @@ export const LOAD_COLUMNS = [
   { name: 'in flight', numeric: true },
 ];
 
+export const UNORDERED_REMARK =
+  'The built-in store ran with HERMES ORDER OFF, so its requests in flight stand for independent sessions.';
+
 export function loadCells({ nodes, mix, clients, depth }: Row): string[] {
   const writes = mix.rmws > 0 ? `${mix.writes} % + ${mix.rmws} % rmw` : `${mix.writes} %`;
   return [String(nodes), writes, formatDistribution(mix.chosen), `${clients} × ${depth}`];
