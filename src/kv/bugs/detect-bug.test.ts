@@ -6,6 +6,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
+import { abd } from '../protocols/abd/abd.ts';
+import type { BugInfo } from '../protocols/bug-info.ts';
 import { hermesModel } from '../protocols/hermes/model.ts';
 import { hermes } from '../protocols/hermes/hermes.ts';
 import type { DetectionResults } from './detect-bug.ts';
@@ -68,4 +70,10 @@ const simulated = bugs.filter(
 test.each(simulated)('$zoo $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
   const limits = { seeds: 10 * CHEAP_SEEDS, seconds: 80, invariants: true };
   expect(await detectBySimulation(bug, limits)).toHaveProperty('effort');
+});
+
+test('a log that is not synced at recovery is detected in simulation, by the clients alone', async () => {
+  const bug = abd.bugs.find(({ name }) => name === 'unsynced-log') as BugInfo;
+  const limits = { seeds: 200, seconds: 80, invariants: false };
+  expect(await detectBySimulation(bug, limits)).toMatchObject({ broke: 'nonlinearizable' });
 });

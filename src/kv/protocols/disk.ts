@@ -24,6 +24,8 @@ export class Disk<E> {
   durableLsn = 0;
   /** The position up to which the log will be durable when the current sync finishes. */
   syncingLsn = 0;
+  /** The position up to which the log survives a power loss, if that is below `durableLsn`. */
+  #syncedLsn: number | undefined;
   #log: Entry[] = [];
   #deferred: Deferred<E>[] = [];
 
@@ -56,7 +58,23 @@ export class Disk<E> {
 
   /** Completes the sync in progress, if any. */
   finishSync(): void {
+    if (this.syncingLsn > this.durableLsn) this.#syncedLsn = undefined;
     this.durableLsn = Math.max(this.durableLsn, this.syncingLsn);
+  }
+
+  /**
+   * Leaves the write in progress in the page cache, where it passes for durable until the next sync or `losePower`. Only
+   * the injected bug `unsynced-log` (A8) calls this method, because a correct recovery syncs what it reads.
+   */
+  keepInPageCache(): void {
+    this.#syncedLsn ??= this.durableLsn;
+    this.durableLsn = this.syncingLsn;
+  }
+
+  /** Makes the next `dropUnsynced` discard the page cache too. */
+  losePower(): void {
+    this.durableLsn = this.#syncedLsn ?? this.durableLsn;
+    this.#syncedLsn = undefined;
   }
 
   /** Makes all appended records durable. */

@@ -5,7 +5,7 @@
  */
 import { chownSync, fchownSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirectory } from '../../history/make-directory.ts';
+import { createDurableDirectory } from './file-log.ts';
 import { EarlyListener } from './listen.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { openForTrace } from './replica-trace.ts';
@@ -18,7 +18,7 @@ const NOBODY = 65_534;
  */
 export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions> {
   const { dataDir, socket, tracePath } = options;
-  if (process.getuid?.() !== 0 || !chownToNobody(dataDir)) return options;
+  if (process.getuid?.() !== 0 || !(await chownToNobody(dataDir))) return options;
   const listener = socket === undefined ? undefined : await EarlyListener.open(socket);
   const trace = tracePath === undefined ? undefined : openForTrace(tracePath);
   if (trace !== undefined) fchownSync(trace, NOBODY, NOBODY);
@@ -39,10 +39,10 @@ export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions>
  * Makes the user `nobody` the owner of the data directory. Returns false if that fails, as it does in an unprivileged
  * user namespace and for a root without capabilities.
  */
-function chownToNobody(dataDir: string): boolean {
+async function chownToNobody(dataDir: string): Promise<boolean> {
   try {
     process.setgroups?.([]);
-    makeDirectory(dataDir, 0o700);
+    await createDurableDirectory(dataDir);
     chownSync(dataDir, NOBODY, NOBODY);
     return true;
   } catch {

@@ -4,9 +4,10 @@
  */
 import { fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError } from '../../base/user-error.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 import { encodeGroup, type LogContent, readLog } from './log-file.ts';
 import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
 
@@ -30,17 +31,20 @@ const NEW_LOG = 'log.new';
 export class FileLog implements ReplicaLog {
   readonly #dir: string;
   readonly #openFile: OpenFile;
+  readonly #syncsAtRecovery: boolean;
   #file: LogFile | undefined;
   #end = 0;
 
-  constructor(dir: string, openFile: OpenFile = openLogFile) {
+  /** Only the injected bug `unsynced-log` (A8) turns `syncsAtRecovery` off. */
+  constructor(dir: string, openFile: OpenFile = openLogFile, syncsAtRecovery = true) {
     this.#dir = dir;
     this.#openFile = openFile;
+    this.#syncsAtRecovery = syncsAtRecovery;
   }
 
   /**
-   * Reads the log and truncates an incomplete last group. Throws a `UserError` with the file and offset for any other
-   * corruption.
+   * Reads the log, truncates an incomplete last group and syncs the rest. Throws a `UserError` with the file and offset for
+   * any other corruption.
    */
   async read(): Promise<LogRecords> {
     const path = join(this.#dir, LOG);
@@ -50,6 +54,8 @@ export class FileLog implements ReplicaLog {
     this.#file ??= await this.#openFile(path, false);
     const cutBytes = bytes - validBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
+    // A process that was killed before its sync has left its last group only in the page cache.
+    else if (this.#syncsAtRecovery) await changeFile(path, 'r+');
     await syncDirectory(this.#dir);
     this.#end = validBytes;
     return { records, last, cutBytes };
@@ -113,6 +119,15 @@ export async function changeFile(
 /** Syncs a directory, which makes the names of new files durable. */
 export function syncDirectory(dir: string): Promise<void> {
   return changeFile(dir, 'r');
+}
+
+/** Creates a private directory and its missing ancestors, and makes their names durable. */
+export async function createDurableDirectory(dir: string): Promise<void> {
+  for (const created of makeDirectory(dir, 0o700))
+    await syncDirectory(dirname(created)).catch((error: NodeJS.ErrnoException) => {
+      // A parent that is writable but not readable cannot be opened.
+      if (error.code !== 'EACCES') throw error;
+    });
 }
 
 /** Opens a log file on the real file system. */

@@ -14,8 +14,7 @@ import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeDirectory } from '../../history/make-directory.ts';
-import { LOG, changeFile, syncDirectory } from './file-log.ts';
+import { LOG, changeFile, createDurableDirectory, syncDirectory } from './file-log.ts';
 
 const FILE = 'incarnation';
 const LOCK = 'lock';
@@ -24,7 +23,7 @@ const LOCK = 'lock';
 export async function createDataDirectory(dir: string): Promise<void> {
   try {
     // Creating a directory resolves its path, and a replica that has dropped root may not have access to its ancestors.
-    if (!existsSync(dir)) makeDirectory(dir, 0o700);
+    if (!existsSync(dir)) await createDurableDirectory(dir);
     const probe = join(dir, `.probe-${process.pid}`);
     await writeFile(probe, '');
     await rm(probe);

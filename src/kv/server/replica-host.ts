@@ -225,6 +225,7 @@ export class ReplicaHost implements Replica {
         this.#options.onFatal(error);
       },
       ...(this.#faults && { openFile: this.#faults.disk.open }),
+      syncsAtRecovery: !this.#options.bugs.has('unsynced-log'),
       log: this.#options.records,
     });
     this.#storage = this.#effects.storage = storage;

@@ -29,7 +29,10 @@ export interface LogRecords {
  * are then unknown.
  */
 export interface ReplicaLog {
-  /** Returns all records in order. It is called first, and again when a new incarnation starts in the same process. */
+  /**
+   * Returns all records in order. They must be durable, even if the process that wrote them was killed before it could
+   * sync them. It is called first, and again when a new incarnation starts in the same process.
+   */
   read(): Promise<LogRecords>;
   append(group: LogGroup): Promise<void>;
   /** Atomically replaces all earlier records with this group. */

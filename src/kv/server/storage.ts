@@ -13,6 +13,8 @@ export interface StorageOptions {
   readonly onFailure: (error: Error) => void;
   /** Opens a file for writing. The default uses the real file system. */
   readonly openFile?: OpenFile;
+  /** Whether the default log is synced when it is read. The default is true. */
+  readonly syncsAtRecovery?: boolean;
   /** The underlying log. The default is a file in the data directory. */
   readonly log?: ReplicaLog | undefined;
 }
@@ -41,7 +43,7 @@ export class Storage {
     dir: string,
     options: StorageOptions,
   ): Promise<{ storage: Storage; records: readonly Uint8Array[]; cutBytes: number }> {
-    const log = options.log ?? new FileLog(dir, options.openFile);
+    const log = options.log ?? new FileLog(dir, options.openFile, options.syncsAtRecovery);
     const { records, last = records.length, cutBytes = 0 } = await log.read();
     return { storage: new Storage(log, last, options), records, cutBytes };
   }

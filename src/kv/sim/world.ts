@@ -187,8 +187,8 @@ export class World implements HostEnvironment {
   }
 
   /**
-   * Crashes a node's process and closes its client connections. If `synced` is set, the log write in progress reaches
-   * the disk first.
+   * Crashes a node's process and closes its client connections. If `synced` is set, only the process is killed, and
+   * its recovery finds and syncs the log write in progress. Otherwise the machine loses power.
    */
   crash(node: NodeId, synced = false): boolean {
     const host = this.hosts[node];
@@ -201,7 +201,9 @@ export class World implements HostEnvironment {
     this.crashed.push({ id: node, inc: host.incarnation });
     this.observer?.crashed(node);
     host.up = false;
-    if (synced) host.disk.finishSync();
+    if (!synced) host.disk.losePower();
+    else if (this.#bugs.has('unsynced-log')) host.disk.keepInPageCache();
+    else host.disk.finishSync();
     host.dropVolatileState();
     this.#refresh();
     this.#check(host.state);

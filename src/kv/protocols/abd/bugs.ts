@@ -67,4 +67,18 @@ export const ABD_BUGS: readonly BugInfo[] = [
     smallest: '3 nodes, 2 writes',
     explore: '3-w11-g001',
   },
+  {
+    name: 'unsynced-log',
+    zoo: 'A8',
+    breaks: 'a restarted replica does not sync the log that it has read',
+    anomaly: 'a value that was acknowledged or read is lost in a power failure',
+    smallest: '1 node, 1 write, 1 kill before its sync, 1 read, 1 power failure',
+    explore: { cannot: 'the explorer does not model the page cache' },
+    // Any write syncs the whole log, so the second crash must come before the first write after a restart.
+    sim: { nemesis: 'combined', nodes: 1, mix: 'read=98,write=2' },
+    run: {
+      cannot:
+        'requires a kill before a sync and a power failure before the next, which few runs have; recovery.cluster.test.ts forces them',
+    },
+  },
 ];
