@@ -210,12 +210,13 @@ test('round-trips every command and result between client and server', () => {
   }
 });
 
-test('GETRANGE matches a reference implementation', () => {
+test('GETRANGE clamps indexes as Redis does', () => {
   const whole = ['a', 'b', 'c', 'd'];
   for (let start = -6; start <= 6; start++)
     for (let end = -6; end <= 6; end++) {
-      const at = (i: number): number => (i < 0 ? i + 4 : i);
-      const due = whole.filter((_, i) => i >= at(start) && i <= at(end)).join('');
+      const at = (i: number): number => Math.max(0, i < 0 ? i + 4 : i);
+      const isReversed = start < 0 && end < start;
+      const due = whole.filter((_, i) => !isReversed && i >= at(start) && i <= at(end)).join('');
       expect(replyTo(`GETRANGE k ${start} ${end}`, [value('abcd')]), `${start} ${end}`).toBe(
         `$${due.length}\r\n${due}\r\n`,
       );

@@ -31,7 +31,13 @@ import { parseSetOptions } from './resp-set.ts';
 import { COMMANDS, TRANSACTION_COMMANDS } from './resp-table.ts';
 
 export type InterpretedRequest =
-  | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
+  /** With `replacesCollection`, the command is a `setxx` that must also succeed on a collection. */
+  | {
+      readonly kind: 'one';
+      readonly command: Command;
+      readonly write: WriteResult;
+      readonly replacesCollection?: boolean;
+    }
   | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
   /** A collection update. `args` are the arguments after the key, which `packEdit` copies. */
   | {
@@ -121,7 +127,7 @@ function collectionInterpreter(name: string): Interpret | undefined {
       return reject(
         `ERR the arguments of '${name}' exceed the limit of ${MAX_BULK_BYTES} bytes in total`,
       );
-    return { kind: 'edit', name, key: keyAt(request, 1), args };
+    return { kind: 'edit', name, key: keyAt(request, 1), args: command.normalize?.(args) ?? args };
   };
 }
 
@@ -192,10 +198,9 @@ function interpretSet(args: readonly Uint8Array[]): InterpretedRequest {
   const pair = pairAt(args, 1);
   const write = get ? asString : asDone;
   if (condition === undefined) return singleCommand({ f: get ? 'getset' : 'set', ...pair }, write);
-  return singleCommand(
-    condition === 'xx' ? { f: 'setxx', ...pair } : { f: 'cas', expected, ...pair },
-    write,
-  );
+  if (condition !== 'xx') return singleCommand({ f: 'cas', expected, ...pair }, write);
+  const request = singleCommand({ f: 'setxx', ...pair }, write);
+  return request.kind === 'one' ? { ...request, replacesCollection: !get } : request;
 }
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range';

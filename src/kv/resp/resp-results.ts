@@ -8,6 +8,7 @@ import {
   openEntries,
   WRONG_TYPE_REPLY,
 } from './collections/collections.ts';
+import { writeCollectionReply, writeEditReply } from './collections/replies.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
 import {
   writeArray,
@@ -86,12 +87,14 @@ export function asCollection(command: CollectionCommand, args: readonly Bytes[])
     const entries = openEntries(command.kind, value);
     const reply =
       entries && executeCommand(command, entries, args, { version, nowMs: 0, chance: 0 });
-    writeReply(w, reply ?? WRONG_TYPE_REPLY, version);
+    writeCollectionReply(w, reply ?? WRONG_TYPE_REPLY, { command, args, version });
   });
 }
 
-/** Writes the result of a collection update, which is already encoded in RESP. */
-export const asEditReply = fromValue((w, reply) => w.raw(reply as Bytes));
+/** Creates a writer for the result of a collection update, which is already encoded in RESP. */
+export function asEditReply(name: string, packedEdit: Bytes): WriteResult {
+  return fromValue((w, reply) => writeEditReply(w, reply as Bytes, name, packedEdit));
+}
 
 export const asLength = fromString((w, value) => writeInteger(w, value?.length ?? 0));
 export const asType = fromValue((w, value) =>
@@ -100,12 +103,12 @@ export const asType = fromValue((w, value) =>
 /** Writes the reply to TTL or PTTL: −1 because keys never expire, or −2 for an absent key. */
 export const asNoExpiry = fromValue((w, value) => writeInteger(w, value === null ? -2 : -1));
 
-/** Replies with the bytes from `start` to `end` inclusive. Negative indexes count from the end. */
+/** Replies with the bytes from `start` to `end` inclusive. Negative indexes count from the end, and stop at the first byte. */
 export function asRange(start: number, end: number): WriteResult {
   return fromString((w, value) => {
     const bytes = value ?? new Uint8Array();
     const resolveIndex = (at: number): number => Math.max(0, at < 0 ? at + bytes.length : at);
-    const endsBeforeStart = end < -bytes.length;
+    const endsBeforeStart = start < 0 && end < start;
     writeBulk(
       w,
       endsBeforeStart

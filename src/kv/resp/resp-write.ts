@@ -58,7 +58,12 @@ export function writeArray(w: Writer, length: number): void {
 }
 
 /** Writes a reply of any type, including nested ones. It is not optimized for speed. */
-export function writeReply(w: Writer, reply: Reply, version: RespVersion): void {
+export function writeReply(
+  w: Writer,
+  reply: Reply,
+  version: RespVersion,
+  format = formatDouble,
+): void {
   switch (reply.type) {
     case 'simple':
       return writeSimple(w, reply.text);
@@ -76,26 +81,26 @@ export function writeReply(w: Writer, reply: Reply, version: RespVersion): void 
         : writeInteger(w, reply.value ? 1 : 0);
     case 'double':
       return version === 3
-        ? writeLine(w, 44, doubleText(reply.value))
-        : writeText(w, doubleText(reply.value));
+        ? writeLine(w, 44, format(reply.value))
+        : writeText(w, format(reply.value));
     case 'array':
     case 'set':
     case 'push':
       writeCount(w, version === 3 ? ITEM_TYPE[reply.type] : 42, reply.items.length);
-      for (const item of reply.items) writeReply(w, item, version);
+      for (const item of reply.items) writeReply(w, item, version, format);
       return;
     case 'map':
       writeCount(w, version === 3 ? 37 : 42, reply.entries.length * (version === 3 ? 1 : 2));
       for (const [key, value] of reply.entries) {
-        writeReply(w, key, version);
-        writeReply(w, value, version);
+        writeReply(w, key, version, format);
+        writeReply(w, value, version, format);
       }
   }
 }
 
 const ITEM_TYPE = { array: 42, set: 126, push: 62 } as const;
 
-function doubleText(value: number): string {
+export function formatDouble(value: number): string {
   if (Number.isNaN(value)) return 'nan';
   return Number.isFinite(value) ? String(value) : value > 0 ? 'inf' : '-inf';
 }

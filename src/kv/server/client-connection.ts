@@ -279,12 +279,19 @@ export class ClientConnection implements ReplyListener {
     switch (request.kind) {
       case 'one':
         return this.#enqueue(
-          new SingleCommandRequest(this, version, request.command, request.write),
+          new SingleCommandRequest(
+            this,
+            version,
+            request.command,
+            request.write,
+            request.replacesCollection,
+          ),
         );
-      case 'edit':
-        return this.#enqueue(
-          new SingleCommandRequest(this, version, toEditCommand(request, version), asEditReply),
-        );
+      case 'edit': {
+        const command = toEditCommand(request, version);
+        const write = asEditReply(request.name, command.value);
+        return this.#enqueue(new SingleCommandRequest(this, version, command, write));
+      }
       case 'many':
         return this.#enqueue(
           new MultiCommandRequest(this, version, request.commands, request.write),

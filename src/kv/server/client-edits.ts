@@ -16,7 +16,7 @@ const MAX_BATCH_BYTES = 1024 * 1024;
 export function toEditCommand(
   { name, key, args }: InterpretedRequest & { kind: 'edit' },
   version: RespVersion,
-): Command {
+): Command & { f: 'edit' } {
   const random = Math.floor(Math.random() * 2 ** 32);
   return {
     f: 'edit',

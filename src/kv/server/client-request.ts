@@ -17,6 +17,8 @@ export interface ClientRequest {
   readonly command: CommandLike;
   /** The deadline, which is set when the state machine receives the command. */
   deadlineUs: number;
+  /** See `client-replace.ts`. */
+  readonly replacesCollection?: boolean;
   /** Receives the result. It is called exactly once. */
   take(result: Result): void;
   /** Receives a borrowed result, in place of a call to `take`. */
@@ -59,6 +61,7 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
   readonly command: CommandLike;
   deadlineUs = 0;
   readonly partCount = 1;
+  readonly replacesCollection: boolean;
   missing = 1;
   next: PendingRequest | undefined;
   nextWaiting: PendingRequest | undefined;
@@ -72,8 +75,10 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
     version: RespVersion,
     command: CommandLike,
     write: WriteResult,
+    replacesCollection = false,
   ) {
     this.command = command;
+    this.replacesCollection = replacesCollection;
     this.#listener = listener;
     this.#version = version;
     this.#write = write;

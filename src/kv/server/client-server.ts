@@ -8,6 +8,7 @@ import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts'
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
+import { submitReplacement } from './client-replace.ts';
 import type { ClientRequest, Pipelining } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
 import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
@@ -154,6 +155,8 @@ export class ClientServer implements Submitter {
 
   submit(request: ClientRequest): void {
     if (request.command.f === 'edit') this.#edits.add(request);
+    else if (request.replacesCollection === true)
+      submitReplacement(request, (step) => this.#submitToMachine(step));
     else this.#submitToMachine(request);
   }
 

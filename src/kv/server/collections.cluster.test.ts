@@ -1,6 +1,7 @@
 /** Tests lists, sets, hashes, sorted sets and streams on real replicas, using redis-server as the reference. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
@@ -20,13 +21,29 @@ const TEMPLATES = {
     'zadd S V,zadd S V S V S V,zadd S V S,zrem V V,zpopmin,zpopmax,zpopmin N,zpopmax N,zcard,zscore V,' +
     'zrange N N,zrange 0 -1 withscores',
   stream: 'xadd I V V,xadd I V V V V,xadd 9-* V V,xadd I V V V,xlen,xrange B B,xrange - + count N',
-  any: 'del,type,exists,get,set V,setnx V,getset V,append V,incr,strlen,getrange 0 1,mget none,set V nx get,llen x',
+  any: 'del,type,exists,get,set V,setnx V,getset V,append V,incr,strlen,getrange N N,set V xx,set V xx get,mget none,set V nx get,llen x',
 };
+
+const UNUSUAL_SCORES = ['1e20', '-1e17', '1e16', '0x10', '-0X1.8p1', '0x.8', '0x', '0x1p1024'];
 
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   V: ['a', 'b', 'c', 'ab', '', '7', 'é', 'x'.repeat(254), 'y'.repeat(255), 'z'.repeat(700)],
   N: ['0', '1', '1', '2', '3', '5', '-1', '-1', '-2', '-9', '40', '1.5'],
-  S: ['0', '1', '1', '2', '-3', '2.5', '1e3', '.5', '+inf', '-inf', 'nan', 'one'],
+  S: [
+    '0',
+    '1',
+    '1',
+    '2',
+    '-3',
+    '2.5',
+    '1e3',
+    '.5',
+    '+inf',
+    '-inf',
+    'nan',
+    'one',
+    ...UNUSUAL_SCORES,
+  ],
   I: ['0-0', '0-1', '1', '1-1', '2-5', '3-*', '4', '5-2', '7-7', '1-x'],
   B: ['-', '-', '+', '+', '1', '2-5', '(2-5', '(3', '9', '9-1', 'x'],
 };
@@ -93,14 +110,27 @@ test.skipIf(!hasRedis).each([2, 3])(
       const replies = (client: Connection): Promise<unknown[]> =>
         Promise.all(sent.map(async (args) => normalizeReply(args, await client.call(...args))));
       const [got, expected] = await Promise.all([replies(ours), replies(theirs)]);
-      for (const [i, reply] of got.entries()) {
-        // For invalid arguments on a key of the wrong type, Redis usually reports the arguments.
-        if (reply === 'WRONGTYPE' && expected[i] === 'ERR') continue;
+      for (const [i, reply] of got.entries())
         expect(reply, `seed ${seed}: ${sent[i]?.join(' ')}`).toEqual(expected[i]);
-      }
     }
   },
   120_000,
+);
+
+test.skipIf(!hasRedis).each([2, 3])(
+  'nulls and scores have the same bytes as in Redis in RESP%i',
+  async (version) => {
+    await using cluster = await startReplicas(1, SLOW_TIMERS);
+    await using redis = await startRedis();
+    const lines = `HELLO ${version},ECHO start,LPOP none,LPOP none 2,RPOP none 0,XADD s 1-1 a b,XRANGE s - + COUNT 0,
+    ZADD z 1e20 a -1e18 100000000000000000000 0x1p-2 c inf d,ZSCORE z a,ZRANGE z 0 -1 WITHSCORES,ZPOPMIN z,ZPOPMAX z 3,QUIT`;
+    const converse = async (port: number): Promise<string> => {
+      const socket = connect(port, '127.0.0.1').setEncoding('latin1');
+      socket.write(`${lines.split(/,\s*/).join('\r\n')}\r\n`);
+      return (await socket.toArray()).join('').split('start')[1] as string;
+    };
+    expect(await converse((cluster.nodes[0] as TestReplica).port)).toBe(await converse(redis.port));
+  },
 );
 
 describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {

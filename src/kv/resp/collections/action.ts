@@ -24,6 +24,10 @@ export interface Action {
   readonly does: 'reads' | 'adds' | 'removes';
   /** The summary that `COMMAND DOCS` returns. */
   readonly summary: string;
+  /** Rewrites the arguments of an update before it is replicated. */
+  normalize?(args: readonly Bytes[]): readonly Bytes[];
+  /** Reports whether a null reply stands for an array, which RESP2 distinguishes from a null string. */
+  returnsArray?(args: readonly Bytes[]): boolean;
   /**
    * Executes the command with the arguments that follow the key. It must reject invalid input before it changes
    * anything.

@@ -46,6 +46,10 @@ export function packEdit(name: string, args: readonly Bytes[], context: CommandC
   return w.view();
 }
 
+export function unpackEdit(packed: Bytes): Edit {
+  return readEdit(new Reader(packed));
+}
+
 function readEdit(r: Reader): Edit {
   const command = COLLECTION_COMMANDS.get(r.latin1()) as CollectionCommand;
   const version = r.uint() as 2 | 3;

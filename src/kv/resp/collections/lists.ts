@@ -69,6 +69,7 @@ function popAction(end: 'head' | 'tail'): Action {
     arity: -2,
     does: 'removes',
     summary: `Removes and returns elements from the ${end} of a list.`,
+    returnsArray: (args) => args.length > 0,
     run(list, args) {
       const requestedCount = parsePopCount(args);
       if (list.count === 0) return NIL;

@@ -21,12 +21,14 @@ import {
   lowerCaseArg,
 } from './action.ts';
 import type { Entries } from './entries.ts';
+import { parseScore, toDecimalScore } from './scores.ts';
 
 export const SORTED_SETS: Actions = {
   zadd: {
     arity: -4,
     does: 'adds',
     summary: 'Adds members to a sorted set, or changes their scores.',
+    normalize: (args) => args.map((arg, i) => (i % 2 === 0 ? toDecimalScore(arg) : arg)),
     run(zset, args) {
       if (/^(nx|xx|gt|lt|ch|incr)$/.test(lowerCaseArg(args[0])))
         throw new CommandError('ZADD has no options here');
@@ -110,12 +112,4 @@ function insertMember(zset: Entries, member: Bytes, score: number): void {
 
 function readScore(entry: Bytes): number {
   return new DataView(entry.buffer, entry.byteOffset).getFloat64(0, true);
-}
-
-function parseScore(arg: Bytes): number {
-  const word = lowerCaseArg(arg);
-  if (/^[+-]?inf(inity)?$/.test(word)) return word.startsWith('-') ? -Infinity : Infinity;
-  const score = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(word) ? Number(word) : NaN;
-  if (!Number.isFinite(score)) throw new CommandError('value is not a valid float');
-  return score;
 }

@@ -43,6 +43,7 @@ export const STREAMS: Actions = {
     arity: -4,
     does: 'reads',
     summary: 'Returns the items of a stream within a range of IDs, up to COUNT.',
+    returnsArray: () => true,
     run(stream, [start, end, ...options]) {
       const low = parseBound(lowerCaseArg(start), 0);
       const high = parseBound(lowerCaseArg(end), Infinity);
