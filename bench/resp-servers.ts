@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { stripTypeScriptTypes } from 'node:module';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../src/harness/cluster/ports.ts';
@@ -30,14 +30,14 @@ export class Servers implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
   readonly #children: ChildProcess[] = [];
 
-  /** Starts three directly connected replicas from the build, which is what users run. */
-  async hermes(): Promise<Server> {
+  /** Starts three directly connected replicas from the build of a checkout, which is what users run. */
+  async hermes(checkout = source('..')): Promise<Server> {
     const profile = process.env['HERMES_BENCH_PROFILE'];
     return this.#startReplicas((i, port, peerPorts) => {
       const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
       return [
         ...(profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile]),
-        source('../dist/src/kv/server/main.js'),
+        resolve(checkout, 'dist/src/kv/server/main.js'),
         '--id',
         String(i + 1),
         '--data',

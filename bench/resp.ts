@@ -1,11 +1,13 @@
 /**
  * Runs `redis-benchmark -c 50 -P 16` against one of three Hermes replicas, against `replica-ceiling.ts` and against one
  * unreplicated redis-server. They take turns, so their ratios are meaningful even if the absolute numbers are noisy.
- * Results are medians over the rounds. It needs Linux, redis-server and redis-benchmark.
+ * Pipelines that mix reads and writes come from the load generator of `hermes bench`. Results are medians over the rounds.
+ * It needs Linux, redis-server and redis-benchmark.
  *
  *     npm run bench:resp -- [--rounds 5] [--requests 1000000]
  *     npm run bench:resp -- --keys 5000000      memory and throughput with this many keys, relative to 100,000
  *     npm run bench:resp -- --hot-key           only INCR on one key
+ *     npm run bench:resp -- --against DIR       alternates with the replicas of another built checkout
  *
  * Set HERMES_BENCH_PROFILE=DIR to write a CPU profile of each replica.
  */
@@ -14,6 +16,9 @@ import { connect } from 'node:net';
 import { cpus, loadavg } from 'node:os';
 import { parseArgs, promisify } from 'node:util';
 import { count } from '../src/base/format.ts';
+import { Generators } from '../src/bench/generators.ts';
+import type { LoadOrder, LoadReport } from '../src/bench/load/order.ts';
+import { DEFAULT_MIX } from '../src/bench/mix.ts';
 import { median } from '../src/bench/row.ts';
 import { cpuUs, HOST, residentMb, type Server, Servers } from './resp-servers.ts';
 
@@ -23,12 +28,17 @@ const { values: flags } = parseArgs({
     requests: { type: 'string', default: '1000000' },
     keys: { type: 'string' },
     'hot-key': { type: 'boolean' },
+    against: { type: 'string' },
   },
 });
 
 const KEYS = 100_000;
 const CLIENTS = 50;
+const DEPTH = 16;
 const FILL_BATCH = 500;
+/** The name of the load in which half of the requests are GETs and half are SETs. */
+const MIXED = 'MIXED';
+const MIXED_MS = 2000;
 
 /** One row of the results: a server and the number of keys that the requests are spread over. */
 interface Contender {
@@ -37,6 +47,8 @@ interface Contender {
   readonly keys: number;
   /** Whether the clients are divided among all replicas, instead of connecting to the first. */
   readonly isSpread?: boolean;
+  /** Whether the clients of the mixed load send `HERMES ORDER OFF`. */
+  readonly isUnordered?: boolean;
 }
 
 interface Measurement {
@@ -48,6 +60,7 @@ interface Measurement {
 }
 
 const run = promisify(execFile);
+const generators = new Generators();
 
 function benchmarkArgs(
   port: number,
@@ -66,7 +79,7 @@ function benchmarkArgs(
     '-c',
     String(clients),
     '-P',
-    '16',
+    String(DEPTH),
     '--csv',
     '-n',
     String(requests),
@@ -128,6 +141,29 @@ async function measureSpread(
   }
 }
 
+/** Throws if a request fails. */
+async function measureMixed({ server, keys, isUnordered }: Contender): Promise<Measurement> {
+  const address = { host: HOST, port: server.port };
+  const order: LoadOrder = {
+    wireProtocol: { type: 'resp', ...(isUnordered === true && { unordered: true }) },
+    mix: { ...DEFAULT_MIX, writes: 50, keys, valueBytes: 3 },
+    lines: Array.from({ length: CLIENTS }, () => address),
+    nodes: [address],
+    depth: DEPTH,
+    rate: undefined,
+    share: 0,
+    shares: 1,
+    work: { warmMs: 0, measureMs: MIXED_MS },
+  };
+  if (generators.count === 0) generators.add();
+  const before = cpuUs(server);
+  const reports = await generators.run([order], AbortSignal.timeout(30 * MIXED_MS));
+  const { responses, error } = reports[0] as LoadReport;
+  if (error !== undefined) throw new Error(`A request failed: ${error}`);
+  const rate = (1000 * responses) / MIXED_MS;
+  return { rate, cpuUs: (cpuUs(server) - before) / responses, smallestShare: 1 };
+}
+
 /** Returns the number of commands to which a replica has responded. */
 async function countCommands(port: number): Promise<number> {
   await using socket = connect(port, HOST).setEncoding('latin1');
@@ -147,7 +183,13 @@ async function compare(contenders: readonly Contender[], command: string): Promi
   for (let round = 0; round <= Number(flags.rounds); round++)
     for (const [i, contender] of contenders.entries())
       results[i]?.push(
-        await (contender.isSpread === true ? measureSpread : measure)(contender, command, requests),
+        command === MIXED
+          ? await measureMixed(contender)
+          : await (contender.isSpread === true ? measureSpread : measure)(
+              contender,
+              command,
+              requests,
+            ),
       );
   return results.map(([, ...rounds], i) => {
     const rate = median(rounds.map((round) => round.rate));
@@ -166,6 +208,9 @@ function printRatio(name: string, value = Number.NaN, baseline = Number.NaN): vo
 async function fill({ port }: Server, keys: number): Promise<number> {
   await using socket = connect(port, HOST).setEncoding('latin1');
   const chunks = socket.iterator({ destroyOnReturn: false });
+  // The writes are independent. Redis rejects the command, which is harmless.
+  socket.write('HERMES ORDER OFF\r\n');
+  await chunks.next();
   let longestMs = 0;
   for (let first = 0; first < keys; first += FILL_BATCH) {
     const batch = Array.from(
@@ -198,6 +243,34 @@ async function compareServers(servers: Servers): Promise<void> {
     printRatio('rate of hermes relative to redis-server', hermes?.rate, redis?.rate);
   }
   await compareHotKey(replicas, standalone);
+  await compareMixed(replicas, standalone);
+}
+
+async function compareMixed(hermes: Server, redis: Server): Promise<void> {
+  const contenders = [
+    { name: 'hermes, ordered', server: hermes, keys: KEYS },
+    { name: 'hermes, unordered', server: hermes, keys: KEYS, isUnordered: true },
+    { name: 'redis-server', server: redis, keys: KEYS },
+  ];
+  const [ordered, unordered, baseline] = await compare(contenders, MIXED);
+  printRatio('rate of hermes relative to redis-server', ordered?.rate, baseline?.rate);
+  printRatio('the same without ordering', unordered?.rate, baseline?.rate);
+}
+
+async function compareCheckouts(servers: Servers, checkout: string): Promise<void> {
+  const all = {
+    'this checkout': await servers.hermes(),
+    'the other checkout': await servers.hermes(checkout),
+    'redis-server': await servers.redis(),
+  };
+  for (const command of ['SET', 'GET', 'INCR']) {
+    const keys = command === 'INCR' ? 1 : KEYS;
+    const contenders = Object.entries(all).map(([name, server]) => ({ name, server, keys }));
+    const [ours, theirs, redis] = await compare(contenders, command);
+    printRatio('rate of this checkout relative to redis-server', ours?.rate, redis?.rate);
+    printRatio('rate of the other checkout relative to redis-server', theirs?.rate, redis?.rate);
+    printRatio('the first ratio relative to the second', ours?.rate, theirs?.rate);
+  }
 }
 
 async function compareSizes(servers: Servers, keys: number): Promise<void> {
@@ -235,7 +308,9 @@ console.log(
   `${cpus().length} cores, ${cpus()[0]?.model}, load ${loadavg()[0]?.toFixed(1)}, Node ${process.version}; medians of ${flags.rounds} rounds\n`,
 );
 await using servers = new Servers();
-if (flags.keys !== undefined) await compareSizes(servers, Number(flags.keys));
+using _generators = { [Symbol.dispose]: () => generators.stop() };
+if (flags.against !== undefined) await compareCheckouts(servers, flags.against);
+else if (flags.keys !== undefined) await compareSizes(servers, Number(flags.keys));
 else if (flags['hot-key'] === true)
   await compareHotKey(await servers.hermes(), await servers.redis());
 else await compareServers(servers);
