@@ -1,10 +1,9 @@
 /**
  * A client connection. Requests are read ahead and passed to a `Sequencer`, which decides when each is submitted. Replies
  * are sent in request order, regardless of the order in which they complete. When too many requests are in flight on the
- * connection or the node, reading stops, which applies backpressure instead of returning errors.
- * The reply to a GET, SET or INCR is encoded as soon as its turn has come. `flush` encodes the others
- * and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them,
- * unless `response-delay.ts` postpones the write.
+ * connection or the node, reading stops, which applies backpressure instead of returning errors. The reply to a GET, SET
+ * or INCR is encoded as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop
+ * iteration, up to a byte limit and no faster than the client reads them, unless `response-delay.ts` postpones the write.
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
@@ -116,7 +115,7 @@ export class ClientConnection implements ReplyListener {
   #receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     this.session.lastActiveMs = performance.now();
-    this.#readAheadBytes = this.#sequencer.hasWaiting ? this.#readAheadBytes + chunk.length : 0;
+    this.#readAheadBytes += chunk.length;
     this.#parser.push(chunk);
     this.#read();
     if (this.#waiting && this.#parser.bufferedBytes > MAX_UNPARSED_BYTES) this.#socket.pause();
@@ -217,6 +216,7 @@ export class ClientConnection implements ReplyListener {
   /** Parses all available requests before it submits any, so that the sequencer can merge them. */
   #read(): void {
     this.#unsentBytes = this.#socket.writableLength;
+    if (!this.#sequencer.hasWaiting) this.#readAheadBytes = 0;
     try {
       this.#parse();
     } catch (error) {

@@ -103,7 +103,7 @@ export class Sequencer {
   }
 
   /**
-   * C-5: accepts commands again after a failure has been sent to the client. Returns false if the connection must be
+   * S-5: accepts commands again after a failure has been sent to the client. Returns false if the connection must be
    * closed instead, because the failed update may still take effect or the rest of its pipeline may still arrive.
    */
   recover(): boolean {
@@ -112,7 +112,7 @@ export class Sequencer {
     return true;
   }
 
-  /** C-1, C-3: reports whether the first waiting request may overlap the commands in flight. */
+  /** S-1, S-3: reports whether the first waiting request may overlap the commands in flight. */
   #mayStart({ command }: PendingRequest): boolean {
     if (this.#inFlight === 0 || this.#submittedParts > 0 || !this.#session.isOrdered) return true;
     return this.#lane !== undefined && this.#lane === this.#getLane(command);
@@ -136,7 +136,7 @@ export class Sequencer {
   }
 
   /**
-   * C-2: returns one request for the consecutive writes, or equal increments, of a key, if there are several. They stay
+   * S-2: returns one request for the consecutive writes, or equal increments, of a key, if there are several. They stay
    * in the list until it completes.
    */
   #merge(first: PendingRequest): ClientRequest | undefined {
@@ -193,7 +193,7 @@ function isCommandError({ code }: ErrorResult): boolean {
   return code === 'ERR' || code === 'WRONGTYPE';
 }
 
-/** C-4: returns the result of a command that is not executed because an earlier one failed. It is always definite. */
+/** S-4: returns the result of a command that is not executed because an earlier one failed. It is always definite. */
 export function toRejection({ code }: ErrorResult): Result {
   return failure(
     DEFINITE.has(code) ? code : 'ABORTED',
