@@ -24,11 +24,12 @@ beforeEach(async () => {
       (socket) => void new Rpc(socket, socket, describe),
     ),
     await listen(join(state, 'lab', 'n1.sock'), (socket) =>
-      socket.on('data', (request: Buffer) =>
-        socket.write(
-          request.includes('HERMES') ? bulk('{"state":"serving","epoch":3}') : bulk('here'),
-        ),
-      ),
+      socket.on('data', (chunk: Buffer) => {
+        for (const request of chunk.toString().split('*').slice(1))
+          socket.write(
+            request.includes('HERMES') ? bulk('{"state":"serving","epoch":3}') : bulk('here'),
+          );
+      }),
     ),
   ];
 });

@@ -44,7 +44,9 @@ export class ClientServer implements Submitter {
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
   readonly #inFlight = new InFlightRequests();
-  readonly #edits = new EditBatcher((batch) => this.#submitToMachine(batch));
+  /** A closure in `submit` would make every call allocate its context. */
+  readonly #submitStep = (step: ClientRequest): void => this.#submitToMachine(step);
+  readonly #edits = new EditBatcher(this.#submitStep);
   readonly #stalled = new Set<ClientConnection>();
   /** The connections to resume. They are counted separately, because emptying the list would free its storage. */
   readonly #ready: (ClientConnection | undefined)[] = [];
@@ -155,8 +157,7 @@ export class ClientServer implements Submitter {
 
   submit(request: ClientRequest): void {
     if (request.command.f === 'edit') this.#edits.add(request);
-    else if (request.replacesCollection === true)
-      submitReplacement(request, (step) => this.#submitToMachine(step));
+    else if (request.replacesCollection === true) submitReplacement(request, this.#submitStep);
     else this.#submitToMachine(request);
   }
 

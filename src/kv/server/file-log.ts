@@ -55,7 +55,7 @@ export class FileLog implements ReplicaLog {
     const cutBytes = bytes - validBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
     // A process that was killed before its sync has left its last group only in the page cache.
-    else if (this.#syncsAtRecovery) await changeFile(path, 'r+');
+    else if (bytes > 0 && this.#syncsAtRecovery) await changeFile(path, 'r+');
     await syncDirectory(this.#dir);
     this.#end = validBytes;
     return { records, last, cutBytes };

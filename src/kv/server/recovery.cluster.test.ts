@@ -25,7 +25,7 @@ beforeAll(() => void vi.stubEnv('HERMES_STATE', join(dir, 'state')));
 afterAll(() => void vi.unstubAllEnvs());
 
 /** Returns what a client reads after the power loss, given that it has read 1 before. */
-async function readAfterPowerLoss(supervisor: SupervisorClient): Promise<string> {
+async function readAfterPowerLoss(supervisor: SupervisorClient, key: string): Promise<string> {
   const { nodes } = await supervisor.call('describe', {});
   const { port } = nodes[0] as NodeInfo;
   const restart = async (kind: 'kill' | 'power', shape = ''): Promise<string> => {
@@ -34,7 +34,7 @@ async function readAfterPowerLoss(supervisor: SupervisorClient): Promise<string>
     let value = '';
     await eventually(async () => {
       await using client = await Connection.open(port);
-      return !(value = await client.command('GET k')).startsWith('-');
+      return !(value = await client.command(`GET ${key}`)).startsWith('-');
     });
     return value;
   };
@@ -43,7 +43,7 @@ async function readAfterPowerLoss(supervisor: SupervisorClient): Promise<string>
     await using admin = await Connection.open(port);
     await using client = await Connection.open(port);
     await admin.command('HERMES FAULT DISK SLOW 30000');
-    client.command('SET k 1').catch(() => {});
+    client.command(`SET ${key} 1`).catch(() => {});
     await admin.command('PING');
     return (await restart('kill')) === '1';
   });
@@ -65,7 +65,11 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, () => {
     );
     const supervisor = (await findSupervisor(name)) as SupervisorClient;
     try {
-      expect(await readAfterPowerLoss(supervisor)).toBe(expected);
+      let value = await readAfterPowerLoss(supervisor, 'k');
+      // The file system may write the data back by itself, so the bug can take several attempts to appear.
+      for (let i = 0; i < 4 && expected === 'nil' && value !== expected; i++)
+        value = await readAfterPowerLoss(supervisor, `k${i}`);
+      expect(value).toBe(expected);
     } finally {
       supervisor.close();
       await system.stop();
