@@ -58,6 +58,9 @@ describe('the built-in RESP client', () => {
     await using a = await Connection.open(n1.port);
     const output: [string, string | RegExp][] = [
       ['PING', 'PONG'],
+      ['HERMES ORDER off', 'OK'],
+      ['HERMES ORDER ON', 'OK'],
+      ['HERMES ORDER ON OFF', '-ERR HERMES ORDER expects ON or OFF'],
       ['PING x', 'x'],
       ['ECHO y', 'y'],
       ['SELECT 0', 'OK'],
