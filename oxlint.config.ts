@@ -5,7 +5,11 @@ const ORDER = [
   ['src/base'],
   ['src/history'],
   ['src/checkers'],
-  ['src/harness'],
+  ['src/nemesis'],
+  ['src/cluster'],
+  ['src/runner'],
+  ['src/extensions'],
+  ['src/search'],
   ['workloads', 'targets'],
   ['src/kv', 'src/maelstrom'],
   ['src/bench'],
@@ -21,8 +25,10 @@ const TESTS = ['**/*.{test,case,bench}.{ts,tsx}'];
 const PURE = [
   'src/base/**',
   'src/checkers/**',
-  'src/harness/{clients,nemesis,roles,wire}/**',
-  'src/harness/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',
+  'src/nemesis/**',
+  'src/cluster/{roles,wire}/**',
+  'src/runner/clients/**',
+  'src/search/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',
   'workloads/**',
 ];
@@ -30,7 +36,7 @@ const IMPURE = [
   'src/base/long-timers.ts',
   'src/base/modules/**',
   'src/checkers/analyze/**',
-  'src/harness/wire/node-protocol/node-process.ts',
+  'src/cluster/wire/node-protocol/node-process.ts',
   'src/kv/scene/page-text.ts',
   'src/kv/scene/scene-link.ts',
   'src/kv/trace/gather-trace.ts',
@@ -65,7 +71,7 @@ function restrictPart(part: string): OxlintOverride[] {
     ...(part === 'targets'
       ? [
           {
-            group: ['**/src/**', '!**/src/harness', '!**/src/harness/target-api.ts'],
+            group: ['**/src/**', '!**/src/cluster', '!**/src/cluster/target-api.ts'],
             message: 'Built-in targets use only the public API.',
           },
         ]

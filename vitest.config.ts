@@ -39,8 +39,8 @@ const SLOW = [
   'src/checkers/suspect-rows.test.ts',
   'src/cli/merge/merge-shards.test.ts',
   'src/cli/new-file.test.ts',
-  'src/harness/cluster/proxy/streams.test.ts',
-  'src/harness/nemesis/constraints.test.ts',
+  'src/cluster/proxy/streams.test.ts',
+  'src/nemesis/constraints.test.ts',
   'src/history/import/columnar/operation-rows.test.ts',
   'src/history/read-columnar.test.ts',
   'src/history/encodings.test.ts',
@@ -73,7 +73,7 @@ const CONFORMANCE =
 /** CI runs only some of the seeds or variants of these files. */
 const REDUCED = [
   'examples/compose/compose.cluster',
-  'src/harness/sql/sql.cluster',
+  'src/extensions/sql/sql.cluster',
   'src/kv/protocols/epaxos/recovery',
   'src/kv/replicated/exactly-once.cluster',
   'src/kv/server/half-close.cluster',
@@ -85,13 +85,13 @@ const REDUCED = [
  * test that changes global state, or that measures threads or memory, must be listed in `NEEDS_ISOLATION`.
  */
 const SHARED =
-  '{workloads,src/{base,checkers,history,maelstrom,report,harness/{clients,nemesis,plan,runner,shrink,wire},kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,table,trace}}}';
+  '{workloads,src/{base,checkers,history,maelstrom,report,nemesis,runner,cluster/wire,search/shrink,kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,table,trace}}}';
 const NEEDS_ISOLATION = [
   'src/base/{invocation,secrets,modules/import-file}',
   'src/checkers/online/memory',
   'src/history/scratch-file',
   'src/checkers/analyze/{check-in-worker,user-modules}',
-  'src/harness/plan/test-setup',
+  'src/runner/setup/test-setup',
   'src/kv/bugs/finding-arguments',
   'src/report/markdown/bug-report',
 ].map((name) => `${name}.test.ts`);
@@ -194,13 +194,13 @@ export default defineConfig(({ mode }) => {
         autoAttachSubprocess: true,
         include: [
           '{src,commands,workloads,targets}/**',
-          'dist/{commands,src/{harness,report,cli}}/**/*.js',
-          'dist/src/chunks/{commands,harness,report,cli}-*.js',
+          'dist/{commands,src/{nemesis,cluster,runner,extensions,search,report,cli}}/**/*.js',
+          'dist/src/chunks/{commands,nemesis,cluster,runner,extensions,search,report,cli}-*.js',
         ],
         exclude: [
           '**/*.{test,case,bench}.{ts,tsx}',
           '**/*.{md,txt,d.ts}',
-          '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
+          '{src,dist/src}/cluster/{hosts,docker/inside}/**',
           'src/web/playground/**', // It runs in a browser.
         ],
         excludeAfterRemap: true,

@@ -17,8 +17,8 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
 import { quantile } from '../src/base/quantile.ts';
-import { parseSeeds } from '../src/harness/runner/fuzz-batch.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+import { parseSeeds } from '../src/runner/fuzz-batch.ts';
+import type { Results } from '../src/runner/run/results.ts';
 import { parseHistory } from '../src/history/read.ts';
 
 interface Variant {

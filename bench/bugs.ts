@@ -24,7 +24,7 @@ import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
 import { listBugs } from '../src/kv/bugs/bug-list.ts';
 import { renderBugTable } from '../scripts/docs/bugs-page.ts';
 import type { DetectionResults } from '../src/kv/bugs/detect-bug.ts';
-import { fuzzRun } from '../src/harness/runner/fuzz-run.ts';
+import { fuzzRun } from '../src/runner/fuzz-run.ts';
 import {
   type Detections,
   type DetectionMethod,
@@ -32,7 +32,7 @@ import {
   detectByExploration,
   detectBySimulation,
 } from '../src/kv/bugs/detect-bug.ts';
-import { prepareTest } from '../src/harness/plan/test-setup.ts';
+import { prepareTest } from '../src/runner/setup/test-setup.ts';
 
 const RESULTS_FILE = new URL('../docs/bugs.json', import.meta.url);
 const PAGE = new URL('../docs/reference/bugs.md', import.meta.url);

@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { useLocalImages } from '../examples/applications/applications.case.ts';
 import { quantile } from '../src/base/quantile.ts';
-import { findCompose } from '../src/harness/cluster/compose/compose-command.ts';
+import { findCompose } from '../src/cluster/compose/compose-command.ts';
 import { aligned } from '../src/report/text.ts';
 
 type Commands = readonly (readonly string[])[];

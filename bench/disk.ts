@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { quantile } from '../src/base/quantile.ts';
-import { openLocalDisk } from '../src/harness/cluster/disk/agent-client.ts';
+import { openLocalDisk } from '../src/cluster/disk/agent-client.ts';
 
 /** Starts a server in a directory, and returns a function that measures its operations per second. */
 type System = (directory: string, cleanup: Cleanup) => Promise<() => Promise<number>>;

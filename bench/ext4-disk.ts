@@ -10,13 +10,13 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { serveDisk } from '../src/harness/cluster/disk/agent.ts';
-import { compareWithCopy } from '../src/harness/cluster/disk/damage/damage-file.ts';
-import { findFiles } from '../src/harness/cluster/disk/damage/data-files.ts';
-import { SavedCopies } from '../src/harness/cluster/disk/damage/saved-copies.ts';
-import { openDirectories, outermost } from '../src/harness/cluster/disk/data-directories.ts';
-import type { DiskRequest, DiskResult } from '../src/harness/nemesis/disk-requests.ts';
-import type { NodeDisk } from '../src/harness/cluster/disk/node-disk.ts';
+import { serveDisk } from '../src/cluster/disk/agent.ts';
+import { compareWithCopy } from '../src/cluster/disk/damage/damage-file.ts';
+import { findFiles } from '../src/cluster/disk/damage/data-files.ts';
+import { SavedCopies } from '../src/cluster/disk/damage/saved-copies.ts';
+import { openDirectories, outermost } from '../src/cluster/disk/data-directories.ts';
+import type { DiskRequest, DiskResult } from '../src/nemesis/disk-requests.ts';
+import type { NodeDisk } from '../src/cluster/disk/node-disk.ts';
 
 const IMAGE_BYTES = 4 * 1024 ** 3;
 

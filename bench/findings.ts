@@ -19,7 +19,7 @@ import { parseHistory } from '../src/history/read.ts';
 import { isProgram } from '../src/base/modules/is-program.ts';
 import type { Finding } from '../src/kv/bugs/finding.ts';
 import { getFinding, FINDINGS, isReproduced } from '../src/kv/bugs/findings.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+import type { Results } from '../src/runner/run/results.ts';
 
 interface FindingRun {
   readonly seen: Results;

@@ -13,14 +13,14 @@
 import { parseArgs } from 'node:util';
 import { quantile } from '../src/base/quantile.ts';
 import { random } from '../src/base/random.ts';
-import { SIMULATION_CHECK } from '../src/harness/hunt/run-task.ts';
-import { classifyRun } from '../src/harness/hunt/classify-run.ts';
-import { drawRequest, type SearchSpace } from '../src/harness/hunt/draw-request.ts';
-import { surveySystem } from '../src/harness/hunt/search-space.ts';
-import { makePlan } from '../src/harness/plan/make-plan.ts';
-import { formatRepeatCommand, type PlanRequest } from '../src/harness/plan/plan-request.ts';
-import { prepareTest } from '../src/harness/plan/test-setup.ts';
-import { parseSeeds } from '../src/harness/runner/fuzz-batch.ts';
+import { SIMULATION_CHECK } from '../src/search/hunt/run-task.ts';
+import { classifyRun } from '../src/search/hunt/classify-run.ts';
+import { drawRequest, type SearchSpace } from '../src/search/hunt/draw-request.ts';
+import { surveySystem } from '../src/search/hunt/search-space.ts';
+import { makePlan } from '../src/runner/plan/make-plan.ts';
+import { formatRepeatCommand, type PlanRequest } from '../src/runner/plan/plan-request.ts';
+import { prepareTest } from '../src/runner/setup/test-setup.ts';
+import { parseSeeds } from '../src/runner/fuzz-batch.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
 

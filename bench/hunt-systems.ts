@@ -19,8 +19,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { HUNT_FILES, type HuntResult } from '../src/harness/hunt/hunt-result.ts';
-import { parseSeeds } from '../src/harness/runner/fuzz-batch.ts';
+import { HUNT_FILES, type HuntResult } from '../src/search/hunt/hunt-result.ts';
+import { parseSeeds } from '../src/runner/fuzz-batch.ts';
 
 interface Benchmark {
   readonly args: readonly string[];

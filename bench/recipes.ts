@@ -30,11 +30,11 @@ import { installApplications, useLocalImages } from '../examples/applications/ap
 import { plural } from '../src/base/format.ts';
 import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import { getSignature } from '../src/checkers/signature.ts';
-import type { RecipeReport } from '../src/harness/diagnosis/diagnosis-result.ts';
-import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
-import { readDocument } from '../src/harness/runner/read-run.ts';
-import type { Results } from '../src/harness/runner/results.ts';
-import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
+import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
+import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
+import { readDocument } from '../src/runner/run/read-run.ts';
+import type { Results } from '../src/runner/run/results.ts';
+import type { ShrinkResult } from '../src/search/shrink/shrink-trial.ts';
 
 interface Case {
   /** The arguments of the hunt that supplies the failed run. */

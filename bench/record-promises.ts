@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { listChecks, listSystems } from '../scripts/docs/promises-page.ts';
-import { fuzz } from '../src/harness/runner/fuzz.ts';
+import { fuzz } from '../src/extensions/fuzz.ts';
 import { nameRecording, RECORDINGS, selectWorkload } from '../targets/promises.case.ts';
 
 const store = mkdtempSync(join(tmpdir(), 'hermes-promises-'));

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../src/harness/cluster/ports.ts';
+import { freePorts } from '../src/cluster/ports.ts';
 
 export const HOST = '127.0.0.1';
 const REPLICAS = 3;

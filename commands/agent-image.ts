@@ -17,10 +17,9 @@ export default class AgentImageCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args } = await this.parse(AgentImageCommand);
-    const { resolveEngine } = await import('../src/harness/cluster/docker/engine.ts');
-    const { ensureImage } = await import('../src/harness/cluster/docker/image/program-image.ts');
-    const { DEFAULT_AGENT_IMAGE } =
-      await import('../src/harness/cluster/kubernetes/agent-script.ts');
+    const { resolveEngine } = await import('../src/cluster/docker/engine.ts');
+    const { ensureImage } = await import('../src/cluster/docker/image/program-image.ts');
+    const { DEFAULT_AGENT_IMAGE } = await import('../src/cluster/docker/image/agent-script.ts');
     const image = args.name ?? DEFAULT_AGENT_IMAGE;
     const engine = await resolveEngine(undefined);
     await engine.step('tag an image', [

@@ -8,18 +8,18 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stopAllClusters } from '../src/cli/cluster/down.ts';
 import { start } from '../src/cli/start.case.ts';
-import { findCompose } from '../src/harness/cluster/compose/compose-command.ts';
-import { resolveEngine } from '../src/harness/cluster/docker/engine.ts';
-import { ensureImage } from '../src/harness/cluster/docker/image/program-image.ts';
-import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
+import { findCompose } from '../src/cluster/compose/compose-command.ts';
+import { resolveEngine } from '../src/cluster/docker/engine.ts';
+import { ensureImage } from '../src/cluster/docker/image/program-image.ts';
+import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
 import {
   dockerSkipReason,
   findClusterProcesses,
   listEngineResources,
   usePrivateStateDirectory,
-} from '../src/harness/cluster/lab.case.ts';
-import { listClusters } from '../src/harness/cluster/supervisor/supervisor-client.ts';
-import { dial } from '../src/harness/target/dial.ts';
+} from '../src/cluster/lab.case.ts';
+import { listClusters } from '../src/cluster/supervisor/supervisor-client.ts';
+import { dial } from '../src/cluster/target/dial.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();

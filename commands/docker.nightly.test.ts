@@ -5,7 +5,7 @@ import {
   dockerSkipReason,
   listEngineResources,
   usePrivateStateDirectory,
-} from '../src/harness/cluster/lab.case.ts';
+} from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 

@@ -22,7 +22,7 @@ export default class DoctorCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(DoctorCommand);
-    const { parseHosts } = await import('../src/harness/cluster/hosts/host-names.ts');
+    const { parseHosts } = await import('../src/cluster/hosts/host-names.ts');
     const hosts = flags.hosts === undefined ? [] : parseHosts(flags.hosts);
     const { examine } = await import('../src/cli/doctor/examine.ts');
     const { formatExamination } = await import('../src/cli/doctor/doctor-text.ts');

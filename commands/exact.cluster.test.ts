@@ -4,11 +4,11 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { findDescendants } from '../src/harness/cluster/local/node-process.ts';
-import { readExactRecord } from '../src/harness/exact/exact-record.ts';
-import { runGuest } from '../src/harness/exact/run-guest.ts';
-import { snapshotName } from '../src/harness/exact/snapshot-cache.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+import { findDescendants } from '../src/cluster/local/node-process.ts';
+import { readExactRecord } from '../src/extensions/exact/exact-record.ts';
+import { runGuest } from '../src/extensions/exact/run-guest.ts';
+import { snapshotName } from '../src/extensions/exact/snapshot-cache.ts';
+import type { Results } from '../src/runner/run/results.ts';
 import { isAlive } from '../src/history/spool.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 

@@ -3,10 +3,10 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { HUNT_WORKER } from '../src/cli/hunt/hunt-session.ts';
-import { WorkerPool } from '../src/harness/hunt/worker-pool.ts';
+import { WorkerPool } from '../src/search/hunt/worker-pool.ts';
 import { start } from '../src/cli/start.case.ts';
-import type { Recipe } from '../src/harness/diagnosis/recipe.ts';
-import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import type { Recipe } from '../src/search/diagnosis/recipe.ts';
+import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const dir = testDirectory();
@@ -119,7 +119,7 @@ test('known signatures pass, and shards merge', async () => {
 test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster", async () => {
   const target = join(dir, 'target.ts');
   const source = JSON.stringify(
-    new URL('../src/harness/runner/defective-target.case.ts', import.meta.url).pathname,
+    new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname,
   );
   writeFileSync(
     target,

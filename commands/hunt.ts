@@ -1,6 +1,6 @@
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { HUNT_FLAGS } from '../src/cli/hunt/flags.ts';
-import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { TEST_ARGUMENT } from '../src/cli/fuzz/flags.ts';
 
 export default class HuntCommand extends HermesCommand {

@@ -2,11 +2,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
-import { freshName } from '../src/harness/cluster/docker/lab.case.ts';
-import { driverConforms, memberScript } from '../src/harness/cluster/driver.case.ts';
-import { DEFAULT_AGENT_IMAGE } from '../src/harness/cluster/kubernetes/agent-script.ts';
-import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-runtime.ts';
+import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
+import { freshName } from '../src/cluster/docker/lab.case.ts';
+import { driverConforms, memberScript } from '../src/cluster/driver.case.ts';
+import { DEFAULT_AGENT_IMAGE } from '../src/cluster/docker/image/agent-script.ts';
+import { kubernetesRuntime } from '../src/cluster/kubernetes/kubernetes-runtime.ts';
 import {
   CONTEXT,
   ETCD,
@@ -17,10 +17,10 @@ import {
   startHermes,
   startLab,
   useInteractiveDeletions,
-} from '../src/harness/cluster/kubernetes/lab.case.ts';
-import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
-import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
-import { killGroups } from '../src/harness/cluster/watchdog.ts';
+} from '../src/cluster/kubernetes/lab.case.ts';
+import { surveyDeployment } from '../src/cluster/kubernetes/survey.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import { killGroups } from '../src/cluster/watchdog.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();

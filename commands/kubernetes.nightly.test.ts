@@ -3,12 +3,12 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
-import { freshName, inject, undo } from '../src/harness/cluster/docker/lab.case.ts';
-import { createTarget, memberScript, request } from '../src/harness/cluster/driver.case.ts';
-import { findNode } from '../src/harness/cluster/find-node.ts';
-import { DEFAULT_AGENT_IMAGE } from '../src/harness/cluster/kubernetes/agent-script.ts';
-import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-runtime.ts';
+import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
+import { freshName, inject, undo } from '../src/cluster/docker/lab.case.ts';
+import { createTarget, memberScript, request } from '../src/cluster/driver.case.ts';
+import { findNode } from '../src/cluster/find-node.ts';
+import { DEFAULT_AGENT_IMAGE } from '../src/cluster/docker/image/agent-script.ts';
+import { kubernetesRuntime } from '../src/cluster/kubernetes/kubernetes-runtime.ts';
 import {
   CONTEXT,
   ETCD,
@@ -25,12 +25,12 @@ import {
   startHermes,
   startLab,
   writeNemesis,
-} from '../src/harness/cluster/kubernetes/lab.case.ts';
-import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
-import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
-import { findTool, runTool } from '../src/harness/cluster/netns/tool.ts';
-import { withSupervisor } from '../src/harness/cluster/supervisor/with-supervisor.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+} from '../src/cluster/kubernetes/lab.case.ts';
+import { surveyDeployment } from '../src/cluster/kubernetes/survey.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import { findTool, runTool } from '../src/cluster/netns/tool.ts';
+import { withSupervisor } from '../src/cluster/supervisor/with-supervisor.ts';
+import type { Results } from '../src/runner/run/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();

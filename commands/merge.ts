@@ -46,7 +46,7 @@ export default class MergeCommand extends HermesCommand {
   }
 
   async #mergeHunts({ hunts, unread }: Shards): Promise<Merged> {
-    const { mergeHunts } = await import('../src/harness/hunt/merge-hunts.ts');
+    const { mergeHunts } = await import('../src/search/hunt/merge-hunts.ts');
     const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
     const { toHuntSuite } = await import('../src/report/hunt/hunt-junit.ts');
     const merged = mergeHunts(

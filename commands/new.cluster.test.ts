@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
-import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import type { Results } from '../src/runner/run/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../bin/run.js', import.meta.url));

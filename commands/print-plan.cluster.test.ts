@@ -3,8 +3,8 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { composeSkipReason } from '../src/harness/cluster/compose/lab.case.ts';
-import { findTool } from '../src/harness/cluster/netns/tool.ts';
+import { composeSkipReason } from '../src/cluster/compose/lab.case.ts';
+import { findTool } from '../src/cluster/netns/tool.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const dir = testDirectory();

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { type Ended, start } from '../src/cli/start.case.ts';
-import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const store = testDirectory();

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findTool } from '../src/harness/cluster/netns/tool.ts';
+import { findTool } from '../src/cluster/netns/tool.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 

@@ -51,7 +51,7 @@ export default class ShrinkCommand extends HermesCommand {
     const { isTestDirectory } = await import('../src/maelstrom/store/stored-test.ts');
     if (args.run !== undefined && isTestDirectory(args.run))
       return this.config.runCommand('maelstrom:shrink', this.argv);
-    const { shrinkRun } = await import('../src/harness/shrink/shrink-run.ts');
+    const { shrinkRun } = await import('../src/search/shrink/shrink-run.ts');
     const { singleLine } = await import('../src/report/hunt/safe-lines.ts');
     const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');

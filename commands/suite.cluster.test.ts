@@ -1,6 +1,6 @@
 /** Runs the example of `hermes new suite`, and variants of it. The slower cases are in suite.nightly.test.ts. */
 import { describe, expect, test } from 'vitest';
-import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/harness/suite/suite-lab.case.ts';
+import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/extensions/suite/suite-lab.case.ts';
 
 const SHORT = '--suite --time-limit 3 --failover 0.3';
 

@@ -2,9 +2,9 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
-import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
-import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/harness/suite/suite-lab.case.ts';
+import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
+import type { ShrinkResult } from '../src/search/shrink/shrink-trial.ts';
+import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/extensions/suite/suite-lab.case.ts';
 
 const SHORT = '--suite --time-limit 6 --failover 0.5';
 const CALM = '--suite --time-limit 2 --nemesis none --suite-timeout 8';

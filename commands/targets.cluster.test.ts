@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Results } from '../src/harness/runner/results.ts';
-import { dockerSkipReason } from '../src/harness/cluster/lab.case.ts';
+import type { Results } from '../src/runner/run/results.ts';
+import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import { listTargets } from '../src/harness/plan/target-list.ts';
+import { listTargets } from '../src/runner/setup/target-list.ts';
 import { start } from '../src/cli/start.case.ts';
 
 const dir = testDirectory();

@@ -12,7 +12,7 @@ export default class TargetsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(TargetsCommand);
-    const { targetLines, listTargets } = await import('../src/harness/plan/target-list.ts');
+    const { targetLines, listTargets } = await import('../src/runner/setup/target-list.ts');
     const targets = await listTargets();
     for (const line of targetLines(targets)) this.log(line);
     return { targets };

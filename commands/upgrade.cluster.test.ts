@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync, chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { findTool } from '../src/harness/cluster/netns/tool.ts';
-import type { Results } from '../src/harness/runner/results.ts';
+import { findTool } from '../src/cluster/netns/tool.ts';
+import type { Results } from '../src/runner/run/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const dir = testDirectory();

@@ -13,6 +13,6 @@ FROM base AS program
 COPY package.json /opt/hermes/
 COPY dist/src /opt/hermes/src
 # Earlier versions of compose.yaml name the entry point by this path.
-RUN ln -s harness/cluster /opt/hermes/src/cluster
+RUN ln -s . /opt/hermes/src/harness
 ENV NODE_ENV=production
-ENTRYPOINT ["/usr/local/bin/node", "/opt/hermes/src/harness/cluster/docker/inside/by-hand.js"]
+ENTRYPOINT ["/usr/local/bin/node", "/opt/hermes/src/cluster/docker/inside/by-hand.js"]

@@ -12,7 +12,7 @@
 services:
   n1:
     image: hermes:latest
-    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/harness/cluster/docker/inside/by-hand.js']
+    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/cluster/docker/inside/by-hand.js']
     # --peers lists the other replicas. --bootstrap forms the cluster on the first start.
     command:
       - --id=1
@@ -39,7 +39,7 @@ services:
 
   n2:
     image: hermes:latest
-    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/harness/cluster/docker/inside/by-hand.js']
+    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/cluster/docker/inside/by-hand.js']
     command:
       - --id=2
       - --cluster=compose
@@ -62,7 +62,7 @@ services:
 
   n3:
     image: hermes:latest
-    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/harness/cluster/docker/inside/by-hand.js']
+    entrypoint: ['/usr/local/bin/node', '/opt/hermes/src/cluster/docker/inside/by-hand.js']
     command:
       - --id=3
       - --cluster=compose

@@ -6,7 +6,7 @@ import { build } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import sbom from 'rollup-plugin-sbom';
 import { normalizePath } from 'vite';
-import { HOST_ENTRIES, programFiles } from '../src/harness/cluster/docker/image/program-files.ts';
+import { HOST_ENTRIES, programFiles } from '../src/cluster/docker/image/program-files.ts';
 import { pageText } from './bundle-page.ts';
 import { writeBundle } from './bundle.ts';
 import { formatLicenses } from './licenses.ts';

@@ -44,7 +44,7 @@ test('each module exists once', () => {
 test('hermes check loads no cluster, no store and no library but oclif', () => {
   const loaded = listLoaded('bin/run.js', 'check', 'histories/examples/valid.jsonl');
   expect(loaded).toContain('src/checkers/analyze/check-job.ts');
-  expect(matching(loaded, /^src\/(kv|harness\/cluster\/supervisor)\//)).toEqual([]);
+  expect(matching(loaded, /^src\/(kv|cluster\/supervisor)\//)).toEqual([]);
   const isLibrary = /\/library-/;
   expect(matching(loaded, isLibrary)).toEqual(
     matching(listLoaded('bin/run.js', '--version'), isLibrary),
@@ -52,8 +52,11 @@ test('hermes check loads no cluster, no store and no library but oclif', () => {
 });
 
 test.each([
-  ['hermes/check', /^(src\/(harness|kv)|targets)\/|\/library-/],
-  ['hermes', /^(src\/(harness\/(cluster|runner)|kv\/server)|targets)\/|\/library-/],
+  ['hermes/check', /^(src\/(nemesis|cluster|runner|extensions|search|kv)|targets)\/|\/library-/],
+  [
+    'hermes',
+    /^(src\/(cluster\/(?!target|wire|wrong-node)|runner\/run\/|kv\/server)|targets)\/|\/library-/,
+  ],
 ])('importing %s loads nothing that matches %s', (name, unwanted) => {
   const loaded = listLoaded('-e', `import('${name}')`);
   expect(loaded).toContain('src/history/record.ts');
@@ -64,7 +67,7 @@ test('fuzz --target etcd loads neither the built-in store nor a database driver'
   // These flags load everything that a run does, but need no etcd and make no connection.
   const flags = ['--target', 'etcd', '--address', '127.0.0.1:1', '--print-plan'];
   const loaded = listLoaded('bin/run.js', 'fuzz', ...flags);
-  expect(loaded).toContain('src/harness/runner/runner.ts');
+  expect(loaded).toContain('src/runner/run/runner.ts');
   expect(matching(loaded, /^src\/kv\//)).toEqual([]);
   const libraries = globSync('dist/src/chunks/library-*.js', { cwd: root });
   const drivers = libraries.filter((file) =>

@@ -20,10 +20,10 @@ const GROUPS = [
   /check-files|read-report/,
   /^src\/kv\/server\//,
   /\/inside\/|abilities|(disk|clock|local)\/main/,
-  /^src\/harness\/cluster\//,
+  /^src\/cluster\/(?!roles|regions|target|wire)/,
   /^targets\/|^workloads\//,
   /^examples\//,
-  /^src\/(cli\/(fuzz|hunt|cluster)|harness|kv\/target|report\/side-by-side)/,
+  /^src\/(cli\/(fuzz|hunt|cluster)|nemesis|cluster|runner|extensions|search|kv\/target|report\/side-by-side)/,
 ];
 
 const isLibrary = (id: string): boolean => id.includes('node_modules/');

@@ -9,7 +9,7 @@ import * as check from './api-check.ts';
 import * as api from './api.ts';
 import { reachable } from './api-declarations.case.ts';
 import { testDirectory } from './history/directory.case.ts';
-import { PLAN_OPTIONS } from './harness/options/option-table.ts';
+import { PLAN_OPTIONS } from './runner/options/option-table.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 

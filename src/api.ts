@@ -1,9 +1,9 @@
 /** The public API. Nothing inside the project imports this file. */
-import type { fuzz as runFuzz } from './harness/runner/fuzz.ts';
+import type { fuzz as runFuzz } from './extensions/fuzz.ts';
 import type { serve as startReplica } from './kv/replicated/serve.ts';
 
 export * from './api-check.ts';
-export type { FuzzOptions } from './harness/runner/fuzz.ts';
+export type { FuzzOptions } from './extensions/fuzz.ts';
 export {
   defineTest,
   kill,
@@ -12,7 +12,7 @@ export {
   pause,
   phases,
   reserve,
-} from './harness/test-file/define-test.ts';
+} from './extensions/test-file/define-test.ts';
 export type {
   Access,
   BuiltInFault,
@@ -26,24 +26,18 @@ export type {
   Observation,
   Operation,
   Test,
-} from './harness/test-file/test.ts';
+} from './extensions/test-file/test.ts';
 export type { Served, ServeOptions } from './kv/replicated/serve.ts';
 export { random, type Random } from './base/random.ts';
-export type { Workload, WorkloadOptions } from './harness/clients/workload.ts';
-export type {
-  Fault,
-  FaultKind,
-  FaultReport,
-  Nemesis,
-  NemesisOptions,
-} from './harness/nemesis/fault.ts';
+export type { Workload, WorkloadOptions } from './runner/clients/workload.ts';
+export type { Fault, FaultKind, FaultReport, Nemesis, NemesisOptions } from './nemesis/fault.ts';
 export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
 export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.ts';
 export type { StateMachine } from './kv/replicated/state-machine.ts';
-export type { Client, Responses } from './harness/target/client.ts';
-export type { NodeInfo } from './harness/target/node-info.ts';
-export type { Program } from './harness/target/program.ts';
-export type { Target } from './harness/target.ts';
+export type { Client, Responses } from './cluster/target/client.ts';
+export type { NodeInfo } from './cluster/target/node-info.ts';
+export type { Program } from './cluster/target/program.ts';
+export type { Target } from './cluster/target.ts';
 export {
   advertisedAddress,
   closeOnFailure,
@@ -66,11 +60,11 @@ export {
   type TlsSettings,
   type UrlClient,
   type UrlSettings,
-} from './harness/target-api.ts';
+} from './cluster/target-api.ts';
 
 /** Performs a complete run, as `hermes fuzz` does. The first call loads the harness. */
 export const fuzz: typeof runFuzz = async (...args) =>
-  (await import('./harness/runner/fuzz.ts')).fuzz(...args);
+  (await import('./extensions/fuzz.ts')).fuzz(...args);
 
 /** Starts one replica of a state machine. The first call loads the protocols. */
 export const serve: typeof startReplica = async (options) =>

@@ -1,8 +1,8 @@
 /** Checks the caveats and knobs of all built-in targets. A misspelled key would silently disable a caveat. */
 import { describe, expect, test } from 'vitest';
-import { FAULT_KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
-import { loadTarget, TARGETS, WORKLOADS } from '../src/harness/plan/user-modules.ts';
-import { loadUrlTarget } from '../src/harness/target/url-target.ts';
+import { FAULT_KINDS, shapeNames } from '../src/nemesis/kinds.ts';
+import { loadTarget, TARGETS, WORKLOADS } from '../src/runner/setup/user-modules.ts';
+import { loadUrlTarget } from '../src/cluster/target/url-target.ts';
 
 const FAULTS = FAULT_KINDS.flatMap((kind) => [
   kind,

@@ -8,8 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from '../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
-import type { NodeInfo } from '../src/harness/target/node-info.ts';
+import { parseAddresses } from '../src/cluster/open-unmanaged.ts';
+import type { NodeInfo } from '../src/cluster/target/node-info.ts';
 import etcd from './etcd.ts';
 
 const { signal } = new AbortController();

@@ -10,7 +10,7 @@ import {
   type StartOptions,
   type Target,
   type Value,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import {
   type Access,
   call,

@@ -17,7 +17,7 @@ import type {
   Program,
   StartOptions,
   Target,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import { INNODB_KNOBS, mariadbProgram } from './mariadb.ts';
 
 const LIBRARY = 'libgalera_smm.so';

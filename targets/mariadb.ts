@@ -1,5 +1,5 @@
 /** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
-import type { Knobs, NodeInfo, Program, Target } from '../src/harness/target-api.ts';
+import type { Knobs, NodeInfo, Program, Target } from '../src/cluster/target-api.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';

@@ -9,7 +9,7 @@ import {
   type Target,
   Unavailable,
   type Value,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
 import { withConnection } from './shared/message-client.ts';
 import { type Document, MongoClient, type ServerTimes } from './mongodb/mongodb-client.ts';

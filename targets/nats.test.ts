@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Definite } from '../src/harness/target-api.ts';
-import type { NodeInfo } from '../src/harness/target/node-info.ts';
-import type { Program } from '../src/harness/target/program.ts';
-import { loadUrlTarget } from '../src/harness/target/url-target.ts';
+import { Definite } from '../src/cluster/target-api.ts';
+import type { NodeInfo } from '../src/cluster/target/node-info.ts';
+import type { Program } from '../src/cluster/target/program.ts';
+import { loadUrlTarget } from '../src/cluster/target/url-target.ts';
 import nats from './nats.ts';
 import { type Context, invoke } from './nats/operations.ts';
 import { getStreams } from './nats/streams.ts';

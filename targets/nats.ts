@@ -7,7 +7,7 @@ import {
   type Program,
   type Target,
   UserError,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import { GUARANTEES, MODES, natsClient } from './nats/client.ts';
 
 const SYNC_MODE: Mode = {

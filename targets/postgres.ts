@@ -8,7 +8,7 @@ import {
   type NodePlace,
   type Program,
   type Target,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';

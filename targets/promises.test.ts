@@ -11,10 +11,10 @@ import {
 import type { Mode } from '../src/base/mode.ts';
 import { checkHistory } from '../src/checkers/check.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { planMode } from '../src/harness/plan/plan-checks.ts';
-import type { Plan } from '../src/harness/plan/plan.ts';
-import { loadWorkload } from '../src/harness/plan/user-modules.ts';
-import { buildHeader } from '../src/harness/runner/history-header.ts';
+import { planMode } from '../src/runner/plan/plan-checks.ts';
+import type { Plan } from '../src/runner/plan/plan.ts';
+import { loadWorkload } from '../src/runner/setup/user-modules.ts';
+import { buildHeader } from '../src/runner/plan/history-header.ts';
 import type { History } from '../src/history/event.ts';
 import { parseHistory } from '../src/history/read.ts';
 import { injectViolations, nameRecording, RECORDINGS, selectWorkload } from './promises.case.ts';

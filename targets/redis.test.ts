@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from '../src/base/client-outcome.ts';
 import { utf8Text } from '../src/base/encodings.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
-import type { NodeInfo } from '../src/harness/target/node-info.ts';
+import { parseAddresses } from '../src/cluster/open-unmanaged.ts';
+import type { NodeInfo } from '../src/cluster/target/node-info.ts';
 import { RequestParser } from '../src/kv/resp/resp-request.ts';
 import redis, { withSentinel } from './redis.ts';
 

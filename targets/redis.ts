@@ -14,7 +14,7 @@ import {
   RespClient,
   type Target,
   Unavailable,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import type { Address } from './shared/message-client.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { isLockOperation, RedisLocks } from './redis/locks.ts';

@@ -12,7 +12,7 @@ import {
   type Program,
   type Target,
   type Value,
-} from '../src/harness/target-api.ts';
+} from '../src/cluster/target-api.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 import { onServerError, ZooKeeper } from './zookeeper/client.ts';

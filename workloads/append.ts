@@ -3,7 +3,7 @@
  * bytes gives an element's position. A read reveals the order of all earlier appends.
  */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 /** The number of digits per element, which is enough for ninety million elements. */
 const WIDTH = 8;

@@ -6,7 +6,7 @@
  */
 import type { Op, Outcome, Value } from '../src/base/operation.ts';
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
+import type { Workload, WorkloadOptions } from '../src/runner/clients/workload.ts';
 import { itemsOf } from '../src/history/written.ts';
 
 const ACCOUNTS: readonly number[] = [0, 1, 2, 3, 4];

@@ -1,6 +1,6 @@
 /** Adds non-zero amounts from -5 to 5 to counters and reads them. An addition returns the new sum. */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 /** The largest absolute amount of an addition. */
 const STEP_MAX = 5;

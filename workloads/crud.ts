@@ -1,6 +1,6 @@
 /** Creates, reads, updates and deletes keys. Values are unique, but a key may be absent many times. */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import {
   compareAndSet,
   freshValue,

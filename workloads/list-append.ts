@@ -3,7 +3,7 @@
  * has a single micro-operation and is recorded as a plain append or read.
  */
 import append from './append.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { transactional } from './transactions.ts';
 
 const workload: Workload = transactional({

@@ -3,7 +3,7 @@
  * no meaningful order and need not be an atomic snapshot.
  */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { freshValue, initUniqueValues, type UniqueValuesState } from './unique-values.ts';
 
 const listing: Workload<UniqueValuesState> = {

@@ -3,7 +3,7 @@
  * a lock, and no two clients may hold it at once.
  */
 import type { HistoryEvent } from '../src/history/event.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 /** The lock that each process holds. */
 type HeldLocks = Record<string, number>;

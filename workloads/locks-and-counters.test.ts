@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Op, Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import counter from './counter.ts';
 import mutex from './mutex.ts';

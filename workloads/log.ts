@@ -4,8 +4,8 @@
  */
 import type { Op, Value } from '../src/base/operation.ts';
 import { pickWeighted } from '../src/base/random.ts';
-import type { Adapter } from '../src/harness/clients/adapter.ts';
-import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
+import type { Adapter } from '../src/runner/clients/adapter.ts';
+import type { Workload, WorkloadOptions } from '../src/runner/clients/workload.ts';
 import { itemsOf } from '../src/history/written.ts';
 import { initMessages, type MessagesState, pad, unpad } from './messages.ts';
 

@@ -2,7 +2,7 @@
  * Writes each key of a group once, concurrently, while other clients read the whole group. It detects two readers that
  * observe two writes in opposite orders.
  */
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 /** The number of keys in a group. */
 const GROUP_SIZE = 8;

@@ -1,7 +1,7 @@
 /** Wraps a real target in a client that acknowledges one write without performing all of it. */
 import type { Op, Value } from '../src/base/operation.ts';
-import { FIRST_FRESH_KEY } from '../src/harness/clients/send.ts';
-import type { Target } from '../src/harness/target.ts';
+import { FIRST_FRESH_KEY } from '../src/runner/clients/send.ts';
+import type { Target } from '../src/cluster/target.ts';
 
 export function withLostWrite(target: Target): Target {
   let hasLost = false;

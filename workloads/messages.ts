@@ -1,6 +1,6 @@
 /** Generates the unique messages of the `queue` and `log` workloads, and pads them to `--value-size`. */
 import type { Value } from '../src/base/operation.ts';
-import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
+import type { WorkloadOptions } from '../src/runner/clients/workload.ts';
 
 export interface MessagesState {
   readonly mix: WorkloadOptions['mix'];

@@ -8,7 +8,7 @@
  */
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Value } from '../src/base/operation.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 interface State {
   /** The most recently issued token. */

@@ -4,7 +4,7 @@
  */
 import type { Op, Value } from '../src/base/operation.ts';
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
+import type { Workload, WorkloadOptions } from '../src/runner/clients/workload.ts';
 
 interface State extends Pick<WorkloadOptions, 'mix' | 'txnLength'> {
   rows: number;

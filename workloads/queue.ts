@@ -3,7 +3,7 @@
  * end. The drain is a series of final dequeues, so that a failure does not discard the elements drained before it.
  */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { initMessages, type MessagesState, pad, unpad } from './messages.ts';
 
 /** There is only one queue, because a broker has to declare each queue before the run. */

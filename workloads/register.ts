@@ -2,7 +2,7 @@
  * Reads and blind writes. Every value is written once, so each read identifies its write and the fast zone-based
  * checker applies.
  */
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { initUniqueValues, readOrWrite, type UniqueValuesState } from './unique-values.ts';
 
 const register: Workload<UniqueValuesState> = {

@@ -6,7 +6,7 @@
  * of counter keys equals the share of `add` among the updates.
  */
 import { pickWeighted } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import {
   compareAndSet,
   freshValue,

@@ -3,7 +3,7 @@
  * without transactions, each has a single micro-operation and is recorded as a plain write or read.
  */
 import register from './register.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { transactional } from './transactions.ts';
 
 const workload: Workload = transactional({

@@ -2,7 +2,7 @@
  * Tests session guarantees. A client often stays on its previous key, so that it reads its own writes, repeats reads
  * and writes after reading. Values are unique.
  */
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import { initUniqueValues, readOrWrite, type UniqueValuesState } from './unique-values.ts';
 
 interface State extends UniqueValuesState {

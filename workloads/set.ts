@@ -2,7 +2,7 @@
  * Grow-only sets. Each key is a set, an append adds an element, and a read returns all elements. Every element is added
  * once, so it can be traced through all reads.
  */
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import append from './append.ts';
 
 const set: typeof append = {

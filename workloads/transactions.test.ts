@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Op, Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 import listAppend from './list-append.ts';
 import rwRegister from './rw-register.ts';
 

@@ -3,7 +3,7 @@
  * operations on current keys become the micro-operations of one transaction.
  */
 import type { Op, Value } from '../src/base/operation.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 interface State<S> {
   readonly single: S;

@@ -1,5 +1,5 @@
 /** Generates unique ids. Each key is a counter, and the result of adding one is the next id. */
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 const uniqueIds: Workload<Record<string, never>> = {
   name: 'unique-ids',

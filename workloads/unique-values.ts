@@ -4,7 +4,7 @@
  */
 import type { Op, Value } from '../src/base/operation.ts';
 import { pickWeighted, type Random } from '../src/base/random.ts';
-import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
+import type { WorkloadOptions } from '../src/runner/clients/workload.ts';
 
 /** The gap between values in plans without `shortValues`, which is kept so that old runs replay unchanged. */
 const LEGACY_STEP = 2 ** 24;

@@ -6,7 +6,7 @@
 import type { Op, Value } from '../src/base/operation.ts';
 import { pickWeighted, type Random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
-import type { Workload } from '../src/harness/clients/workload.ts';
+import type { Workload } from '../src/runner/clients/workload.ts';
 
 type Change = readonly [revision: number, key?: number, value?: Value];
 

@@ -6,9 +6,9 @@ import {
   eventually,
   usePrivateStateDirectory,
   findClusterProcesses,
-} from '../../src/harness/cluster/lab.case.ts';
+} from '../../src/cluster/lab.case.ts';
 import { stopAllClusters } from '../../src/cli/cluster/down.ts';
-import { RespClient } from '../../src/harness/target/resp-client.ts';
+import { RespClient } from '../../src/cluster/target/resp-client.ts';
 import { type Ended, start as program } from '../../src/cli/start.case.ts';
 
 const state = usePrivateStateDirectory();

@@ -90,7 +90,7 @@ export default class ClusterUpCommand extends ChangeCommand {
     const { flags } = await this.parse(ClusterUpCommand);
     const { chooseRuntime, startCluster } = await import('../../src/cli/cluster/up.ts');
     const { resolveClusterTarget } = await import('../../src/cli/cluster/resolve-target.ts');
-    const { parseHosts } = await import('../../src/harness/cluster/hosts/host-names.ts');
+    const { parseHosts } = await import('../../src/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
     const runtime = image === undefined ? flags.runtime : 'docker';
     const placement = {

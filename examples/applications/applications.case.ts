@@ -4,10 +4,10 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
-import { ensureBase } from '../../src/harness/cluster/docker/image/base-image.ts';
-import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
-import type { NeededProgram } from '../../src/harness/target/program.ts';
+import { resolveEngine } from '../../src/cluster/docker/engine.ts';
+import { ensureBase } from '../../src/cluster/docker/image/base-image.ts';
+import { systemImage } from '../../src/cluster/docker/image/system-image.ts';
+import type { NeededProgram } from '../../src/cluster/target/program.ts';
 
 interface Service {
   readonly image?: string;

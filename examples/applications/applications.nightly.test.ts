@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
-import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
-import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import { composeSkipReason } from '../../src/cluster/compose/lab.case.ts';
+import { usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 import { installApplications, useLocalImages } from './applications.case.ts';
 

@@ -9,11 +9,11 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
 import { IS_THOROUGH } from '../../src/base/cases.case.ts';
-import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
-import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
-import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
-import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
-import type { Results } from '../../src/harness/runner/results.ts';
+import { composeSkipReason } from '../../src/cluster/compose/lab.case.ts';
+import { resolveEngine } from '../../src/cluster/docker/engine.ts';
+import { systemImage } from '../../src/cluster/docker/image/system-image.ts';
+import { usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
+import type { Results } from '../../src/runner/run/results.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
 const source = fileURLToPath(new URL('.', import.meta.url));

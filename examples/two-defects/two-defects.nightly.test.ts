@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { start } from '../../src/cli/start.case.ts';
-import type { HuntResult } from '../../src/harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../../src/search/hunt/hunt-result.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
 const store = testDirectory();

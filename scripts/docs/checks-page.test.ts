@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { CHECKER_NAMES } from '../../src/checkers/check-names.ts';
 import { builtInWorkloads, PAGES_WITH_TABLES, withTables } from './checks-page.ts';
-import { WORKLOADS } from '../../src/harness/plan/user-modules.ts';
+import { WORKLOADS } from '../../src/runner/setup/user-modules.ts';
 import { readDoc } from './paths.ts';
 
 const read = (name: string): string => readDoc(`reference/${name}`);

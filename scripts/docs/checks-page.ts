@@ -6,8 +6,8 @@ import {
 } from '../../src/checkers/elle/models.ts';
 import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../../src/checkers/models/models.ts';
 import { PROPERTIES } from '../../src/checkers/properties/properties.ts';
-import type { Workload } from '../../src/harness/clients/workload.ts';
-import { WORKLOADS, loadWorkload } from '../../src/harness/plan/user-modules.ts';
+import type { Workload } from '../../src/runner/clients/workload.ts';
+import { WORKLOADS, loadWorkload } from '../../src/runner/setup/user-modules.ts';
 import { buildFaultMatrix } from './fault-matrix.ts';
 
 /** The pages in `docs/reference/` that have such tables. */

@@ -1,8 +1,8 @@
 /** Generates the table of faults by runtime, from the functions with which the runtimes report their capabilities. */
 import { fromKeys } from '../../src/base/from-keys.ts';
-import { computeCapabilities, type Support } from '../../src/harness/cluster/capabilities.ts';
-import { PACKET_FEATURES } from '../../src/harness/cluster/netns/probe.ts';
-import { FAULT_KINDS, type FaultKind, KINDS, shapeNames } from '../../src/harness/nemesis/kinds.ts';
+import { computeCapabilities, type Support } from '../../src/cluster/capabilities.ts';
+import { PACKET_FEATURES } from '../../src/cluster/netns/probe.ts';
+import { FAULT_KINDS, type FaultKind, KINDS, shapeNames } from '../../src/nemesis/kinds.ts';
 import { hermes } from '../../src/kv/protocols/hermes/hermes.ts';
 import { simCapabilities } from '../../src/kv/sim/sim-system.ts';
 import { replicaTarget } from '../../src/kv/target/replica.ts';

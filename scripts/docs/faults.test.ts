@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { random } from '../../src/base/random.ts';
-import { FAULT_KINDS, type FaultKind, type Nemesis } from '../../src/harness/nemesis/fault.ts';
-import { buildSchedule, type FaultSupport } from '../../src/harness/nemesis/fault-schedule.ts';
-import { KINDS, shapeNames } from '../../src/harness/nemesis/kinds.ts';
-import { parseNemesis } from '../../src/harness/nemesis/nemesis.ts';
-import { findViolation } from '../../src/harness/nemesis/constraints.ts';
+import { FAULT_KINDS, type FaultKind, type Nemesis } from '../../src/nemesis/fault.ts';
+import { buildSchedule, type FaultSupport } from '../../src/nemesis/fault-schedule.ts';
+import { KINDS, shapeNames } from '../../src/nemesis/kinds.ts';
+import { parseNemesis } from '../../src/nemesis/nemesis.ts';
+import { findViolation } from '../../src/nemesis/constraints.ts';
 import { readDoc } from './paths.ts';
 
 const page = readDoc('reference/faults.md');

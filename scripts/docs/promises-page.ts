@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Mode } from '../../src/base/mode.ts';
-import { loadTarget, TARGETS } from '../../src/harness/plan/user-modules.ts';
-import { loadUrlTarget } from '../../src/harness/target/url-target.ts';
+import { loadTarget, TARGETS } from '../../src/runner/setup/user-modules.ts';
+import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../../src/kv/protocols/protocols.ts';
 import { BUILT_IN_TEMPLATES } from '../../targets/url/http/built-in.ts';
 import { table } from './checks-page.ts';

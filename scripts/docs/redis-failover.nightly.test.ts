@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { findProgram } from '../../src/harness/target/find-program.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
 import redis from '../../targets/redis.ts';
 import { docPath } from './paths.ts';
 

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../src/harness/cluster/ports.ts';
-import { findProgram } from '../../src/harness/target/find-program.ts';
+import { freePorts } from '../../src/cluster/ports.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
 import postgres from '../../targets/postgres.ts';
 import { docPath, readDoc } from './paths.ts';
 

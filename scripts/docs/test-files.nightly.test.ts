@@ -7,9 +7,9 @@ import {
   installApplications,
   useLocalImages,
 } from '../../examples/applications/applications.case.ts';
-import { composeSkipReason } from '../../src/harness/cluster/compose/lab.case.ts';
-import { usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
-import { freePorts, LOOPBACK } from '../../src/harness/cluster/ports.ts';
+import { composeSkipReason } from '../../src/cluster/compose/lab.case.ts';
+import { usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
+import { freePorts, LOOPBACK } from '../../src/cluster/ports.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 import { type Block, executableBlocks } from './fenced-blocks.ts';
 import { ROOT } from './paths.ts';

@@ -4,8 +4,8 @@
  */
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
-import { resolveBuild, withBuild, withProgram } from '../harness/target/find-program.ts';
-import type { Target } from '../harness/target.ts';
+import { resolveBuild, withBuild, withProgram } from '../cluster/target/find-program.ts';
+import type { Target } from '../cluster/target.ts';
 import type { WireProtocol } from './load/order.ts';
 import { type Durability, throwUnknownMode, type Subject } from './subject.ts';
 

@@ -3,9 +3,9 @@
  */
 import { utf8Text } from '../base/encodings.ts';
 import { expect, test } from 'vitest';
-import type { NodeInfo } from '../harness/target/node-info.ts';
+import type { NodeInfo } from '../cluster/target/node-info.ts';
 import { b64, call } from '../../targets/etcd/client.ts';
-import { RespClient } from '../harness/target/resp-client.ts';
+import { RespClient } from '../cluster/target/resp-client.ts';
 import { ZooKeeper } from '../../targets/zookeeper/client.ts';
 import { loadExternalSubject } from './external-subject.ts';
 import { Generators } from './generators.ts';

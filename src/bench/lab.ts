@@ -1,7 +1,7 @@
 /** The environment of a benchmark: its abort signal, its progress callback and its cgroup factory. */
 import { availableParallelism } from 'node:os';
 import { duration } from '../base/format.ts';
-import { regionTimeScale } from '../harness/regions/regions.ts';
+import { regionTimeScale } from '../cluster/regions/regions.ts';
 import { Generators } from './generators.ts';
 import { removeTmpfsDirectory } from './tmpfs.ts';
 import { formatMix } from './mix.ts';

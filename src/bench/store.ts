@@ -1,17 +1,14 @@
 /** A cluster under benchmark, with its client addresses, processes and CPU limits. */
 import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
-import { injectFault, manualFault, healNodeFaults } from '../harness/cluster/supervisor/faults.ts';
-import {
-  findSupervisor,
-  type SupervisorClient,
-} from '../harness/cluster/supervisor/supervisor-client.ts';
-import { processRuntime } from '../harness/cluster/local/local-runtime.ts';
-import type { NodeInfo } from '../harness/target/node-info.ts';
-import type { System } from '../harness/system.ts';
-import type { Target } from '../harness/target.ts';
+import { injectFault, manualFault, healNodeFaults } from '../cluster/supervisor/faults.ts';
+import { findSupervisor, type SupervisorClient } from '../cluster/supervisor/supervisor-client.ts';
+import { processRuntime } from '../cluster/local/local-runtime.ts';
+import type { NodeInfo } from '../cluster/target/node-info.ts';
+import type { System } from '../cluster/system.ts';
+import type { Target } from '../cluster/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
-import type { Address } from '../harness/cluster/driver.ts';
+import type { Address } from '../cluster/driver.ts';
 import { tmpfsDirectory, withStateDirectory } from './tmpfs.ts';
 import { listProcessGroup } from './processes.ts';
 import type { ClusterSettings, Subject } from './subject.ts';

@@ -5,8 +5,8 @@ import { UserError } from '../base/user-error.ts';
 import { replicaTarget } from '../kv/target/replica.ts';
 import { findMode, type Protocol } from '../kv/protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../kv/protocols/protocols.ts';
-import { regionOptions, type Regions } from '../harness/regions/regions.ts';
-import type { Target } from '../harness/target.ts';
+import { regionOptions, type Regions } from '../cluster/regions/regions.ts';
+import type { Target } from '../cluster/target.ts';
 import type { WireProtocol } from './load/order.ts';
 
 /** How durable a write is when it is acknowledged. */

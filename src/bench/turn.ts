@@ -2,8 +2,8 @@
 import { availableParallelism } from 'node:os';
 import { Histogram } from '../base/histogram.ts';
 import type { Generators } from './generators.ts';
-import type { Address } from '../harness/cluster/driver.ts';
-import type { Regions } from '../harness/regions/regions.ts';
+import type { Address } from '../cluster/driver.ts';
+import type { Regions } from '../cluster/regions/regions.ts';
 import type { LoadOrder, LoadReport } from './load/order.ts';
 import type { Mix } from './mix.ts';
 import { readCpuMs, machineCpuMs } from './processes.ts';

@@ -4,12 +4,12 @@ import { dirname } from 'node:path';
 import { isPath } from '../base/modules/user-module.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
-import { findCompose, readProject } from '../harness/cluster/compose/compose-command.ts';
-import { isTemplate } from '../harness/target/url-target.ts';
+import { findCompose, readProject } from '../cluster/compose/compose-command.ts';
+import { isTemplate } from '../cluster/target/url-target.ts';
 import { isObject } from '../base/modules/members.ts';
-import type { Option } from '../harness/options/option.ts';
-import { OPTIONS } from '../harness/options/option-table.ts';
-import { findOption, resolvePaths, toFlagName } from '../harness/options/read-options.ts';
+import type { Option } from '../runner/options/option.ts';
+import { OPTIONS } from '../runner/options/option-table.ts';
+import { findOption, resolvePaths, toFlagName } from '../runner/options/read-options.ts';
 
 const ALLOWED = Object.values<Option>(OPTIONS).flatMap(({ flag, inCompose }) =>
   inCompose ? flag : [],

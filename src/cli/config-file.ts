@@ -8,7 +8,7 @@ import { nearest } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { importFile } from '../base/modules/import-file.ts';
 import { isObject } from '../base/modules/members.ts';
-import { toFlagName } from '../harness/options/read-options.ts';
+import { toFlagName } from '../runner/options/read-options.ts';
 
 /** The subset of an oclif flag definition that this module needs. */
 interface Flag {

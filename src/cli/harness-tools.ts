@@ -2,7 +2,7 @@
  * Gives hunts and shrinking the functions that need the simulator or the reports. Each is loaded on first use, so that a
  * run of a third-party system loads no protocol.
  */
-import type { HuntTools } from '../harness/hunt/hunt-task.ts';
+import type { HuntTools } from '../search/hunt/hunt-task.ts';
 
 export const HARNESS_TOOLS: HuntTools = {
   simulatePlan: async (...args) =>

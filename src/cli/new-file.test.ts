@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from '../../targets/url/http/template.ts';
 import { testDirectory } from '../history/directory.case.ts';
-import { fuzz } from '../harness/runner/fuzz.ts';
+import { fuzz } from '../extensions/fuzz.ts';
 import { writeNewFile } from './new-file.ts';
 
 const dir = testDirectory();

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { packageRoot } from '../harness/runner/build-info.ts';
+import { packageRoot } from '../runner/setup/build-info.ts';
 
 export interface NewFile {
   readonly file: string;

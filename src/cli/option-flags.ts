@@ -1,5 +1,5 @@
 /** Derives a command's flags from the table of options. */
-import type { Option, OptionTable } from '../harness/options/option.ts';
+import type { Option, OptionTable } from '../runner/options/option.ts';
 import { FLAG_GROUPS } from './help/flag-groups.ts';
 import { Flags, type Interfaces } from './oclif.ts';
 

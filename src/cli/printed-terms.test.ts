@@ -11,9 +11,9 @@ import { reportText } from '../report/check-report.ts';
 import { checkArgument } from '../checkers/analyze/check-argument.ts';
 import { formatRun } from '../report/run-text.ts';
 import { verdictText } from '../report/verdict-text.ts';
-import { fuzzRun } from '../harness/runner/fuzz-run.ts';
-import type { PlanRequest } from '../harness/plan/plan-request.ts';
-import { prepareTest } from '../harness/plan/test-setup.ts';
+import { fuzzRun } from '../runner/fuzz-run.ts';
+import type { PlanRequest } from '../runner/plan/plan-request.ts';
+import { prepareTest } from '../runner/setup/test-setup.ts';
 import { plainView } from './fuzz/plain-view.ts';
 
 const store = testDirectory();

@@ -1,6 +1,6 @@
 /** Derives a command's exit code and its JUnit file from one verdict, so that they cannot disagree. */
 import { lstatSync, rmSync } from 'node:fs';
-import { BestEffort } from '../harness/runner/best-effort.ts';
+import { BestEffort } from '../runner/run/best-effort.ts';
 import { expectWritable, writeAtomically } from '../history/write-atomically.ts';
 import { junitXml, skipErrors, type TestSuite } from '../report/junit.ts';
 import { toExitStatus } from './exit-status.ts';

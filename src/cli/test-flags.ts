@@ -1,8 +1,8 @@
 /** Reads the default flags that a test file sets. */
 import { isPath } from '../base/modules/user-module.ts';
-import type { Option } from '../harness/options/option.ts';
-import { OPTIONS } from '../harness/options/option-table.ts';
-import { loadTest } from '../harness/test-file/load-test.ts';
+import type { Option } from '../runner/options/option.ts';
+import { OPTIONS } from '../runner/options/option-table.ts';
+import { loadTest } from '../extensions/test-file/load-test.ts';
 import type { Invocation } from './config-file.ts';
 
 /** Returns the position of the test file among the arguments, or -1. */

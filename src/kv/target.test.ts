@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../harness/plan/plan.ts';
-import { listWarnings } from '../harness/plan/plan-warnings.ts';
+import type { Plan } from '../runner/plan/plan.ts';
+import { listWarnings } from '../runner/plan/plan-warnings.ts';
 import store from './target.ts';
 
 const subject = store.createSubject({});

@@ -1,11 +1,11 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
-import { findViolation, killsNodes } from '../harness/nemesis/constraints.ts';
-import { stretchFaults } from '../harness/nemesis/fault-schedule.ts';
-import type { Plan } from '../harness/plan/plan.ts';
-import { regionTimeScale } from '../harness/regions/regions.ts';
-import type { RunContext, Subject } from '../harness/subject.ts';
-import type { Target } from '../harness/target.ts';
-import type { BuiltInStore } from '../harness/target/built-in-store.ts';
+import { findViolation, killsNodes } from '../nemesis/constraints.ts';
+import { stretchFaults } from '../nemesis/fault-schedule.ts';
+import type { Plan } from '../runner/plan/plan.ts';
+import { regionTimeScale } from '../cluster/regions/regions.ts';
+import type { RunContext, Subject } from '../runner/plan/subject.ts';
+import type { Target } from '../cluster/target.ts';
+import type { BuiltInStore } from '../cluster/target/built-in-store.ts';
 import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
 import { type Protocol, restoreOptions } from './protocols/protocol.ts';

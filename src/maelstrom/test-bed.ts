@@ -5,7 +5,7 @@ import { Journal } from './network/journal.ts';
 import { Network } from './network/network.ts';
 import { seededServices } from './network/services.ts';
 import { type NodeExit, Nodes, describeExit } from './nodes/nodes.ts';
-import { involvesClient, formatValue } from '../harness/wire/node-protocol/message.ts';
+import { involvesClient, formatValue } from '../cluster/wire/node-protocol/message.ts';
 import { BufferedFile } from './buffered-file.ts';
 import { operationText } from './store/history-text.ts';
 import type { TestOptions } from './test-options.ts';

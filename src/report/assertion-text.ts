@@ -14,7 +14,7 @@ import {
 import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
 import { ASSERTION_KINDS } from '../checkers/assertions/observations.ts';
 import type { Anomaly, PropertyResult } from '../checkers/verdict.ts';
-import { formatFault } from '../harness/nemesis/fault-text.ts';
+import { formatFault } from '../nemesis/fault-text.ts';
 import { aligned, COLUMNS, type Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 

@@ -3,7 +3,7 @@ import type { History, HistoryEvent } from '../history/event.ts';
 import { type FaultInterval, listFaultIntervals } from '../history/fault-intervals.ts';
 import { asFaults } from '../history/jepsen-faults.ts';
 import type { NodeName } from '../base/operation.ts';
-import { formatFault } from '../harness/nemesis/fault-text.ts';
+import { formatFault } from '../nemesis/fault-text.ts';
 
 /** A fault is reported with an anomaly if it was active during its evidence, or within this many nanoseconds of it. */
 const NEAR_NS = 500e6;

@@ -1,6 +1,6 @@
 /** Formats runs as JUnit XML for CI systems. */
 import type { Verdict } from '../checkers/verdict.ts';
-import type { RunOutcome } from '../harness/runner/results.ts';
+import type { RunOutcome } from '../runner/run/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
 
 export interface TestSuite {

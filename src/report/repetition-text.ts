@@ -1,8 +1,8 @@
 /** Presents the result of replaying a recipe. */
 import { plural } from '../base/format.ts';
-import type { RecipeReport } from '../harness/diagnosis/diagnosis-result.ts';
-import { listInvalid, type Repetition } from '../harness/diagnosis/repeat-recipe.ts';
-import { estimateMissProbability } from '../harness/diagnosis/statistics.ts';
+import type { RecipeReport } from '../search/diagnosis/diagnosis-result.ts';
+import { listInvalid, type Repetition } from '../search/diagnosis/repeat-recipe.ts';
+import { estimateMissProbability } from '../search/diagnosis/statistics.ts';
 import { formatCounts } from './hunt/recipe-lines.ts';
 import { formatLines } from './hunt/safe-lines.ts';
 import { formatRun, type SummaryOptions } from './run-text.ts';

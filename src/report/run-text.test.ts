@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../harness/runner/results.ts';
+import type { Results } from '../runner/run/results.ts';
 import { runLines } from './run-text.ts';
 
 const RESULTS = {

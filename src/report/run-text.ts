@@ -2,11 +2,11 @@
 import { relative } from 'node:path';
 import { count, duration, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
-import { formatEffect } from '../harness/nemesis/effect-text.ts';
-import type { FuzzResult } from '../harness/runner/fuzz-run.ts';
-import { describePlacement } from '../harness/regions/regions.ts';
-import type { Results } from '../harness/runner/results.ts';
-import type { KindAvailability } from '../harness/runner/availability.ts';
+import { formatEffect } from '../nemesis/effect-text.ts';
+import type { FuzzResult } from '../runner/fuzz-run.ts';
+import { describePlacement } from '../cluster/regions/regions.ts';
+import type { Results } from '../runner/run/results.ts';
+import type { KindAvailability } from '../runner/run/availability.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';

@@ -1,8 +1,8 @@
 /** Says which faults each service of an application went through, and which services had none. */
 import { count, duration } from '../base/format.ts';
-import { nameKind } from '../harness/nemesis/fault.ts';
-import { listNodes } from '../harness/nemesis/groups.ts';
-import type { FaultResult, Results } from '../harness/runner/results.ts';
+import { nameKind } from '../nemesis/fault.ts';
+import { listNodes } from '../nemesis/groups.ts';
+import type { FaultResult, Results } from '../runner/run/results.ts';
 import { aligned } from './text.ts';
 
 export function listServiceFaults({ services, faults }: Results): string[] {

@@ -2,7 +2,7 @@
 import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
-import type { ScheduleStep } from '../harness/sql/run-schedule.ts';
+import type { ScheduleStep } from '../extensions/sql/run-schedule.ts';
 import { isObject } from '../base/json.ts';
 import { aligned, COLUMNS } from './text.ts';
 

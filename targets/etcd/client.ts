@@ -7,7 +7,7 @@ import {
   type TlsSettings,
   Unavailable,
   type Value,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { excerpt, HttpClient, readBody } from '../shared/http-client.ts';
 import { keyPrefix } from '../shared/key-prefix.ts';
 

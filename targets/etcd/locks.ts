@@ -1,5 +1,5 @@
 /** Locks on etcd: a lock is a key that is attached to the lease of its owner. */
-import { Definite, type Op } from '../../src/harness/target-api.ts';
+import { Definite, type Op } from '../../src/cluster/target-api.ts';
 import { encodeValue, type Gateway, keyName, LEASE_NOT_FOUND } from './client.ts';
 
 /** The lease TTL in seconds, which is the minimum under etcd's default election timeout. */

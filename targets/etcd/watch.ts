@@ -1,6 +1,6 @@
 /** An etcd watch on all keys of a run. One stream serves consecutive `watch` operations. */
 import type { IncomingMessage } from 'node:http';
-import { Definite, Unavailable, type Value } from '../../src/harness/target-api.ts';
+import { Definite, Unavailable, type Value } from '../../src/cluster/target-api.ts';
 import { type Gateway, runRange } from './client.ts';
 
 /** How long a watch operation waits for the first change, and then for further changes. */

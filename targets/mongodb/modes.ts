@@ -1,5 +1,5 @@
 /** The modes of MongoDB and their clients, for both a replica set that hermes starts and a URL. */
-import type { Mode, NodeInfo, Target } from '../../src/harness/target-api.ts';
+import type { Mode, NodeInfo, Target } from '../../src/cluster/target-api.ts';
 import { isExternal } from '../shared/run-namespace.ts';
 import { type Document, type MongoClient, ServerTimes } from './mongodb-client.ts';
 import { type Concerns, invokeMongo, type MongoKeys } from './mongodb-operations.ts';

@@ -4,7 +4,7 @@
  */
 import { isIP, isIPv6 } from 'node:net';
 import type * as Driver from 'mongodb';
-import { advertisedAddress, closeOnFailure, type Endpoint } from '../../src/harness/target-api.ts';
+import { advertisedAddress, closeOnFailure, type Endpoint } from '../../src/cluster/target-api.ts';
 import { type Login, tlsOptions } from '../shared/login.ts';
 
 export type Document = Readonly<Record<string, unknown>>;

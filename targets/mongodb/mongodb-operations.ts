@@ -5,7 +5,7 @@ import {
   type Outcome,
   Unavailable,
   type Value,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { type Document, type MongoClient, MongoError } from './mongodb-client.ts';
 
 /** Identifies the collection and the key prefix of a run. */

@@ -4,7 +4,7 @@ import {
   closeOnFailure,
   type NodeInfo,
   type Value,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { MYSQL_DIALECT, MysqlClient } from './client.ts';
 import { needsNamespace, onAnyNode, runNamespace } from '../shared/run-namespace.ts';

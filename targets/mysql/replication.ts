@@ -2,7 +2,7 @@
  * Keeps clients from writing to MySQL replicas. A replica is writable by default, and a row that conflicts with one from
  * its source stops its applier (error 1062 or 1032).
  */
-import { UserError } from '../../src/harness/target-api.ts';
+import { UserError } from '../../src/cluster/target-api.ts';
 import { SqlError, type SqlSession } from '../sql/connection.ts';
 
 /** MariaDB lists named channels only with the first statement, and MySQL before 8.0.22 knows only the last. */

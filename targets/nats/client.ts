@@ -1,6 +1,6 @@
 /** The part of the NATS target that does not depend on who started the cluster. */
 import type { NatsConnection } from '@nats-io/transport-node';
-import { LoginError, type Mode, type NodeInfo, type Target } from '../../src/harness/target-api.ts';
+import { LoginError, type Mode, type NodeInfo, type Target } from '../../src/cluster/target-api.ts';
 import { POWER_LOSSES, underFaults } from '../shared/fault-caveats.ts';
 import type { Login } from '../shared/login.ts';
 import { retry } from '../shared/retry.ts';

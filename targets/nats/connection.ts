@@ -1,6 +1,6 @@
 /** A connection to one NATS server that sends each request of the JetStream API once. */
 import type { Msg, NatsConnection, RequestOptions } from '@nats-io/transport-node';
-import { closeOnFailure, type NodeInfo, Unavailable } from '../../src/harness/target-api.ts';
+import { closeOnFailure, type NodeInfo, Unavailable } from '../../src/cluster/target-api.ts';
 import { asLoginError, CREDENTIALS_HINT, type Login, tlsOptions } from '../shared/login.ts';
 
 const CONNECT_TIMEOUT_MS = 2_000;

@@ -1,6 +1,6 @@
 /** Implements the operations with the JetStream API. Every value is stored as JSON. */
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
-import { Definite, type Op, Unavailable, type Value } from '../../src/harness/target-api.ts';
+import { Definite, type Op, Unavailable, type Value } from '../../src/cluster/target-api.ts';
 import { asDefinite } from '../shared/as-definite.ts';
 import { decodeValue } from '../shared/decode-value.ts';
 import { hasCode, request, REQUEST_TIMEOUT_MS, requestJson } from './connection.ts';

@@ -1,6 +1,6 @@
 /** Creates, inspects and deletes the streams of a run: a key-value bucket, a log and a work queue. */
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { NodeInfo } from '../../src/harness/target-api.ts';
+import type { NodeInfo } from '../../src/cluster/target-api.ts';
 import { isExternal, runNamespace } from '../shared/run-namespace.ts';
 import { hasCode, requestJson } from './connection.ts';
 

@@ -5,7 +5,7 @@ import {
   dial,
   type Endpoint,
   type SqlRows,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { type Login, tlsOptions, withOptionalTls } from '../shared/login.ts';
 import { type SqlConnection, SqlError, sqlConnection } from '../sql/connection.ts';
 import type { SqlLogin } from '../sql/operations.ts';

@@ -1,6 +1,6 @@
 /** Locks on a single Redis primary, as Redis documents them: a key with a random value and an expiry time. */
 import { randomUUID } from 'node:crypto';
-import { Definite, type Op, type Outcome } from '../../src/harness/target-api.ts';
+import { Definite, type Op, type Outcome } from '../../src/cluster/target-api.ts';
 import { type Commands, flattenReply, request, type RunCommands } from './operations.ts';
 
 const TTL_MS = 3_000;

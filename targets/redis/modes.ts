@@ -1,5 +1,5 @@
 /** The modes and operations that the Redis target and the client for Redis URLs share. */
-import type { Mode } from '../../src/harness/target-api.ts';
+import type { Mode } from '../../src/cluster/target-api.ts';
 import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 
 const promises = ['linearizable'];

@@ -6,7 +6,7 @@ import {
   type RespReply,
   Unavailable,
   type Value,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 
 /** `processCommand` in Redis' `server.c` returns these errors in place of executing the command. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([

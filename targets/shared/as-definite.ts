@@ -1,4 +1,4 @@
-import { Definite, Unavailable } from '../../src/harness/target-api.ts';
+import { Definite, Unavailable } from '../../src/cluster/target-api.ts';
 
 /** Classifies the error of a request that changes nothing. */
 export function asDefinite(error: Error): never {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Value } from '../../src/base/operation.ts';
-import type { Target } from '../../src/harness/target.ts';
-import { parseAddresses } from '../../src/harness/cluster/open-unmanaged.ts';
+import type { Target } from '../../src/cluster/target.ts';
+import { parseAddresses } from '../../src/cluster/open-unmanaged.ts';
 import { awaitReplication } from './await-replication.ts';
 
 const nodes = parseAddresses('a:1,b:2', 'r', {});

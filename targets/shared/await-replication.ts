@@ -1,7 +1,7 @@
 /** A replication barrier for modes whose reads may be stale. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeInfo, Op, Target } from '../../src/harness/target-api.ts';
+import type { NodeInfo, Op, Target } from '../../src/cluster/target-api.ts';
 import { withConnection } from './message-client.ts';
 
 /** The key of the replication marker. Workloads never use negative keys. */

@@ -8,7 +8,7 @@ import {
   type Endpoint,
   LoginError,
   type TlsSettings,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 
 export type Address = ReturnType<typeof advertisedAddress>;
 

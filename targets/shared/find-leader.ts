@@ -1,4 +1,4 @@
-import type { NodeInfo } from '../../src/harness/target-api.ts';
+import type { NodeInfo } from '../../src/cluster/target-api.ts';
 
 const LEADER_TIMEOUT_MS = 1_500;
 

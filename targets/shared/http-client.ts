@@ -8,7 +8,7 @@ import {
   redact,
   type TlsSettings,
   Unavailable,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { type Address, dialTls } from './dial-tls.ts';
 
 const MAX_REDIRECTS = 5;

@@ -5,7 +5,7 @@ import {
   type Endpoint,
   LoginError,
   type TlsSettings,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 
 export interface Tls extends TlsSettings {
   /** The check of the server's certificate: none, its authority, or also its host name. */

@@ -3,7 +3,7 @@
  * reconnects.
  */
 import type { Socket } from 'node:net';
-import { closeOnFailure, openSocket, Unavailable } from '../../src/harness/target-api.ts';
+import { closeOnFailure, openSocket, Unavailable } from '../../src/cluster/target-api.ts';
 
 export interface Address {
   readonly host: string;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../src/harness/target-api.ts';
+import { UserError } from '../../src/cluster/target-api.ts';
 
 const RETRY_MS = 100;
 

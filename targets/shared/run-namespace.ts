@@ -1,6 +1,6 @@
 /** Keeps the data of a run apart from everything else in a database that hermes did not start (`--address`). */
 import { randomBytes } from 'node:crypto';
-import type { NodeInfo } from '../../src/harness/target-api.ts';
+import type { NodeInfo } from '../../src/cluster/target-api.ts';
 
 /**
  * A random suffix for the run's namespace. The run's name alone could repeat on another machine, and teardown would

@@ -1,5 +1,5 @@
 /** Validates the query parameters of a database URL. */
-import { UserError } from '../../src/harness/target-api.ts';
+import { UserError } from '../../src/cluster/target-api.ts';
 
 /** The values that each parameter may have. An empty list allows any value. */
 type Allowed<Name extends string> = Readonly<Record<Name, readonly string[]>>;

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { aborted } from '../../src/base/aborted.ts';
-import { parseAddresses } from '../../src/harness/cluster/open-unmanaged.ts';
+import { parseAddresses } from '../../src/cluster/open-unmanaged.ts';
 import {
   Definite,
   type Endpoint,
   type NodeInfo,
   Unavailable,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { findLeader, openAnyWritable, whileUnavailable } from './writable-node.ts';
 
 const nodes = parseAddresses('a:1,b:1,c:1', 'r', {});

@@ -5,7 +5,7 @@ import {
   LoginError,
   type NodeInfo,
   Unavailable,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 
 /** How long a client waits for its own node before it also tries the others. */
 const OWN_NODE_MS = 300;

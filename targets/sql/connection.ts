@@ -1,6 +1,6 @@
 /** The interface that the SQL drivers are adapted to. */
 import type { Socket } from 'node:net';
-import { closeOnFailure, type SqlRows } from '../../src/harness/target-api.ts';
+import { closeOnFailure, type SqlRows } from '../../src/cluster/target-api.ts';
 
 /** An error response from the server, as opposed to a lost connection. */
 export class SqlError extends Error {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
-import type { SqlRows } from '../../src/harness/target-api.ts';
+import type { SqlRows } from '../../src/cluster/target-api.ts';
 import { SqlError, type SqlSession } from './connection.ts';
 import { invokeSql } from './operations.ts';
 

@@ -10,7 +10,7 @@ import {
   type Target,
   Unavailable,
   type Value,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { type SqlConnection, SqlError, type SqlSession } from './connection.ts';
 
 /** Identifies the table and the key prefix of a run. */

@@ -1,5 +1,5 @@
 /** Logs in to the servers that a `postgres://` or `mysql://` URL names, and finds the one that accepts writes. */
-import { closeOnFailure, type Endpoint, type NodeInfo } from '../../src/harness/target-api.ts';
+import { closeOnFailure, type Endpoint, type NodeInfo } from '../../src/cluster/target-api.ts';
 import { asLoginError } from '../shared/login.ts';
 import { findLeader, openAnyWritable } from '../shared/writable-node.ts';
 import { type SqlConnection, SqlError, type SqlSession } from './connection.ts';

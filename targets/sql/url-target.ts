@@ -7,7 +7,7 @@ import {
   type TlsSettings,
   Unavailable,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { awaitReplication } from '../shared/await-replication.ts';
 import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 import type { Tls } from '../shared/login.ts';

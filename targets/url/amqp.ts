@@ -1,5 +1,5 @@
 /** The client for `amqp://` and `amqps://` URLs. It speaks AMQP 0-9-1 with RabbitMQ's extensions. */
-import type { Mode, NodeInfo, Target, UrlSettings } from '../../src/harness/target-api.ts';
+import type { Mode, NodeInfo, Target, UrlSettings } from '../../src/cluster/target-api.ts';
 import { CRASHES, underFaults } from '../shared/fault-caveats.ts';
 import { keyPrefix } from '../shared/key-prefix.ts';
 import type { Login } from '../shared/login.ts';

@@ -2,12 +2,12 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { findProgram } from '../../src/harness/target/find-program.ts';
-import { LoginError } from '../../src/harness/target/login-error.ts';
-import type { UrlFlags } from '../../src/harness/target/target-spec.ts';
-import type { Endpoint } from '../../src/harness/target/node-info.ts';
-import type { NeededProgram } from '../../src/harness/target/program.ts';
-import type { Target } from '../../src/harness/target.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
+import { LoginError } from '../../src/cluster/target/login-error.ts';
+import type { UrlFlags } from '../../src/cluster/target/target-spec.ts';
+import type { Endpoint } from '../../src/cluster/target/node-info.ts';
+import type { NeededProgram } from '../../src/cluster/target/program.ts';
+import type { Target } from '../../src/cluster/target.ts';
 import mariadb from '../mariadb.ts';
 import mongodb from '../mongodb.ts';
 import { type Document, MongoClient, type MongoLogin } from '../mongodb/mongodb-client.ts';

@@ -1,7 +1,7 @@
 /** Tests how the database clients interpret a URL. */
 import { expect, test } from 'vitest';
 import { UserError } from '../../src/base/user-error.ts';
-import { loadUrlTarget } from '../../src/harness/target/url-target.ts';
+import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
 import { resolveTls } from '../sql/url-target.ts';
 
 test.each([

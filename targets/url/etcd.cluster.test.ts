@@ -7,7 +7,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { findProgram } from '../../src/harness/target/find-program.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
 import { b64 } from '../etcd/client.ts';
 import { loadUrl, PASSWORD, type ServerContext, testUrlClient } from './url-client.case.ts';
 

@@ -5,7 +5,7 @@ import {
   type Target,
   type UrlSettings,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { etcdClient } from '../etcd.ts';
 import type { Access } from '../etcd/client.ts';
 import { rethrowCertificateAlert } from '../shared/dial-tls.ts';

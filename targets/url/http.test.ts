@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { outcomeFromError, outcomeFromResponse } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
-import { parseAddresses } from '../../src/harness/cluster/open-unmanaged.ts';
-import type { NodeInfo } from '../../src/harness/target/node-info.ts';
-import type { Target } from '../../src/harness/target.ts';
-import { LoginError } from '../../src/harness/target/login-error.ts';
-import { loadUrlTarget } from '../../src/harness/target/url-target.ts';
+import { parseAddresses } from '../../src/cluster/open-unmanaged.ts';
+import type { NodeInfo } from '../../src/cluster/target/node-info.ts';
+import type { Target } from '../../src/cluster/target.ts';
+import { LoginError } from '../../src/cluster/target/login-error.ts';
+import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
 const dir = testDirectory();

@@ -7,7 +7,7 @@ import {
   type Target,
   type UrlSettings,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { findLeader } from '../shared/find-leader.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
 import { findBuiltInTemplate } from './http/built-in.ts';

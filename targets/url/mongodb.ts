@@ -9,7 +9,7 @@ import {
   Unavailable,
   type UrlSettings,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import {
   MongoError,
   type MongoLogin,

@@ -1,6 +1,6 @@
 /** The client for `mysql://` URLs. It also serves MariaDB, Galera, proxies and compatible systems such as TiDB. */
 import { userInfo } from 'node:os';
-import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
+import { type Target, type UrlSettings, UserError } from '../../src/cluster/target-api.ts';
 import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
 import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Unavailable } from '../../src/base/operation.ts';
-import { findProgram } from '../../src/harness/target/find-program.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
 import { requestJson, withConnection } from '../nats/connection.ts';
 import { loadUrl, PASSWORD, testUrlClient } from './url-client.case.ts';
 

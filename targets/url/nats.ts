@@ -1,5 +1,5 @@
 /** The client for `nats://` URLs, and for `tls://`, which is how NATS writes a URL that requires TLS. */
-import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
+import { type Target, type UrlSettings, UserError } from '../../src/cluster/target-api.ts';
 import { natsClient } from '../nats/client.ts';
 import type { Login } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';

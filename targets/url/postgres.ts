@@ -1,6 +1,6 @@
 /** The client for `postgres://` URLs. It also serves proxies and compatible systems such as CockroachDB. */
 import { userInfo } from 'node:os';
-import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
+import { type Target, type UrlSettings, UserError } from '../../src/cluster/target-api.ts';
 import { overrideLogin, PostgresClient, POSTGRES_UPSERT } from '../postgres/client.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';

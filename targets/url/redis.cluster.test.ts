@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Value } from '../../src/base/operation.ts';
-import { freePorts } from '../../src/harness/cluster/ports.ts';
-import { untilReady } from '../../src/harness/cluster/until-ready.ts';
-import { findProgram } from '../../src/harness/target/find-program.ts';
-import { LoginError } from '../../src/harness/target/login-error.ts';
-import { RespClient } from '../../src/harness/target/resp-client.ts';
+import { freePorts } from '../../src/cluster/ports.ts';
+import { untilReady } from '../../src/cluster/until-ready.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
+import { LoginError } from '../../src/cluster/target/login-error.ts';
+import { RespClient } from '../../src/cluster/target/resp-client.ts';
 import { flattenReply, request } from '../redis/operations.ts';
 import { loadUrl, PASSWORD, type ServerContext, testUrlClient } from './url-client.case.ts';
 

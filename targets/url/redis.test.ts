@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { utf8Text } from '../../src/base/encodings.ts';
-import { parseAddresses } from '../../src/harness/cluster/open-unmanaged.ts';
-import type { NodeInfo } from '../../src/harness/target/node-info.ts';
-import { loadUrlTarget } from '../../src/harness/target/url-target.ts';
+import { parseAddresses } from '../../src/cluster/open-unmanaged.ts';
+import type { NodeInfo } from '../../src/cluster/target/node-info.ts';
+import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
 import { RequestParser } from '../../src/kv/resp/resp-request.ts';
 
 test.each(['returns an error', 'closes the connection'])(

@@ -9,7 +9,7 @@ import {
   type Target,
   type UrlSettings,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { isLockOperation, RedisLocks } from '../redis/locks.ts';
 import { MODES as PRIMARY_MODES, OPERATIONS } from '../redis/modes.ts';
 import {

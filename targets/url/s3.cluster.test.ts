@@ -1,7 +1,7 @@
 /** Tests the client for S3 URLs against a single MinIO server. */
 import { createHash } from 'node:crypto';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { findProgram } from '../../src/harness/target/find-program.ts';
+import { findProgram } from '../../src/cluster/target/find-program.ts';
 import { aws4 } from './s3/signer.ts';
 import { loadUrl, PASSWORD, terminateTls, testUrlClient } from './url-client.case.ts';
 

@@ -8,7 +8,7 @@ import {
   type Target,
   type UrlSettings,
   UserError,
-} from '../../src/harness/target-api.ts';
+} from '../../src/cluster/target-api.ts';
 import { rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { retry } from '../shared/retry.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';

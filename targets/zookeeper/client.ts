@@ -1,5 +1,5 @@
 /** A minimal ZooKeeper client: one session with one server, and one request at a time. */
-import { Definite, Unavailable } from '../../src/harness/target-api.ts';
+import { Definite, Unavailable } from '../../src/cluster/target-api.ts';
 import { type Address, MessageClient } from '../shared/message-client.ts';
 
 /** Errors of `KeeperException.Code` with which the server rejects a request without changing any znode. */

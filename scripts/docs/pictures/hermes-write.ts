@@ -1,9 +1,9 @@
 /** Draws one write of the Hermes protocol from the trace of a simulated run. */
 import { drawSvg } from '../../../src/base/diagram/draw-svg.ts';
 import type { TraceEvent } from '../../../src/base/trace-event.ts';
-import { makePlan } from '../../../src/harness/plan/make-plan.ts';
-import type { PlanRequest } from '../../../src/harness/plan/plan-request.ts';
-import { prepareTest } from '../../../src/harness/plan/test-setup.ts';
+import { makePlan } from '../../../src/runner/plan/make-plan.ts';
+import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
+import { prepareTest } from '../../../src/runner/setup/test-setup.ts';
 import { simulatePlan } from '../../../src/kv/simulate/simulate-plan.ts';
 
 /** With this seed, n1 coordinates the write, and another node serves the read. */

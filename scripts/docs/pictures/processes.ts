@@ -1,6 +1,6 @@
 /** Draws the processes of a run, and where each kind of fault acts. */
-import type { Requirement } from '../../../src/harness/nemesis/kind.ts';
-import { FAULT_KINDS, KINDS } from '../../../src/harness/nemesis/kinds.ts';
+import type { Requirement } from '../../../src/nemesis/kind.ts';
+import { FAULT_KINDS, KINDS } from '../../../src/nemesis/kinds.ts';
 import { wrap } from '../../../src/base/wrap.ts';
 import { drawBox, drawLabel, drawLine, drawPicture, type Label } from './svg.ts';
 

@@ -1,8 +1,8 @@
 /** Draws the phases of a run above the faults that the planner schedules with each strategy. */
-import type { Fault } from '../../../src/harness/nemesis/fault.ts';
-import { makePlan } from '../../../src/harness/plan/make-plan.ts';
-import type { PlanRequest } from '../../../src/harness/plan/plan-request.ts';
-import { prepareTest } from '../../../src/harness/plan/test-setup.ts';
+import type { Fault } from '../../../src/nemesis/fault.ts';
+import { makePlan } from '../../../src/runner/plan/make-plan.ts';
+import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
+import { prepareTest } from '../../../src/runner/setup/test-setup.ts';
 import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle } from './svg.ts';
 
 const SECONDS = 8;

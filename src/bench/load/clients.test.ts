@@ -5,7 +5,7 @@ import { Histogram } from '../../base/histogram.ts';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
 import { DEFAULT_MIX } from '../mix.ts';
 import { Clients } from './clients.ts';
-import type { Address } from '../../harness/cluster/driver.ts';
+import type { Address } from '../../cluster/driver.ts';
 import { type LoadOrder, type LoadReport, STEP_MS } from './order.ts';
 import { drawRequests } from './requests.ts';
 

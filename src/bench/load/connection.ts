@@ -3,7 +3,7 @@
  * event-loop iteration, and responses are parsed in place, so nothing is allocated per request.
  */
 import { connect, type Socket } from 'node:net';
-import type { Address } from '../../harness/cluster/driver.ts';
+import type { Address } from '../../cluster/driver.ts';
 import type { Requests } from './requests.ts';
 import type { Values } from './values.ts';
 

@@ -1,6 +1,6 @@
 /** The messages between the benchmark and a load generator. */
 import type { Histogram } from '../../base/histogram.ts';
-import type { Address } from '../../harness/cluster/driver.ts';
+import type { Address } from '../../cluster/driver.ts';
 import type { Mix } from '../mix.ts';
 
 /** The wire protocol of a store. */

@@ -3,7 +3,7 @@
  * nearly free. A recorded trace uses the same representation.
  */
 import { random } from '../../base/random.ts';
-import { zipf } from '../../harness/clients/zipf.ts';
+import { zipf } from '../../runner/clients/zipf.ts';
 import type { Mix } from '../mix.ts';
 
 export const READ = 0;

@@ -1,6 +1,6 @@
 /** The claims in the abstracts of the EPaxos, Gryff and WPaxos papers, and the corresponding measurements. */
 import { duration } from '../../base/format.ts';
-import type { Regions } from '../../harness/regions/regions.ts';
+import type { Regions } from '../../cluster/regions/regions.ts';
 import { quorumSizes } from '../../kv/protocols/epaxos/core/state.ts';
 import { findLatency, type Selector, type WanRow } from './latencies.ts';
 import { ZONE_LOCAL } from './wan-stores.ts';

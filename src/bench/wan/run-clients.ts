@@ -2,9 +2,9 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { Op, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { all, fromCallback, type Work } from '../../harness/nemesis/work.ts';
-import { longestRoundTripMs, type Regions } from '../../harness/regions/regions.ts';
-import type { Session, System } from '../../harness/system.ts';
+import { all, fromCallback, type Work } from '../../nemesis/work.ts';
+import { longestRoundTripMs, type Regions } from '../../cluster/regions/regions.ts';
+import type { Session, System } from '../../cluster/system.ts';
 import type { Sample, WanOperation } from './latencies.ts';
 import type { WanWorkload } from './workloads.ts';
 

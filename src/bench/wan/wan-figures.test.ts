@@ -1,7 +1,7 @@
 /** Compares the measured latencies with values that follow from the matrix of round-trip times. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { EXAMPLE_REGIONS as regions } from '../../harness/regions/regions.ts';
+import { EXAMPLE_REGIONS as regions } from '../../cluster/regions/regions.ts';
 import { checkClaims } from './claims.ts';
 import { findLatency, summarize, type WanOperation, type WanRow } from './latencies.ts';
 import { wanFigures } from './wan-figures.ts';

@@ -2,9 +2,9 @@
 import { raceAbort } from '../../base/aborted.ts';
 import type { NodeStatus } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
-import { fromCallback, runWork, type Work } from '../../harness/nemesis/work.ts';
-import { longestRoundTripMs, regionIndex } from '../../harness/regions/regions.ts';
-import type { System } from '../../harness/system.ts';
+import { fromCallback, runWork, type Work } from '../../nemesis/work.ts';
+import { longestRoundTripMs, regionIndex } from '../../cluster/regions/regions.ts';
+import type { System } from '../../cluster/system.ts';
 import type { BenchContext } from '../lab.ts';
 import { removeTmpfsDirectory } from '../tmpfs.ts';
 import { checkClaims, type Claim } from './claims.ts';

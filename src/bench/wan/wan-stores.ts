@@ -1,9 +1,9 @@
 /** The stores of the wide-area comparison, and how each is started in the simulator or on real sockets. */
 import { nodeName } from '../../base/node-name.ts';
-import { processRuntime } from '../../harness/cluster/local/local-runtime.ts';
-import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
-import { regionOptions, regionTimeScale, type Regions } from '../../harness/regions/regions.ts';
-import type { System } from '../../harness/system.ts';
+import { processRuntime } from '../../cluster/local/local-runtime.ts';
+import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
+import { regionOptions, regionTimeScale, type Regions } from '../../cluster/regions/regions.ts';
+import type { System } from '../../cluster/system.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { SimSystem } from '../../kv/sim/sim-system.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';

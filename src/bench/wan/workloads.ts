@@ -1,6 +1,6 @@
 /** The access patterns of the wide-area comparison. Client `c` is in region `c mod regions`. */
 import type { Random } from '../../base/random.ts';
-import { sampleNormal } from '../../harness/nemesis/distribution.ts';
+import { sampleNormal } from '../../nemesis/distribution.ts';
 
 export interface WanWorkload {
   readonly varies: 'conflicts' | 'locality';

@@ -2,8 +2,8 @@
 import { UserError } from '../../base/user-error.ts';
 import type { WanPlan } from '../../bench/wan/wan-figures.ts';
 import { listStores } from '../../bench/wan/wan-stores.ts';
-import { loadRegions } from '../../harness/regions/load-regions.ts';
-import { EXAMPLE } from '../../harness/regions/regions.ts';
+import { loadRegions } from '../../cluster/regions/load-regions.ts';
+import { EXAMPLE } from '../../cluster/regions/regions.ts';
 import { PROTOCOL_NAMES } from '../../kv/protocols/protocols.ts';
 import { parseNumbers, splitList } from './flag-lists.ts';
 import type { BenchFlags } from './flags.ts';

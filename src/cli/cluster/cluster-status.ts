@@ -1,14 +1,14 @@
 /** Collects the status of a running cluster from its supervisor and its nodes. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { Fault } from '../../harness/nemesis/fault.ts';
-import type { Target } from '../../harness/target.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
-import { mostFrequentId } from '../../harness/nemesis/cluster-state.ts';
-import { modeOfSpec, nameOfSpec, restoreTarget } from '../../harness/target/restore-target.ts';
-import { isReplica } from '../../harness/target/target-spec.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { mostFrequentId } from '../../nemesis/cluster-state.ts';
+import { modeOfSpec, nameOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
+import { isReplica } from '../../cluster/target/target-spec.ts';
 import { latestStatus, type View, extractView } from './view-text.ts';
-import { fetchStatus } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { fetchStatus } from '../../cluster/supervisor/with-supervisor.ts';
 
 export interface NodeReport {
   readonly name: NodeName;

@@ -1,18 +1,18 @@
 /** Implements `hermes cluster down`. */
 import { UserError } from '../../base/user-error.ts';
-import { resolveEngine } from '../../harness/cluster/docker/engine.ts';
-import { LABEL } from '../../harness/cluster/docker/labels.ts';
-import { findDeadClusters } from '../../harness/cluster/docker/probe.ts';
-import { type EngineCluster, removeAll } from '../../harness/cluster/docker/resources.ts';
-import { findTool } from '../../harness/cluster/netns/tool.ts';
-import { stateRoot } from '../../harness/cluster/state/state-directory.ts';
+import { resolveEngine } from '../../cluster/docker/engine.ts';
+import { LABEL } from '../../cluster/docker/labels.ts';
+import { findDeadClusters } from '../../cluster/docker/probe.ts';
+import { type EngineCluster, removeAll } from '../../cluster/docker/resources.ts';
+import { findTool } from '../../cluster/netns/tool.ts';
+import { stateRoot } from '../../cluster/state/state-directory.ts';
 import {
   findSupervisor,
   requireSupervisor,
   listClusters,
   type SupervisorClient,
-} from '../../harness/cluster/supervisor/supervisor-client.ts';
-import { withTimeout } from '../../harness/cluster/with-timeout.ts';
+} from '../../cluster/supervisor/supervisor-client.ts';
+import { withTimeout } from '../../cluster/with-timeout.ts';
 
 export interface StopResult {
   readonly name: string;

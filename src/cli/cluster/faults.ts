@@ -1,20 +1,20 @@
 /** Implements `hermes cluster partition|fault|heal`. */
 import { setLongTimeout } from '../../base/long-timers.ts';
 import { UserError } from '../../base/user-error.ts';
-import { formatEffect } from '../../harness/nemesis/effect-text.ts';
-import { formatFault } from '../../harness/nemesis/fault-text.ts';
-import type { FaultReport } from '../../harness/nemesis/fault.ts';
-import type { Capabilities } from '../../harness/system.ts';
+import { formatEffect } from '../../nemesis/effect-text.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
+import type { FaultReport } from '../../nemesis/fault.ts';
+import type { Capabilities } from '../../cluster/system.ts';
 import {
   parseNodeNames,
   injectFault,
   manualFault,
   resolveFaultLeader,
   buildFault,
-} from '../../harness/cluster/supervisor/faults.ts';
+} from '../../cluster/supervisor/faults.ts';
 import { partitionLinks } from './partition-groups.ts';
 import { nameFlag } from './status-text.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { parseBudget } from '../time-budget.ts';
 
 export interface FaultOutput {

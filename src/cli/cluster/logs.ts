@@ -1,8 +1,8 @@
 /** Implements `hermes cluster logs`. */
 import { open } from 'node:fs/promises';
 import type { NodeName } from '../../base/operation.ts';
-import { parseNodeNames } from '../../harness/cluster/supervisor/faults.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { parseNodeNames } from '../../cluster/supervisor/faults.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 
 const TAIL_BYTES = 1024 * 1024;
 const POLL_INTERVAL_MS = 100;

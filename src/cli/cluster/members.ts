@@ -3,11 +3,11 @@ import { duration, plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import type { Target } from '../../harness/target.ts';
-import type { SupervisorClient } from '../../harness/cluster/supervisor/supervisor-client.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
-import { healNodeFaults } from '../../harness/cluster/supervisor/faults.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { healNodeFaults } from '../../cluster/supervisor/faults.ts';
 import { nameFlag } from './status-text.ts';
 import {
   formatAcceptors,
@@ -23,7 +23,7 @@ import {
   requireNode,
   fetchStatus,
   withSupervisor,
-} from '../../harness/cluster/supervisor/with-supervisor.ts';
+} from '../../cluster/supervisor/with-supervisor.ts';
 
 const POLL_INTERVAL_MS = 100;
 /** How long to wait for a joining or leaving node that makes no progress. */

@@ -2,22 +2,22 @@
 import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { SupervisorClient } from '../../harness/cluster/supervisor/supervisor-client.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
+import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
-import { nameOfSpec, restoreTarget } from '../../harness/target/restore-target.ts';
-import { clientNodes } from '../../harness/cluster/find-node.ts';
-import { untilResponds } from '../../harness/cluster/until-ready.ts';
+import { nameOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
+import { clientNodes } from '../../cluster/find-node.ts';
+import { untilResponds } from '../../cluster/until-ready.ts';
 import {
   parseNodeNames,
   injectFault,
   manualFault,
   healNodeFaults,
-} from '../../harness/cluster/supervisor/faults.ts';
+} from '../../cluster/supervisor/faults.ts';
 import { restartNode } from './members.ts';
 import { nameFlag } from './status-text.ts';
 import { quorumSize, formatTransfer } from './view-text.ts';
-import { requireNode, withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { requireNode, withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 
 /** The affected nodes and the lines to print. */
 export interface NodeCommandResult {

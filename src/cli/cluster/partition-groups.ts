@@ -4,9 +4,9 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { cut } from '../../harness/nemesis/draw.ts';
-import type { Link } from '../../harness/nemesis/fault.ts';
-import { parseNodeNames } from '../../harness/cluster/supervisor/faults.ts';
+import { cut } from '../../nemesis/draw.ts';
+import type { Link } from '../../nemesis/fault.ts';
+import { parseNodeNames } from '../../cluster/supervisor/faults.ts';
 
 /** Returns the links to cut, in both directions. Throws a `UserError` if the groups are invalid. */
 export function partitionLinks(words: readonly string[], nodes: readonly NodeName[]): Link[] {

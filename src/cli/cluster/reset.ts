@@ -8,8 +8,8 @@
 import { count, duration } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
-import { untilReady } from '../../harness/cluster/until-ready.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { untilReady } from '../../cluster/until-ready.ts';
 import type { ProgressObserver } from './members.ts';
 import { nameFlag } from './status-text.ts';
 import { quorumSize } from './view-text.ts';
@@ -18,7 +18,7 @@ import {
   requireNode,
   fetchStatus,
   withSupervisor,
-} from '../../harness/cluster/supervisor/with-supervisor.ts';
+} from '../../cluster/supervisor/with-supervisor.ts';
 
 const READY_TIMEOUT_MS = 60_000;
 

@@ -1,16 +1,16 @@
 /** Selects the system that `hermes cluster up` starts: the built-in store or an external target. */
 import { UserError } from '../../base/user-error.ts';
-import { clusterDir, FILES } from '../../harness/cluster/state/state-directory.ts';
+import { clusterDir, FILES } from '../../cluster/state/state-directory.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
-import type { Runtime } from '../../harness/runtime.ts';
-import type { Target } from '../../harness/target.ts';
-import { planMode } from '../../harness/plan/plan-checks.ts';
+import type { Runtime } from '../../cluster/runtime.ts';
+import type { Target } from '../../cluster/target.ts';
+import { planMode } from '../../runner/plan/plan-checks.ts';
 import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
-import { loadTarget } from '../../harness/plan/user-modules.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { resolveSubject } from '../../harness/plan/resolve-subject.ts';
-import { configureTarget } from '../../harness/target/configure-target.ts';
-import type { UrlFlags } from '../../harness/target/target-spec.ts';
+import { loadTarget } from '../../runner/setup/user-modules.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { resolveSubject } from '../../runner/setup/resolve-subject.ts';
+import { configureTarget } from '../../cluster/target/configure-target.ts';
+import type { UrlFlags } from '../../cluster/target/target-spec.ts';
 import { getBug } from '../../kv/protocols/get-bug.ts';
 
 export interface ClusterTargetOptions extends Pick<PlanRequest, 'compose' | keyof UrlFlags> {

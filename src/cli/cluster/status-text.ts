@@ -2,7 +2,7 @@
 import { count } from '../../base/format.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
 import type { NodeStatus } from '../../base/operation.ts';
-import { formatFault } from '../../harness/nemesis/fault-text.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { ClusterReport, NodeReport } from './cluster-status.ts';
 import { formatTransfer, type View } from './view-text.ts';

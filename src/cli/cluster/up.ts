@@ -2,17 +2,14 @@
 import { plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Runtime } from '../../harness/runtime.ts';
-import type { Target } from '../../harness/target.ts';
-import {
-  composeRuntime,
-  type ComposeSettings,
-} from '../../harness/cluster/compose/compose-runtime.ts';
-import { listNodes } from '../../harness/nemesis/groups.ts';
-import { type PlacementSettings, resolveRuntime } from '../../harness/cluster/runtimes.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
-import { findTool } from '../../harness/cluster/netns/tool.ts';
+import type { Runtime } from '../../cluster/runtime.ts';
+import type { Target } from '../../cluster/target.ts';
+import { composeRuntime, type ComposeSettings } from '../../cluster/compose/compose-runtime.ts';
+import { listNodes } from '../../nemesis/groups.ts';
+import { type PlacementSettings, resolveRuntime } from '../../cluster/runtimes.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
+import { findTool } from '../../cluster/netns/tool.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { nameFlag } from './status-text.ts';
 

@@ -1,8 +1,8 @@
 /** Implements `hermes cluster status`, with and without `--watch`. */
-import { listClusters } from '../../harness/cluster/supervisor/supervisor-client.ts';
+import { listClusters } from '../../cluster/supervisor/supervisor-client.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { formatStatus } from './status-text.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 
 /** Without `--watch`, rates are computed from two samples taken this far apart. */
 const SAMPLE_INTERVAL_MS = 200;

@@ -1,8 +1,8 @@
 /** Turns the result of `probeDocker` into findings about the Docker engine and the packet faults that it supports. */
-import { findCompose, INSTALL_COMPOSE } from '../../harness/cluster/compose/compose-command.ts';
-import type { PacketFeatures } from '../../harness/cluster/docker/inside/measure.ts';
-import { probeDocker } from '../../harness/cluster/docker/probe.ts';
-import type { EngineCluster } from '../../harness/cluster/docker/resources.ts';
+import { findCompose, INSTALL_COMPOSE } from '../../cluster/compose/compose-command.ts';
+import type { PacketFeatures } from '../../cluster/docker/inside/measure.ts';
+import { probeDocker } from '../../cluster/docker/probe.ts';
+import type { EngineCluster } from '../../cluster/docker/resources.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 /** The name of each packet fault in the doctor's output. */

@@ -1,6 +1,6 @@
 /** Checks the programs that `--exact` needs and, on request, that QEMU is deterministic. */
 import type { UserError } from '../../base/user-error.ts';
-import { findKernel, findQemu } from '../../harness/exact/host-programs.ts';
+import { findKernel, findQemu } from '../../extensions/exact/host-programs.ts';
 import { failed, type Finding, passed } from './finding.ts';
 
 /** With `boots`, the finding is a requirement, and takes about half a minute. */
@@ -10,7 +10,7 @@ export async function examineExact(boots: boolean): Promise<Finding> {
     const kernel = findKernel();
     const found = `QEMU ${(await qemu).version} with Linux ${kernel.version}`;
     if (!boots) return passed('clusters', 'exact', `${found}; --exact tests them`);
-    const { bootProbe } = await import('../../harness/exact/test-determinism.ts');
+    const { bootProbe } = await import('../../extensions/exact/test-determinism.ts');
     const { signal } = new AbortController();
     const [calm, disturbed] = await Promise.all([
       bootProbe(false, signal),

@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { DockerProbe } from '../../harness/cluster/docker/probe.ts';
-import type { NetnsProbe } from '../../harness/cluster/netns/probe.ts';
+import type { DockerProbe } from '../../cluster/docker/probe.ts';
+import type { NetnsProbe } from '../../cluster/netns/probe.ts';
 import { examineContainers } from './containers.ts';
 import { examineMachine } from './machine.ts';
 import { examineNamespaces } from './namespaces.ts';
@@ -30,12 +30,12 @@ const probe = vi.hoisted(() => ({
   others: undefined as unknown,
   docker: {} as unknown,
 }));
-vi.mock('../../harness/cluster/netns/probe.ts', async (original) => ({
+vi.mock('../../cluster/netns/probe.ts', async (original) => ({
   ...(await original<object>()),
   probeNetns: async () => probe.answer,
   checkUserNamespaces: async () => probe.others,
 }));
-vi.mock('../../harness/cluster/docker/probe.ts', () => ({ probeDocker: async () => probe.docker }));
+vi.mock('../../cluster/docker/probe.ts', () => ({ probeDocker: async () => probe.docker }));
 
 const real = { path: process.env['PATH'], node: process.execPath, tools: '' };
 beforeEach(() => {

@@ -1,7 +1,7 @@
 /** Checks whether the remote hosts of `--hosts` can run nodes. Nothing is installed on them until the first run. */
 import { UserError } from '../../base/user-error.ts';
-import { queryHost, type ProbedHost } from '../../harness/cluster/hosts/prepare-hosts.ts';
-import { findNetnsBlocker } from '../../harness/cluster/netns/probe.ts';
+import { queryHost, type ProbedHost } from '../../cluster/hosts/prepare-hosts.ts';
+import { findNetnsBlocker } from '../../cluster/netns/probe.ts';
 import { failed, type Finding, passed } from './finding.ts';
 
 export function examineHosts(names: readonly string[]): Promise<Finding[]> {

@@ -1,7 +1,7 @@
 /** Checks a Kubernetes context that the user has named. It changes nothing there. */
 import type { UserError } from '../../base/user-error.ts';
-import { GRANT_ROLE, Kubectl, toConnection } from '../../harness/cluster/kubernetes/kubectl.ts';
-import { findAbandoned } from '../../harness/cluster/kubernetes/leftovers.ts';
+import { GRANT_ROLE, Kubectl, toConnection } from '../../cluster/kubernetes/kubectl.ts';
+import { findAbandoned } from '../../cluster/kubernetes/leftovers.ts';
 import { failed, type Finding, passed } from './finding.ts';
 
 export async function examineKubernetes(context: string): Promise<Finding> {

@@ -1,6 +1,6 @@
 /** Reports whether disk and clock faults can be injected into third-party systems that run on this machine. */
 import { capitalize } from '../../base/format.ts';
-import { probeLocalMachine } from '../../harness/cluster/local/machine-support.ts';
+import { probeLocalMachine } from '../../cluster/local/machine-support.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 export async function examineMachineFaults(): Promise<Finding[]> {

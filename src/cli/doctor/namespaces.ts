@@ -1,11 +1,11 @@
 /** Turns the result of `probeNetns` into findings about network namespaces and packet faults. */
-import type { NetworkFeature } from '../../harness/cluster/netns/abilities.ts';
+import type { NetworkFeature } from '../../cluster/netns/abilities.ts';
 import {
   findNetnsBlocker,
   probeNetns,
   checkUserNamespaces,
   type NetnsProbe,
-} from '../../harness/cluster/netns/probe.ts';
+} from '../../cluster/netns/probe.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 /** Maps each network feature to the name of its finding and the description shown if it works. */

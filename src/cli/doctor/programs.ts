@@ -1,7 +1,7 @@
 /** Checks for optional programs. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool, runTool } from '../../harness/cluster/netns/tool.ts';
+import { findTool, runTool } from '../../cluster/netns/tool.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 export async function examinePrograms(): Promise<Finding[]> {

@@ -15,7 +15,7 @@ import {
   FILES,
   makeStateRoot,
   stateRoot,
-} from '../../harness/cluster/state/state-directory.ts';
+} from '../../cluster/state/state-directory.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 /** The number of fsync calls to time. */

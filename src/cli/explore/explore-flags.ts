@@ -8,7 +8,7 @@ import { type Bounds, LINEARIZABILITY, DEFAULT_BOUNDS } from '../../kv/protocols
 import type { Model } from '../../kv/protocols/model/model.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { given } from '../../base/given.ts';
-import { planOptions } from '../../harness/plan/plan-cluster.ts';
+import { planOptions } from '../../runner/plan/plan-cluster.ts';
 import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
 import type { ExploreFlags } from './flags.ts';
 import { getBug } from '../../kv/protocols/get-bug.ts';

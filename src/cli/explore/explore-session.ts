@@ -6,7 +6,7 @@ import { expectWritable, writeAtomically } from '../../history/write-atomically.
 import type { Model } from '../../kv/protocols/model/model.ts';
 import { exploreDocument, exploreProgress, exploreText } from '../../report/explore-text.ts';
 import { parseMemoryMb } from '../../report/memory-flag.ts';
-import { BestEffort } from '../../harness/runner/best-effort.ts';
+import { BestEffort } from '../../runner/run/best-effort.ts';
 import { pageLink } from '../../kv/scene/page-text.ts';
 import { sceneOfPath } from '../../kv/replay/trace-scene.ts';
 import { listenToSignals } from '../fuzz/signals.ts';

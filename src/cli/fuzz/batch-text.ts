@@ -2,7 +2,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
-import type { RunOutcome } from '../../harness/runner/results.ts';
+import type { RunOutcome } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
 

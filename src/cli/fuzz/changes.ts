@@ -1,6 +1,6 @@
 /** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
-import type { Progress } from '../../harness/runner/run-record.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { formatFaultRecord } from './plain-view.ts';
 
 /** Returns a function that is polled with the current progress and returns the changes since its last call. */

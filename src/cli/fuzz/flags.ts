@@ -1,4 +1,4 @@
-import { OPTIONS } from '../../harness/options/option-table.ts';
+import { OPTIONS } from '../../runner/options/option-table.ts';
 import { Args, type Parsed } from '../oclif.ts';
 import { toFlags } from '../option-flags.ts';
 

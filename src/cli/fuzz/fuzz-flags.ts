@@ -1,12 +1,12 @@
 /** Converts the flags of `hermes fuzz` to a plan request and session options. */
-import { LIST } from '../../harness/options/option.ts';
-import { PLAN_OPTIONS, RUN_OPTIONS } from '../../harness/options/option-table.ts';
-import { readFlags } from '../../harness/options/read-options.ts';
+import { LIST } from '../../runner/options/option.ts';
+import { PLAN_OPTIONS, RUN_OPTIONS } from '../../runner/options/option-table.ts';
+import { readFlags } from '../../runner/options/read-options.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { parseShard } from '../../harness/plan/shard.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { parseShard } from '../../runner/setup/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
 import { given } from '../../base/given.ts';

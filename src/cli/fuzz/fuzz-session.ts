@@ -1,18 +1,18 @@
 /** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatSchedule } from '../../harness/nemesis/fault-text.ts';
+import { formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
-import { type BatchVerdict, fuzzBatch } from '../../harness/runner/fuzz-batch.ts';
-import type { FuzzRunOptions, FuzzResult } from '../../harness/runner/fuzz-run.ts';
-import type { RunOutcome } from '../../harness/runner/results.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { type ShardInfo, shardInfo } from '../../harness/plan/shard.ts';
+import { type BatchVerdict, fuzzBatch } from '../../runner/fuzz-batch.ts';
+import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-run.ts';
+import type { RunOutcome } from '../../runner/run/results.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { type ShardInfo, shardInfo } from '../../runner/setup/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
-import { isSimulated } from '../../harness/plan/deployment.ts';
-import { listWarnings } from '../../harness/plan/plan-warnings.ts';
+import { isSimulated } from '../../runner/setup/deployment.ts';
+import { listWarnings } from '../../runner/plan/plan-warnings.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';

@@ -1,7 +1,7 @@
 import { count, duration, plural } from '../../base/format.ts';
-import { formatGroups, listNodes } from '../../harness/nemesis/groups.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { describePlacement } from '../../harness/regions/regions.ts';
+import { formatGroups, listNodes } from '../../nemesis/groups.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { describePlacement } from '../../cluster/regions/regions.ts';
 
 /**
  * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients,

@@ -7,11 +7,11 @@ import { formatTimeLeft } from '../../base/time-left.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
-import type { FaultKind } from '../../harness/nemesis/fault.ts';
-import type { Progress } from '../../harness/runner/run-record.ts';
-import { outcomeTexts } from '../../harness/runner/tally.ts';
+import type { FaultKind } from '../../nemesis/fault.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
+import { outcomeTexts } from '../../runner/run/tally.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import {

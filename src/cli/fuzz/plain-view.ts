@@ -5,14 +5,14 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
-import { scheduleEndNs } from '../../harness/nemesis/fault-schedule.ts';
-import { formatFault } from '../../harness/nemesis/fault-text.ts';
-import type { Progress, OnlineViolation } from '../../harness/runner/run-record.ts';
-import type { FuzzObserver } from '../../harness/runner/fuzz-run.ts';
-import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
-import { outcomeTexts } from '../../harness/runner/tally.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { UNLIMITED_OPS } from '../../harness/plan/plan-limits.ts';
+import { scheduleEndNs } from '../../nemesis/fault-schedule.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
+import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
+import type { FuzzObserver } from '../../runner/fuzz-run.ts';
+import type { FaultRecord } from '../../runner/run/nemesis-run.ts';
+import { outcomeTexts } from '../../runner/run/tally.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
 import { describeUserCluster, headline } from './headline.ts';
 
 const PROGRESS_INTERVAL_MS = 3000;

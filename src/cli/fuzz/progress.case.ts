@@ -1,9 +1,9 @@
 /** Fixtures for tests of the views. */
 import type { NodeStatus } from '../../base/operation.ts';
-import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
-import type { Progress } from '../../harness/runner/run-record.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { Tally } from '../../harness/runner/tally.ts';
+import type { FaultRecord } from '../../runner/run/nemesis-run.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { Tally } from '../../runner/run/tally.ts';
 
 export const PLAN = {
   format: 'hermes-plan/1',

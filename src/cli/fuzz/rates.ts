@@ -1,6 +1,6 @@
 /** Computes each node's recent operations per second from a run's counters. */
 import type { NodeName } from '../../base/operation.ts';
-import type { Progress } from '../../harness/runner/run-record.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
 
 const BARS = '▁▂▃▄▅▆▇█';
 const WINDOW_NS = 500e6;

@@ -1,6 +1,6 @@
 /** The first Ctrl-C stops the run and checks its history. A second one, SIGTERM or SIGHUP cleans up immediately. */
 import { constants } from 'node:os';
-import type { StopSignals } from '../../harness/runner/stop-signals.ts';
+import type { StopSignals } from '../../runner/run/stop-signals.ts';
 
 type SignalName = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
 

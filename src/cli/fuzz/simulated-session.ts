@@ -1,7 +1,7 @@
 /** Runs many simulated seeds and prints their progress and results. */
-import { makePlan } from '../../harness/plan/make-plan.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
 import { type SimulatedBatch, runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
-import type { TestSetup } from '../../harness/plan/test-setup.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { formatBatchProgress, summarizeBatch } from './batch-text.ts';
 import { headline } from './headline.ts';
 import type { Signals } from './signals.ts';

@@ -1,7 +1,7 @@
 /** Warns of the flags that cannot take effect. They are not rejected, because a config file may set them for all runs. */
-import { isSimulated } from '../../harness/plan/deployment.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { BUILT_IN_STORE } from '../../harness/plan/resolve-subject.ts';
+import { isSimulated } from '../../runner/setup/deployment.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { BUILT_IN_STORE } from '../../runner/setup/resolve-subject.ts';
 import type { FuzzFlags } from './flags.ts';
 
 interface Rule {

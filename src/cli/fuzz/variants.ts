@@ -1,12 +1,12 @@
 /** Lists what one `hermes fuzz` runs: the same seeds in every mode of `--mode`, on each of its one or two builds. */
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { DryRun } from '../../harness/cluster/dry-run.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { type Shard, selectShardSeeds } from '../../harness/plan/shard.ts';
-import { prepareTest, type TestSetup } from '../../harness/plan/test-setup.ts';
-import { freshSeed, parseSeeds } from '../../harness/runner/fuzz-batch.ts';
+import type { DryRun } from '../../cluster/dry-run.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { type Shard, selectShardSeeds } from '../../runner/setup/shard.ts';
+import { prepareTest, type TestSetup } from '../../runner/setup/test-setup.ts';
+import { freshSeed, parseSeeds } from '../../runner/fuzz-batch.ts';
 
 export interface VariantOptions {
   readonly request: PlanRequest & DryRun;

@@ -10,9 +10,9 @@ import { SEVERITY } from '../../checkers/elle/analyze.ts';
 import { MODEL_NAMES as CONSISTENCY_MODELS, forbiddenBy } from '../../checkers/elle/models.ts';
 import { MODEL_NAMES } from '../../checkers/models/models.ts';
 import { LOG_ANOMALIES } from '../../checkers/properties/kafka-findings.ts';
-import { FAULT_KINDS, shapeNames } from '../../harness/nemesis/kinds.ts';
-import { OPTIONS } from '../../harness/options/option-table.ts';
-import { WORKLOADS } from '../../harness/plan/user-modules.ts';
+import { FAULT_KINDS, shapeNames } from '../../nemesis/kinds.ts';
+import { OPTIONS } from '../../runner/options/option-table.ts';
+import { WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { PROTOCOL_NAMES } from '../../kv/protocols/protocols.ts';
 import { findArticle } from './articles.ts';
 import { FLAG_GROUPS } from './flag-groups.ts';
@@ -39,7 +39,7 @@ const anomalies = [
   ...SEVERITY,
   ...LOG_ANOMALIES,
   ...forbiddenBy(CONSISTENCY_MODELS),
-  ...scan('{checkers,harness/runner}/**/*.ts', ANOMALY_TYPE),
+  ...scan('{checkers,runner}/**/*.ts', ANOMALY_TYPE),
   ...scan('checkers/analyze/run-findings.ts', /RUN_ANOMALIES[^=]*= new Set\([^)]*/g),
 ];
 const reasons = scan('checkers/**/*.ts', /type UnknownReason =[^;]+/g);

@@ -1,7 +1,7 @@
 /** Connects a hunt to the terminal: its views, its signals and its report. */
 import { extname } from 'node:path';
-import { hunt, type HuntOptions, type HuntView } from '../../harness/hunt/hunt.ts';
-import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { hunt, type HuntOptions, type HuntView } from '../../search/hunt/hunt.ts';
+import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { listenToSignals, type Signals } from '../fuzz/signals.ts';
 import { HARNESS_TOOLS } from '../harness-tools.ts';

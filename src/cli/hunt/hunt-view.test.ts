@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
+import type { HuntProgress } from '../../search/hunt/hunt-result.ts';
 import {
   DIAGNOSIS,
   group,

@@ -1,5 +1,5 @@
 /** Shows the progress of a hunt, either in a live view or as plain lines. */
-import type { HuntView } from '../../harness/hunt/hunt.ts';
+import type { HuntView } from '../../search/hunt/hunt.ts';
 import { plainHuntView } from './plain-view.ts';
 
 export interface HuntViewOptions {

@@ -1,6 +1,6 @@
 /** Lays out the live view of a hunt for the size of the terminal. */
 import { count } from '../../base/format.ts';
-import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
+import type { HuntProgress } from '../../search/hunt/hunt-result.ts';
 import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns } from '../../report/hunt/hunt-summary.ts';

@@ -4,9 +4,9 @@ import type { ReactElement } from 'react';
 import { fold } from '../../base/fold.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
-import { summarizeRecipe } from '../../harness/diagnosis/recipe-text.ts';
-import type { HuntView } from '../../harness/hunt/hunt.ts';
-import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
+import { summarizeRecipe } from '../../search/diagnosis/recipe-text.ts';
+import type { HuntView } from '../../search/hunt/hunt.ts';
+import type { HuntProgress } from '../../search/hunt/hunt-result.ts';
 import { singleLine } from '../../report/hunt/safe-lines.ts';
 import { liveLines } from './live-lines.ts';
 

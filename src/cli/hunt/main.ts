@@ -1,5 +1,5 @@
 /** The entry point of a hunt's worker process. */
-import { serveTasks } from '../../harness/hunt/serve-tasks.ts';
+import { serveTasks } from '../../search/hunt/serve-tasks.ts';
 import { HARNESS_TOOLS } from '../harness-tools.ts';
 
 serveTasks(HARNESS_TOOLS);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../../harness/runner/results.ts';
+import type { Results } from '../../runner/run/results.ts';
 import { runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
 import { type FoundShard, mergeShards, type ShardDocument } from './merge-shards.ts';
-import type { ShardInfo } from '../../harness/plan/shard.ts';
+import type { ShardInfo } from '../../runner/setup/shard.ts';
 
 const OF = 3;
 const PER_SHARD = 4;

@@ -4,12 +4,12 @@
  */
 import { count } from '../../base/format.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { combineRuns } from '../../harness/runner/fuzz-batch.ts';
-import type { Results } from '../../harness/runner/results.ts';
+import { combineRuns } from '../../runner/fuzz-batch.ts';
+import type { Results } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import { SimulatedSums } from '../../kv/simulate/simulated-sums.ts';
 import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
-import type { ShardInfo } from '../../harness/plan/shard.ts';
+import type { ShardInfo } from '../../runner/setup/shard.ts';
 
 /** The output of `hermes fuzz --shard 2/6 --json`, for real or simulated runs. */
 export type ShardDocument = RunsShard | SimulatedShard;

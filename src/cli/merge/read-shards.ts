@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { HUNT_FORMAT, type HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
 import type { FoundShard, IgnoredFile, ShardDocument } from './merge-shards.ts';
 
 /** Either `found` or `hunts` is empty. */

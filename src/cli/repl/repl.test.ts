@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { Rpc } from '../../harness/cluster/control/rpc.ts';
+import { Rpc } from '../../cluster/control/rpc.ts';
 import { runRepl, type ReplResult } from './repl.ts';
 
 let state: string;

@@ -6,14 +6,14 @@ import type { NetConnectOpts } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
-import { stateRoot } from '../../harness/cluster/state/state-directory.ts';
+import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
+import { stateRoot } from '../../cluster/state/state-directory.ts';
 import { disableOrder } from '../../kv/resp/disable-order.ts';
-import { RespClient } from '../../harness/target/resp-client.ts';
-import { restoreTarget } from '../../harness/target/restore-target.ts';
-import { isReplica } from '../../harness/target/target-spec.ts';
-import type { Target } from '../../harness/target.ts';
+import { RespClient } from '../../cluster/target/resp-client.ts';
+import { restoreTarget } from '../../cluster/target/restore-target.ts';
+import { isReplica } from '../../cluster/target/target-spec.ts';
+import type { Target } from '../../cluster/target.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
 import {
   type ReplConnection,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { replyJson, replyText } from './reply-text.ts';
 
 const bulk = (text: string | Uint8Array): Reply => ({ type: 'bulk', value: Buffer.from(text) });

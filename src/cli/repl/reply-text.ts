@@ -1,6 +1,6 @@
 /** Formats replies as redis-cli does. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 
 /** Formats a reply as one or more lines without a trailing line break. */
 export function replyText(reply: Reply): string {

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { ReplSession, type ReplConnection, type ReplHost } from './session.ts';
 import { complete, helpText } from './commands.ts';
 

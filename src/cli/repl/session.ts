@@ -2,10 +2,10 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { withTimeout } from '../../harness/cluster/with-timeout.ts';
+import { withTimeout } from '../../cluster/with-timeout.ts';
 import { splitInline } from '../../kv/resp/resp-request.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { nearest } from '../../base/nearest.ts';
 import { replyJson, replyText } from './reply-text.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Definite, type Op, type Value } from '../../base/operation.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import type { Target } from '../../harness/target.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { Target } from '../../cluster/target.ts';
 import { replyText } from './reply-text.ts';
 import { ReplSession } from './session.ts';
 import { openTargetConnection } from './target-connection.ts';

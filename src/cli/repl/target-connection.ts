@@ -1,10 +1,10 @@
 /** Adapts a third-party target's client to the REPL, converting commands to operations and outcomes to replies. */
 import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
-import type { Client } from '../../harness/target/client.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import type { Target } from '../../harness/target.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Client } from '../../cluster/target/client.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import type { ReplConnection } from './session.ts';
 
 const TIMEOUT_MS = 2_000;

@@ -2,12 +2,12 @@
 import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import { worst } from '../../checkers/verdict.ts';
-import type { StoredRecipe } from '../../harness/diagnosis/recipe-files.ts';
-import { repeatRecipe, type Repetition } from '../../harness/diagnosis/repeat-recipe.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { TestSetup } from '../../harness/plan/test-setup.ts';
-import { freshSeed } from '../../harness/runner/fuzz-batch.ts';
-import { requireReplayable, restoreSetup } from '../../harness/runner/restore-setup.ts';
+import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
+import { repeatRecipe, type Repetition } from '../../search/diagnosis/repeat-recipe.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import { freshSeed } from '../../runner/fuzz-batch.ts';
+import { requireReplayable, restoreSetup } from '../../extensions/restore-setup.ts';
 import { checkStoreWritable } from '../../history/store.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';

@@ -1,7 +1,7 @@
 /** Decides what the argument of `hermes replay` is, and replays it. */
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
-import { readRecipe } from '../../harness/diagnosis/recipe-files.ts';
+import { readRecipe } from '../../search/diagnosis/recipe-files.ts';
 import { isTraceName } from '../../kv/replay/named-trace.ts';
 import { isScene } from '../../kv/replay/replay-scene.ts';
 import { readScenario } from '../../kv/replay/scenario.ts';

@@ -1,7 +1,7 @@
 /** Finds the step-by-step examples of an injectable bug: its named trace and its shrunk schedule. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { packageRoot } from '../../harness/runner/build-info.ts';
+import { packageRoot } from '../../runner/setup/build-info.ts';
 import type { ListedBug } from './bug-list.ts';
 import { isTraceName } from '../replay/named-trace.ts';
 

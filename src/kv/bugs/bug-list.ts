@@ -1,9 +1,9 @@
 /** The injectable bugs of all protocols, as `hermes bugs` lists them. */
 import type { BugInfo } from '../protocols/bug-info.ts';
-import type { BugRequirements } from '../../harness/subject.ts';
+import type { BugRequirements } from '../../runner/plan/subject.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { given } from '../../base/given.ts';
-import { PLAN_OPTIONS } from '../../harness/options/option-table.ts';
+import { PLAN_OPTIONS } from '../../runner/options/option-table.ts';
 
 export interface ListedBug extends Pick<
   BugInfo,

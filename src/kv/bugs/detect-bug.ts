@@ -5,10 +5,10 @@ import { buildModel } from '../explore/build-model.ts';
 import type { BugInfo } from '../protocols/bug-info.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { protocolWithBug } from '../protocols/protocols.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 
 /** Describes how a bug was detected and how much work that took. */
 export interface Detection {

@@ -1,7 +1,7 @@
 /** Converts the command line that reproduces a published finding into arguments for the locally installed programs. */
 import { etcdSetting } from '../../../targets/etcd/flags.ts';
-import { resolveBuild } from '../../harness/target/find-program.ts';
-import { loadTarget } from '../../harness/plan/user-modules.ts';
+import { resolveBuild } from '../../cluster/target/find-program.ts';
+import { loadTarget } from '../../runner/setup/user-modules.ts';
 
 /**
  * Splits a command line into arguments, which may be shell-quoted, and adapts etcd's flags to the installed version.

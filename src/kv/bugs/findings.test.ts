@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { parseHistory } from '../../history/read.ts';
-import { loadNemesis } from '../../harness/plan/user-modules.ts';
+import { loadNemesis } from '../../runner/setup/user-modules.ts';
 import { findingArguments } from './finding-arguments.ts';
 import { getFinding, FINDINGS } from './findings.ts';
 import { PROTOCOL_FINDINGS } from './protocol-findings.ts';

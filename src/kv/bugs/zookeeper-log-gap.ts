@@ -10,8 +10,8 @@
  * round, because in step 3 it is more up to date than the other remaining node.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { cut } from '../../harness/nemesis/draw.ts';
-import type { Fault, Nemesis } from '../../harness/nemesis/fault.ts';
+import { cut } from '../../nemesis/draw.ts';
+import type { Fault, Nemesis } from '../../nemesis/fault.ts';
 
 const SECOND = 1e9;
 /**

@@ -1,7 +1,7 @@
 /** Derives the value encoding from a plan and its workload. */
 import type { ValueEncoding } from './translate.ts';
-import type { Workload } from '../../harness/clients/workload.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 
 export function encodingForPlan(
   { workload: { valueBytes } }: Plan,

@@ -1,5 +1,5 @@
 /** The metadata of injectable bugs, which commands, docs and tests use to reproduce them. */
-import type { BugRequirements } from '../../harness/subject.ts';
+import type { BugRequirements } from '../../runner/plan/subject.ts';
 
 /** An injectable bug: a named switch in a protocol that is always off by default. */
 export interface BugInfo {

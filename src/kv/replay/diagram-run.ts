@@ -8,7 +8,7 @@ import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
 import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { readRun } from '../../harness/runner/read-run.ts';
+import { readRun } from '../../runner/run/read-run.ts';
 import { openClusterTrace, openRunTrace } from './read-trace.ts';
 
 export interface DiagramRequest {

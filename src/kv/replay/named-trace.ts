@@ -21,7 +21,7 @@ import type { Input, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { Tracer, describeMessage } from '../trace/tracer.ts';
-import { packageRoot } from '../../harness/runner/build-info.ts';
+import { packageRoot } from '../../runner/setup/build-info.ts';
 import { ResponseChecker } from './response-checker.ts';
 
 /**

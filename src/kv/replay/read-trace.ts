@@ -3,7 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { clusterDir, FILES } from '../../harness/cluster/state/state-directory.ts';
+import { clusterDir, FILES } from '../../cluster/state/state-directory.ts';
 import { NODE_TRACE } from '../target/replica.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { mergeTraces, readTraceEvents } from '../trace/gather-trace.ts';

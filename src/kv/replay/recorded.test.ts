@@ -7,12 +7,12 @@ import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { readHistory } from '../../history/read.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { replayRun } from './replay-run.ts';
 import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
-import { shrinkRun } from '../../harness/shrink/shrink-run.ts';
-import type { ShrinkRequest } from '../../harness/shrink/shrink-search.ts';
-import type { ShrinkResult } from '../../harness/shrink/shrink-trial.ts';
+import { shrinkRun } from '../../search/shrink/shrink-run.ts';
+import type { ShrinkRequest } from '../../search/shrink/shrink-search.ts';
+import type { ShrinkResult } from '../../search/shrink/shrink-trial.ts';
 
 const store = testDirectory();
 const run = join(store, 'long-values');

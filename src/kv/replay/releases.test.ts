@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { extract } from 'tar';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
-import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { fuzzRun } from '../../runner/fuzz-run.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 import { diagramRun } from './diagram-run.ts';
 import { replayTrace } from './replay-trace.ts';
 

@@ -3,18 +3,18 @@
  * the same plan and seed but different timing.
  */
 import { existsSync } from 'node:fs';
-import { buildInfo } from '../../harness/runner/build-info.ts';
+import { buildInfo } from '../../runner/setup/build-info.ts';
 import {
   type FuzzObserver,
   type FuzzResult,
   type FuzzRunOptions,
   fuzzRun,
-} from '../../harness/runner/fuzz-run.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
-import { readRun } from '../../harness/runner/read-run.ts';
+} from '../../runner/fuzz-run.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { readRun } from '../../runner/run/read-run.ts';
 import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
-import { requireReplayable, restoreSetup } from '../../harness/runner/restore-setup.ts';
+import { requireReplayable, restoreSetup } from '../../extensions/restore-setup.ts';
 
 export interface ReplayRequest {
   /** The run to replay, as a path or any other reference that `hermes check` accepts. */

@@ -6,13 +6,13 @@
 import { readFile } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { PlannedOperation } from '../../harness/clients/client-pool.ts';
-import type { Fault } from '../../harness/nemesis/fault.ts';
+import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { detectEncoding, createTranscoder } from '../../history/encodings.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { TestSetup } from '../../harness/plan/test-setup.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
 
 /** The time in ns between steps that have no explicit duration. */
 const STEP_NS = 1e6;

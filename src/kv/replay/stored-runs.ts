@@ -3,9 +3,9 @@ import { lstat, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { locate, updateLatestLink, runDirectory, runsIn } from '../../history/store.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { Results } from '../../harness/runner/results.ts';
-import { readDocument } from '../../harness/runner/read-run.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Results } from '../../runner/run/results.ts';
+import { readDocument } from '../../runner/run/read-run.ts';
 
 export interface StoredRunSummary {
   readonly dir: string;

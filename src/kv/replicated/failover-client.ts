@@ -1,8 +1,8 @@
 /** Sends requests to one replica at a time, and moves to the next when that one fails. */
 import { Definite } from '../../base/operation.ts';
 import { DEFINITE } from '../../base/outcomes.ts';
-import { RespClient } from '../../harness/target/resp-client.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import { RespClient } from '../../cluster/target/resp-client.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import type { HostPort } from '../server/listen.ts';
 
 /** The delay between attempts, in ms. */

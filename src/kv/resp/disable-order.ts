@@ -1,4 +1,4 @@
-import type { RespClient } from '../../harness/target/resp-client.ts';
+import type { RespClient } from '../../cluster/target/resp-client.ts';
 
 /**
  * Opts out of the order of a connection, for a client that sends one command at a time and continues after an unknown

@@ -5,7 +5,7 @@
 import { latin1Bytes } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { Bytes, ErrorCode, Result, StringCommand } from '../../base/operation.ts';
-import { type Reply, RespError } from '../../harness/wire/resp.ts';
+import { type Reply, RespError } from '../../cluster/wire/resp.ts';
 
 /** Returns the RESP request for a command. */
 export function toRespArgs(command: StringCommand): (string | Uint8Array)[] {

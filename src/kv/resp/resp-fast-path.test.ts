@@ -4,7 +4,7 @@ import { retainCommand } from '../codec/borrowed-command.ts';
 import { ReusableCommand } from './resp-fast-path.ts';
 import { interpret } from './resp-interpret.ts';
 import { RequestParser } from './resp-request.ts';
-import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
+import { encodeRequest, RespError } from '../../cluster/wire/resp.ts';
 
 /** Returns the requests in a stream and how it ends. `plain` enables the fast path. */
 function parseStream(chunks: readonly Buffer[], plain: boolean): unknown[] {

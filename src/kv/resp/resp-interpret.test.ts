@@ -4,7 +4,7 @@ import { Writer } from '../../base/bytes.ts';
 import type { Command, Result, StringCommand } from '../../base/operation.ts';
 import { toRespArgs, parseResult } from './resp-command.ts';
 import { interpret } from './resp-interpret.ts';
-import { ReplyParser } from '../../harness/wire/resp.ts';
+import { ReplyParser } from '../../cluster/wire/resp.ts';
 
 const send = (line: string): ReturnType<typeof interpret> =>
   interpret(line.split(' ').map((word) => Buffer.from(word, 'latin1')));

@@ -26,7 +26,7 @@ import {
   type WriteResult,
   type WriteResults,
 } from './resp-results.ts';
-import { MAX_BULK_BYTES } from '../../harness/wire/resp.ts';
+import { MAX_BULK_BYTES } from '../../cluster/wire/resp.ts';
 import { parseSetOptions } from './resp-set.ts';
 import { COMMANDS, TRANSACTION_COMMANDS } from './resp-table.ts';
 

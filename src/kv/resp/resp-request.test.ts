@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { RequestParser, splitInline } from './resp-request.ts';
-import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
+import { encodeRequest, RespError } from '../../cluster/wire/resp.ts';
 
 function read(chunks: readonly Uint8Array[], parser = new RequestParser()): string[][] {
   const got: string[][] = [];

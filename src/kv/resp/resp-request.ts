@@ -6,7 +6,7 @@
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
 import { concatBytes } from '../../base/memory.ts';
 import { FastPathReader, type ReusableCommand } from './resp-fast-path.ts';
-import { MAX_BULK_BYTES, RespError } from '../../harness/wire/resp.ts';
+import { MAX_BULK_BYTES, RespError } from '../../cluster/wire/resp.ts';
 
 export interface RequestLimits {
   /** The maximum size of an argument, in bytes. */

@@ -9,7 +9,7 @@ import {
   WRONG_TYPE_REPLY,
 } from './collections/collections.ts';
 import { writeCollectionReply, writeEditReply } from './collections/replies.ts';
-import type { RespVersion } from '../../harness/wire/resp.ts';
+import type { RespVersion } from '../../cluster/wire/resp.ts';
 import {
   writeArray,
   writeBulk,

@@ -5,7 +5,7 @@
 import type { BytesLike } from '../../base/byte-view.ts';
 import type { Writer } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/encodings.ts';
-import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
+import type { Reply, RespVersion } from '../../cluster/wire/resp.ts';
 
 const CR = 13;
 const LF = 10;

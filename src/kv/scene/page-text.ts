@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { pathToFileURL } from 'node:url';
 import { formatScene, type Scene } from './scene.ts';
-import { packageRoot } from '../../harness/runner/build-info.ts';
+import { packageRoot } from '../../runner/setup/build-info.ts';
 import { packScene } from './scene-link.ts';
 
 /** Returns the self-contained HTML of the playground. Throws a `UserError` if it has not been built. */

@@ -1,6 +1,6 @@
 /** Tracks the protocol's own `HERMES …` commands, and converts the state machine's results into replies. */
 import type { Result } from '../../base/operation.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 
 export class AdminCommands {
   readonly #waiting = new Map<number, { command: unknown; done: (reply: Reply) => void }>();

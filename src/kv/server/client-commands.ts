@@ -5,7 +5,7 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { copyBytes } from '../../base/memory.ts';
 import { COMMANDS, type CommandInfo } from '../resp/resp-table.ts';
-import { OK, MAX_BULK_BYTES, type Reply } from '../../harness/wire/resp.ts';
+import { OK, MAX_BULK_BYTES, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply } from '../resp/resp-write.ts';
 import {
   type HostResult,

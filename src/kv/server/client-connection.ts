@@ -11,7 +11,7 @@ import type { Result } from '../../base/operation.ts';
 import { interpret, type InterpretedRequest } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asEditReply, asString } from '../resp/resp-results.ts';
-import { OK, parseErrorReply, type Reply, RespError } from '../../harness/wire/resp.ts';
+import { OK, parseErrorReply, type Reply, RespError } from '../../cluster/wire/resp.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { toEditCommand } from './client-edits.ts';
 import {

@@ -6,7 +6,7 @@ import { concatBytes } from '../../base/memory.ts';
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
 import { packEdit, splitReplies } from '../resp/collections/edits.ts';
 import type { InterpretedRequest } from '../resp/resp-interpret.ts';
-import type { RespVersion } from '../../harness/wire/resp.ts';
+import type { RespVersion } from '../../cluster/wire/resp.ts';
 import type { ClientRequest } from './client-request.ts';
 import { toRejection } from './sequencer.ts';
 

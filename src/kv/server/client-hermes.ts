@@ -1,6 +1,6 @@
 /** The `HERMES …` commands, which inspect and control a replica. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
-import { OK, type Reply } from '../../harness/wire/resp.ts';
+import { OK, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply, type ReplySource } from '../resp/resp-write.ts';
 import { session } from './client-exactly-once.ts';
 import {

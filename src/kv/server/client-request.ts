@@ -7,7 +7,7 @@ import type { Command, Result } from '../../base/operation.ts';
 import type { BorrowedResult, CommandLike } from '../codec/borrowed-command.ts';
 import type { WriteResult, WriteResults } from '../resp/resp-results.ts';
 import { writeReply } from '../resp/resp-write.ts';
-import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
+import type { Reply, RespVersion } from '../../cluster/wire/resp.ts';
 
 /** A command in the form of a state machine input. */
 export interface ClientRequest {

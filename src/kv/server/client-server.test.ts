@@ -2,7 +2,7 @@ import { latin1Text } from '../../base/encodings.ts';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Command } from '../../base/operation.ts';
-import { encodeRequest, ReplyParser, type Reply } from '../../harness/wire/resp.ts';
+import { encodeRequest, ReplyParser, type Reply } from '../../cluster/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import { MAX_PIPELINE } from './client-connection.ts';
 import type { Pipelining } from './client-request.ts';

@@ -1,5 +1,5 @@
 /** The per-connection state that `CLIENT` reports. */
-import type { RespVersion } from '../../harness/wire/resp.ts';
+import type { RespVersion } from '../../cluster/wire/resp.ts';
 
 export interface ClientSession {
   readonly id: number;

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { encodeRequest, type Reply, ReplyParser } from '../../harness/wire/resp.ts';
+import { encodeRequest, type Reply, ReplyParser } from '../../cluster/wire/resp.ts';
 import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';

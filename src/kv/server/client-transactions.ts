@@ -3,7 +3,7 @@
  * support transactions. Most clients send a whole transaction without waiting for the reply to `MULTI`. Those commands
  * were meant to be atomic, so all of them are rejected.
  */
-import { OK, type Reply } from '../../harness/wire/resp.ts';
+import { OK, type Reply } from '../../cluster/wire/resp.ts';
 import { error } from './host-command.ts';
 import type { ClientSession } from './client-session.ts';
 

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { Redis as Valkey } from 'iovalkey';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { encodeRequest } from '../../harness/wire/resp.ts';
+import { encodeRequest } from '../../cluster/wire/resp.ts';
 import {
   Connection,
   eventually,

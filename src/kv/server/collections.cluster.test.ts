@@ -5,9 +5,9 @@ import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import { COLLECTION_COMMANDS } from '../resp/collections/collections.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { Connection, eventually, show, startReplicas, type TestReplica } from './replicas.case.ts';
 
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0;

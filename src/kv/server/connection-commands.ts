@@ -1,5 +1,5 @@
 /** The connection commands `HELLO`, `AUTH`, `CLIENT` and `RESET`. */
-import { OK, type Reply } from '../../harness/wire/resp.ts';
+import { OK, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply } from '../resp/resp-write.ts';
 import {
   type HostResult,

@@ -11,7 +11,7 @@
  * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE, TORN | see `faulty-disk.ts`; a trailing NOW forces an immediate log write |
  * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends the faults; jumps are reverted, but accumulated drift remains |
  */
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { toReply } from '../resp/resp-write.ts';
 import type { Clock } from '../../base/clock.ts';
 import { FaultyDisk, type DiskFault } from './faulty-disk.ts';

@@ -1,6 +1,6 @@
 /** Types and replies for the commands that the host handles itself. Error texts match those of Redis where possible. */
 import type { Command, NodeName } from '../../base/operation.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import type { ClientSession } from './client-session.ts';
 import type { Verbosity } from './log.ts';
 import type { ReplicaStatus } from './status.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { openLog } from './log.ts';

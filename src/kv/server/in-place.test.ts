@@ -3,7 +3,7 @@ import { Session } from 'node:inspector/promises';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { encodeRequest } from '../../harness/wire/resp.ts';
+import { encodeRequest } from '../../cluster/wire/resp.ts';
 import { hermesDataPath } from '../protocols/hermes/data-path.ts';
 import { startHosts, type TestHosts } from './hosts.case.ts';
 import { eventually } from './replicas.case.ts';

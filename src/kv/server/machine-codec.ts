@@ -1,7 +1,7 @@
 /** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
+import { beginFrame, endFrame } from '../../cluster/wire/frames.ts';
 
 export class MachineCodec {
   readonly #protocol: Protocol;

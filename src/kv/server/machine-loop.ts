@@ -12,7 +12,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { toDataView } from '../../base/memory.ts';
 import type { NodeRef } from '../../base/operation.ts';
-import { HEADER_BYTES } from '../../harness/wire/frames.ts';
+import { HEADER_BYTES } from '../../cluster/wire/frames.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import type { Config, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';

@@ -1,6 +1,6 @@
 /**
  * Tests crashes, restarts, joins and leaves with real processes. Acknowledged writes must survive, and nodes must
- * reject the requests that they cannot serve. `harness/cluster/promises.cluster.test.ts` covers the loss of a majority
+ * reject the requests that they cannot serve. `cluster/promises.cluster.test.ts` covers the loss of a majority
  * and of a disk.
  */
 import { expect, test } from 'vitest';

@@ -13,7 +13,7 @@ import {
   LINK_KIND,
   MAX_FRAME_BYTES,
   PROTOCOL_KIND,
-} from '../../harness/wire/frames.ts';
+} from '../../cluster/wire/frames.ts';
 import {
   authFrame,
   type Hello,
@@ -26,7 +26,7 @@ import {
   readHello,
   readPing,
   type Side,
-} from '../../harness/wire/link-control.ts';
+} from '../../cluster/wire/link-control.ts';
 import { Channel } from './channel.ts';
 import type { HostPort } from './listen.ts';
 

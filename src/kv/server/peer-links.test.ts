@@ -4,11 +4,11 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import { toDataView } from '../../base/memory.ts';
-import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
+import { beginFrame, endFrame } from '../../cluster/wire/frames.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
 import { MAX_UNSENT_BYTES, PeerLinks } from './peer-links.ts';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import { eventually } from './replicas.case.ts';
 
 const SECRET = Buffer.from('word');

@@ -13,7 +13,7 @@ import { Writer } from '../../base/bytes.ts';
 import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Side } from '../../harness/wire/link-control.ts';
+import type { Side } from '../../cluster/wire/link-control.ts';
 import { afterRead } from './after-read.ts';
 import { listenOn, type HostPort } from './listen.ts';
 import type { Log } from './log.ts';

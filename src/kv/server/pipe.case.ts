@@ -1,6 +1,6 @@
 /** A TCP proxy that can close its connections or stall their traffic. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 
 export class Pipe implements AsyncDisposable {
   readonly #server: Server;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { StringCommand } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
-import { RespClient } from '../../harness/target/resp-client.ts';
+import { RespClient } from '../../cluster/target/resp-client.ts';
 import { parseResult, toRespArgs } from '../resp/resp-command.ts';
 import { createPipelineGenerator, PipelinedHistory } from './pipelines.case.ts';
 import {

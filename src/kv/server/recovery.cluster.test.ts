@@ -1,18 +1,14 @@
 /** Kills a real replica between a write and its sync, and cuts its power after it has recovered. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { processRuntime } from '../../harness/cluster/local/local-runtime.ts';
-import { probeLocalMachine } from '../../harness/cluster/local/machine-support.ts';
-import {
-  healNodeFaults,
-  injectFault,
-  manualFault,
-} from '../../harness/cluster/supervisor/faults.ts';
+import { processRuntime } from '../../cluster/local/local-runtime.ts';
+import { probeLocalMachine } from '../../cluster/local/machine-support.ts';
+import { healNodeFaults, injectFault, manualFault } from '../../cluster/supervisor/faults.ts';
 import {
   findSupervisor,
   type SupervisorClient,
-} from '../../harness/cluster/supervisor/supervisor-client.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
+} from '../../cluster/supervisor/supervisor-client.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { replicaTarget } from '../target/replica.ts';
 import { Connection, eventually } from './replicas.case.ts';

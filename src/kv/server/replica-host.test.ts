@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { hermes } from '../protocols/hermes/hermes.ts';
-import { encodeRequest } from '../../harness/wire/resp.ts';
+import { encodeRequest } from '../../cluster/wire/resp.ts';
 import { createDataDirectory, nextIncarnation } from './identity.ts';
 import { ledger, ledgers, type LedgerState } from './ledger-protocol.case.ts';
 import { openLog } from './log.ts';
 import { encodeGroup } from './log-file.ts';
 import { ReplicaHost } from './replica-host.ts';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import { Connection, eventually, show } from './replicas.case.ts';
 
 let dir: string;

@@ -13,7 +13,7 @@ import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { failure } from '../protocols/results.ts';
 import { nodeStatus } from '../protocols/status.ts';
 import { seedKeyTables } from '../table/key-table.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
 import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import { Pipe } from './pipe.case.ts';
 import {
   Connection,

@@ -1,5 +1,5 @@
 /** Test helpers that run replicas as real processes and talk to them over a plain RESP connection. */
-import { freePorts } from '../../harness/cluster/ports.ts';
+import { freePorts } from '../../cluster/ports.ts';
 import { utf8Text } from '../../base/encodings.ts';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { encodeRequest, type Reply, ReplyParser } from '../../harness/wire/resp.ts';
+import { encodeRequest, type Reply, ReplyParser } from '../../cluster/wire/resp.ts';
 
 const ENTRY = fileURLToPath(new URL('main.ts', import.meta.url));
 

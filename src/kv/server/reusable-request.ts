@@ -11,7 +11,7 @@ import { mayBeCollection } from '../codec/value-kind.ts';
 import { ReusableCommand } from '../resp/resp-fast-path.ts';
 import { asDone, asInteger, asString } from '../resp/resp-results.ts';
 import { writeBulk, writeInteger, writeNull, writeOk } from '../resp/resp-write.ts';
-import type { RespVersion } from '../../harness/wire/resp.ts';
+import type { RespVersion } from '../../cluster/wire/resp.ts';
 import type { ClientRequest, CompletionListener, PendingRequest } from './client-request.ts';
 
 /** A longer value is copied instead of encoded if its reply has to wait. */

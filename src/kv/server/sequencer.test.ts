@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { latin1Text } from '../../base/encodings.ts';
 import type { Bytes, ErrorCode, Result } from '../../base/operation.ts';
-import { encodeRequest, OK } from '../../harness/wire/resp.ts';
+import { encodeRequest, OK } from '../../cluster/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import { evaluate } from '../protocols/evaluate.ts';
 import { failure } from '../protocols/results.ts';

@@ -1,16 +1,11 @@
 /** Searches for the smallest failing plan in the simulator. */
-import {
-  type ExplicitPlan,
-  onlyKeys,
-  shrinkPlan,
-  until,
-} from '../../harness/shrink/shrink-plan.ts';
+import { type ExplicitPlan, onlyKeys, shrinkPlan, until } from '../../search/shrink/shrink-plan.ts';
 import {
   type Found,
   mainAnomaly,
   reportProgress,
   type Search,
-} from '../../harness/shrink/shrink-search.ts';
+} from '../../search/shrink/shrink-search.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
 import { SimulatedTrial } from './shrink-simulated.ts';

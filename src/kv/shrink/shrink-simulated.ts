@@ -9,13 +9,13 @@ import { drawText } from '../../base/diagram/draw-text.ts';
 import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
-import type { BestEffort } from '../../harness/runner/best-effort.ts';
+import type { BestEffort } from '../../runner/run/best-effort.ts';
 import type { RunText } from '../sim/run-text.ts';
 import { scheduleScene } from '../scene/scene.ts';
 import { pageLink } from '../scene/page-text.ts';
-import type { ExplicitPlan } from '../../harness/shrink/shrink-plan.ts';
+import type { ExplicitPlan } from '../../search/shrink/shrink-plan.ts';
 import { renderSteps, type ShrunkSteps, shrinkSteps, formatTitle } from './shrink-steps.ts';
-import { hasAnomaly, type Presentation, type Trial } from '../../harness/shrink/shrink-trial.ts';
+import { hasAnomaly, type Presentation, type Trial } from '../../search/shrink/shrink-trial.ts';
 import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts';
 
 /**

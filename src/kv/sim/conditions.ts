@@ -3,7 +3,7 @@
  * errors. They are part of the plan and are derived from its seed.
  */
 import type { Random } from '../../base/random.ts';
-import type { Span, SimConditions } from '../../harness/plan/sim-conditions.ts';
+import type { Span, SimConditions } from '../../runner/plan/sim-conditions.ts';
 
 /** The maximum baseline clock drift in ppm. Clock faults keep this margin from the protocols' drift bound. */
 const MAX_PPM = 90;

@@ -10,17 +10,17 @@ import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Fault, Link } from '../../harness/nemesis/fault.ts';
-import { sampleDelayMs } from '../../harness/nemesis/distribution.ts';
-import { onLink } from '../../harness/nemesis/kinds.ts';
+import type { Fault, Link } from '../../nemesis/fault.ts';
+import { sampleDelayMs } from '../../nemesis/distribution.ts';
+import { onLink } from '../../nemesis/kinds.ts';
 import {
   type ActiveEffect,
   activate,
   count,
   type PacketEffect,
-} from '../../harness/nemesis/link-effects.ts';
-import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
-import { oneWayMs, type Regions } from '../../harness/regions/regions.ts';
+} from '../../nemesis/link-effects.ts';
+import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
+import { oneWayMs, type Regions } from '../../cluster/regions/regions.ts';
 import { getMessageType, type NetworkModel, Network } from './network.ts';
 
 /** The multiplier that maps a link to an index, `from · STRIDE + to`. It equals the maximum number of nodes. */

@@ -8,7 +8,7 @@ import { Reader, Writer } from '../../base/bytes.ts';
 import { cases } from '../../base/cases.case.ts';
 import { latin1Bytes } from '../../base/encodings.ts';
 import type { Command } from '../../base/operation.ts';
-import { encodeRequest } from '../../harness/wire/resp.ts';
+import { encodeRequest } from '../../cluster/wire/resp.ts';
 import { retainResult } from '../codec/borrowed-command.ts';
 import type { Effects, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';

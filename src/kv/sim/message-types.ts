@@ -4,7 +4,7 @@
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { random } from '../../base/random.ts';
-import type { MessageTypes } from '../../harness/nemesis/fault.ts';
+import type { MessageTypes } from '../../nemesis/fault.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { Driver } from './driver.ts';
 import { getMessageType, type LinkModel, Network } from './network.ts';

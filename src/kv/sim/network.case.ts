@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { type NetworkModel, occurs, type LinkModel, Network } from './network.ts';
-import type { Ratio } from '../../harness/plan/sim-conditions.ts';
+import type { Ratio } from '../../runner/plan/sim-conditions.ts';
 
 export interface LossyLinkModel extends LinkModel {
   readonly loss: Ratio;

@@ -1,7 +1,7 @@
 /** Delays messages and cuts links. The network only decides when messages arrive; the driver delivers them. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import type { Ratio } from '../../harness/plan/sim-conditions.ts';
+import type { Ratio } from '../../runner/plan/sim-conditions.ts';
 
 /** The latency model of a link. */
 export interface LinkModel {

@@ -9,12 +9,12 @@ import type { NodeId } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
 import type { Timing } from '../protocols/machine.ts';
 import type { LossyLinkModel } from './network.case.ts';
-import type { Ratio } from '../../harness/plan/sim-conditions.ts';
+import type { Ratio } from '../../runner/plan/sim-conditions.ts';
 import type { Mix } from './requests.case.ts';
 import { drawViews } from './scripted-views.case.ts';
 import { NO_DEADLINE } from './step.ts';
 import type { KeyKind, WorldConfig } from './world-config.ts';
-import type { ClockModel } from '../../harness/plan/sim-conditions.ts';
+import type { ClockModel } from '../../runner/plan/sim-conditions.ts';
 
 /** A fault that starts at `atUs` and is healed after `forUs` µs of true time. */
 export type ScenarioFault = { readonly atUs: number; readonly forUs: number } & (

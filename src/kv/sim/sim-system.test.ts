@@ -5,8 +5,8 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { hermes } from '../protocols/hermes/hermes.ts';
-import { linksConform } from '../../harness/link-faults.case.ts';
-import { CLIENT_TIMEOUT_MS, conforms } from '../../harness/target.case.ts';
+import { linksConform } from '../../cluster/link-faults.case.ts';
+import { CLIENT_TIMEOUT_MS, conforms } from '../../cluster/target.case.ts';
 import { drawConditions } from './conditions.ts';
 import { SimSystem } from './sim-system.ts';
 

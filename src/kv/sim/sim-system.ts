@@ -8,23 +8,23 @@ import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/opera
 import { random, type Random } from '../../base/random.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
-import { FaultEngine } from '../../harness/nemesis/engine.ts';
+import { FaultEngine } from '../../nemesis/engine.ts';
 import {
   FAULT_KINDS,
   type Fault,
   type FaultReport,
   type MessageTrigger,
-} from '../../harness/nemesis/fault.ts';
-import { runWork } from '../../harness/nemesis/work.ts';
+} from '../../nemesis/fault.ts';
+import { runWork } from '../../nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import type { Requirement } from '../../harness/nemesis/kind.ts';
-import { KINDS, listLeaderShapes } from '../../harness/nemesis/kinds.ts';
+import type { Requirement } from '../../nemesis/kind.ts';
+import { KINDS, listLeaderShapes } from '../../nemesis/kinds.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
-import type { Capabilities, Session, System, SystemEvent } from '../../harness/system.ts';
-import type { Peek } from '../../harness/target.ts';
+import type { Capabilities, Session, System, SystemEvent } from '../../cluster/system.ts';
+import type { Peek } from '../../cluster/target.ts';
 import { drawSpan } from './conditions.ts';
-import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
-import type { Regions } from '../../harness/regions/regions.ts';
+import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
+import type { Regions } from '../../cluster/regions/regions.ts';
 import { Driver } from './driver.ts';
 import { FaultyNetwork } from './faulty-network.ts';
 import { LivelockDetector } from './livelock.ts';

@@ -1,18 +1,18 @@
 /** The fault engine's interface to a simulated cluster. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
-import type { Fault } from '../../harness/nemesis/fault.ts';
-import { getShapeSpec } from '../../harness/nemesis/kinds.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type {
   Counters,
   FaultCoordinator,
   LinkInjector,
   FaultSite,
   ProgramInjector,
-} from '../../harness/nemesis/fault-site.ts';
-import type { ClockEffect, ProgramEffect } from '../../harness/nemesis/program-effects.ts';
-import type { FaultFields } from '../../harness/nemesis/selection.ts';
-import { all, fromSync, fromCallback, type Work } from '../../harness/nemesis/work.ts';
+} from '../../nemesis/fault-site.ts';
+import type { ClockEffect, ProgramEffect } from '../../nemesis/program-effects.ts';
+import type { FaultFields } from '../../nemesis/selection.ts';
+import { all, fromSync, fromCallback, type Work } from '../../nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 import type { SimulatedMembers } from './simulated-members.ts';

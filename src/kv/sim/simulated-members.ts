@@ -1,9 +1,9 @@
 /** Adds members to a simulated cluster and removes them. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus, Result } from '../../base/operation.ts';
-import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../harness/nemesis/kinds/member.ts';
-import type { Members } from '../../harness/nemesis/fault-site.ts';
-import { fromSync, fromCallback, runWork, type Work } from '../../harness/nemesis/work.ts';
+import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
+import type { Members } from '../../nemesis/fault-site.ts';
+import { fromSync, fromCallback, runWork, type Work } from '../../nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';

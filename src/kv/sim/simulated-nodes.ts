@@ -6,13 +6,9 @@ import { nodeStatus } from '../protocols/status.ts';
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import type {
-  ClockEffect,
-  DiskEffect,
-  ProgramEffect,
-} from '../../harness/nemesis/program-effects.ts';
+import type { ClockEffect, DiskEffect, ProgramEffect } from '../../nemesis/program-effects.ts';
 import { drawSpan } from './conditions.ts';
-import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
+import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
-import type { Session } from '../../harness/system.ts';
+import type { Session } from '../../cluster/system.ts';
 
 /** The time between connection attempts, in µs. */
 const RETRY_US = 100_000;

@@ -1,7 +1,7 @@
 /** The configuration of a simulated cluster. */
 import type { ValueEncoding } from '../codec/translate.ts';
 import type { Timing } from '../protocols/machine.ts';
-import type { ClockModel } from '../../harness/plan/sim-conditions.ts';
+import type { ClockModel } from '../../runner/plan/sim-conditions.ts';
 
 /** The type of a key. Each key has operations of one type only, so that every response can be decoded and checked. */
 export type KeyKind = 'register' | 'counter' | 'list';

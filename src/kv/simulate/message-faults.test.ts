@@ -1,13 +1,13 @@
 /** The faults and checks that only simulated runs of `--nemesis fitted` have. */
 import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { allLinks, cut } from '../../harness/nemesis/draw.ts';
-import type { Fault } from '../../harness/nemesis/fault.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { allLinks, cut } from '../../nemesis/draw.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { classifyMessages } from '../sim/message-types.ts';

@@ -1,11 +1,11 @@
 /** Opens a simulated cluster for a recorded run, with node logs and a trace like a real one. */
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Workload } from '../../harness/clients/workload.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import { runDirectory } from '../../history/store.ts';
-import type { System } from '../../harness/system.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { System } from '../../cluster/system.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { simulatedSystem } from './simulated-system.ts';
 
 export interface OpenSimulatedOptions {

@@ -8,14 +8,14 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { PROTOCOL_NAMES, loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
 import { cases } from '../../base/cases.case.ts';
-import { drawRequest } from '../../harness/hunt/draw-request.ts';
-import { surveySystem } from '../../harness/hunt/search-space.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { drawRequest } from '../../search/hunt/draw-request.ts';
+import { surveySystem } from '../../search/hunt/search-space.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 
 const store = testDirectory();
 const REQUEST: PlanRequest = {

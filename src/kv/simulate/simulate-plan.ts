@@ -5,24 +5,24 @@
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
 import type { Limits, Verdict } from '../../checkers/verdict.ts';
-import type { Workload } from '../../harness/clients/workload.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
 import type { History } from '../../history/event.ts';
 import { recordInMemory } from '../../history/recorder.ts';
 import type { Step } from '../sim/step.ts';
 import type { Failure } from '../sim/watcher.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
-import type { System } from '../../harness/system.ts';
-import { Runner } from '../../harness/runner/runner.ts';
-import type { RunRecord } from '../../harness/runner/run-record.ts';
+import type { System } from '../../cluster/system.ts';
+import { Runner } from '../../runner/run/runner.ts';
+import type { RunRecord } from '../../runner/run/run-record.ts';
 import { getCustomChecks } from '../../checkers/custom-checks.ts';
-import { buildHeader } from '../../harness/runner/history-header.ts';
-import { decideRunVerdict, mustServe } from '../../harness/runner/run-verdict.ts';
+import { buildHeader } from '../../runner/plan/history-header.ts';
+import { decideRunVerdict, mustServe } from '../../runner/run/run-verdict.ts';
 import { logVerdicts, compilePatterns } from '../../checkers/analyze/log-patterns.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { RunClock } from '../../harness/runner/run-clock.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { RunClock } from '../../runner/run/run-clock.ts';
 import { simulatedSystem } from './simulated-system.ts';
-import { loadWorkload } from '../../harness/plan/user-modules.ts';
-import { applyCheckFlags } from '../../harness/plan/workload-checks.ts';
+import { loadWorkload } from '../../runner/setup/user-modules.ts';
+import { applyCheckFlags } from '../../runner/setup/workload-checks.ts';
 
 export interface SimulateOptions {
   /** The workload. By default, the one that the plan names is loaded. */

@@ -1,11 +1,11 @@
 /** The entry point of a worker that simulates seeds with `simulatePlan` and posts each result. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
-import { makePlan } from '../../harness/plan/make-plan.ts';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { simulatePlan } from './simulate-plan.ts';
 import { summarizeSeed, type SimulatedSeed } from './simulated-seed.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 
 /** The parameters that all seeds of a batch share. */
 export interface SimulateJob {

@@ -1,6 +1,6 @@
 /** Tests batches of simulated seeds: parallel execution, stopping at the lowest invalid seed, and interruption. */
 import { expect, test } from 'vitest';
-import type { PlanRequest } from '../../harness/plan/plan-request.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { runSimulatedBatch, type SimulatedBatchOptions } from './simulated-batch.ts';
 
 const REQUEST: PlanRequest = {

@@ -7,7 +7,7 @@ import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { StopSignals } from '../../harness/runner/stop-signals.ts';
+import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { WorkerResponse, SimulateJob } from './simulate-worker.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
 import { SimulatedSums, type SimulatedTotals } from './simulated-sums.ts';

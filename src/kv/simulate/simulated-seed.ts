@@ -1,13 +1,13 @@
 /** The result of one simulated seed, as plain data. */
 import { given } from '../../base/given.ts';
 import type { SimulationResult, SimulationMetrics } from './simulate-plan.ts';
-import type { Results, RunOutcome } from '../../harness/runner/results.ts';
+import type { Results, RunOutcome } from '../../runner/run/results.ts';
 import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import {
   formatRepeatCommand,
   type PlanRequest,
   type RunSettings,
-} from '../../harness/plan/plan-request.ts';
+} from '../../runner/plan/plan-request.ts';
 
 /** The result of a seed. Its field names match those of `results.json`. */
 export interface SimulatedSeed extends RunOutcome, Pick<Results, 'bugs' | 'outcomes'> {

@@ -1,11 +1,11 @@
 /** Builds the simulated cluster that a plan describes. */
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Workload } from '../../harness/clients/workload.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
 import { restoreOptions } from '../protocols/protocol.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { SimSystem } from '../sim/sim-system.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { encodingForPlan } from '../codec/plan-encoding.ts';
 
 export interface SimulatedSystemOptions {

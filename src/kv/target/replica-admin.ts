@@ -5,12 +5,12 @@
 import { utf8Text } from '../../base/encodings.ts';
 import type { NetConnectOpts } from 'node:net';
 import type { NodeStatus } from '../../base/operation.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import { WrongNode } from '../../harness/wrong-node.ts';
-import type { Reply } from '../../harness/wire/resp.ts';
-import { closeOnFailure } from '../../harness/target/open-socket.ts';
-import { RespClient } from '../../harness/target/resp-client.ts';
-import { ReplicaError } from '../../harness/target/refused.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { WrongNode } from '../../cluster/wrong-node.ts';
+import type { Reply } from '../../cluster/wire/resp.ts';
+import { closeOnFailure } from '../../cluster/target/open-socket.ts';
+import { RespClient } from '../../cluster/target/resp-client.ts';
+import { ReplicaError } from '../../cluster/target/refused.ts';
 
 /**
  * Connects to exactly this node of this cluster. Rejects with `WrongNode` if another server responds, and with another

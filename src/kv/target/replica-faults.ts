@@ -1,9 +1,9 @@
 /** Injects faults inside a replica through its fault points (`HERMES FAULT …`, see `kv/server/fault-points.ts`). */
-import type { Fault } from '../../harness/nemesis/fault.ts';
-import { getShapeSpec } from '../../harness/nemesis/kinds.ts';
-import type { ClockEffect, DiskEffect } from '../../harness/nemesis/program-effects.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import type { ProgramFaults } from '../../harness/target.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
+import type { ClockEffect, DiskEffect } from '../../nemesis/program-effects.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { ProgramFaults } from '../../cluster/target.ts';
 import { queryJson } from './replica-admin.ts';
 
 /** The measurements that a fault point returned, by name. */

@@ -1,11 +1,11 @@
 /** Membership changes and leader discovery for a cluster of built-in replicas. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { mostFrequentId } from '../../harness/nemesis/cluster-state.ts';
-import type { MemberChanges } from '../../harness/target.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
+import { mostFrequentId } from '../../nemesis/cluster-state.ts';
+import type { MemberChanges } from '../../cluster/target.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { sendCommand, fetchStatus } from './replica-admin.ts';
-import { ReplicaError } from '../../harness/target/refused.ts';
+import { ReplicaError } from '../../cluster/target/refused.ts';
 
 /** The interval at which a joining or leaving node is polled, in ms. */
 const POLL_INTERVAL_MS = 20;

@@ -15,14 +15,14 @@ import {
   toOutcome,
   type ValueEncoding,
 } from '../codec/translate.ts';
-import type { Client } from '../../harness/target/client.ts';
-import type { NodeInfo } from '../../harness/target/node-info.ts';
-import type { Peek, Target } from '../../harness/target.ts';
-import type { Program, StartOptions } from '../../harness/target/program.ts';
-import { FRAME_FORMAT } from '../../harness/wire/frames.ts';
+import type { Client } from '../../cluster/target/client.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { Peek, Target } from '../../cluster/target.ts';
+import type { Program, StartOptions } from '../../cluster/target/program.ts';
+import { FRAME_FORMAT } from '../../cluster/wire/frames.ts';
 import { disableOrder } from '../resp/disable-order.ts';
 import { toRespArgs, parseResult } from '../resp/resp-command.ts';
-import { withSpec } from '../../harness/target/target-spec.ts';
+import { withSpec } from '../../cluster/target/target-spec.ts';
 
 export interface ReplicaTargetOptions {
   /** The name of a protocol in `kv/protocols/protocols.ts`. */

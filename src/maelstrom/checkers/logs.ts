@@ -4,7 +4,7 @@ import { given } from '../../base/given.ts';
 import type { Value } from '../../base/operation.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { LOG_ANOMALIES } from '../../checkers/properties/kafka-findings.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import type { TestEvent } from '../history.ts';

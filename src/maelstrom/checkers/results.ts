@@ -2,7 +2,7 @@
 import { worst } from '../../checkers/verdict.ts';
 import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
-import { formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import { keyword } from '../../history/formats/write-edn.ts';
 import type { WorkloadResult, Problem } from './workload-result.ts';
 

@@ -5,8 +5,8 @@
  * therefore decides.
  */
 import { quantile } from '../../base/quantile.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
+import { formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
 import { Seq, fromJson, keyword } from '../../history/formats/write-edn.ts';
 import type { WorkloadResult, Problem } from './workload-result.ts';

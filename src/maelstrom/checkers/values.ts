@@ -3,7 +3,7 @@
  * text.
  */
 import type { Value } from '../../base/operation.ts';
-import { jsonKey, rawNumber } from '../../harness/wire/node-protocol/json.ts';
+import { jsonKey, rawNumber } from '../../cluster/wire/node-protocol/json.ts';
 
 export function toValue(x: unknown): Value {
   if (x === null || x === undefined) return null;

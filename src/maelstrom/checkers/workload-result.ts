@@ -1,6 +1,6 @@
 /** The result of a workload's checker. */
 import type { Anomaly } from '../../checkers/verdict.ts';
-import type { Body } from '../../harness/wire/node-protocol/message.ts';
+import type { Body } from '../../cluster/wire/node-protocol/message.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 
 export interface WorkloadResult {

@@ -4,7 +4,7 @@ import {
   MalformedResponse,
   ResponseTimeout,
   RpcError,
-} from '../../harness/wire/node-protocol/errors.ts';
+} from '../../cluster/wire/node-protocol/errors.ts';
 import type { Client, MaelstromWorkload } from '../workloads/workload.ts';
 
 export type Completion = Pick<TestEvent, 'type' | 'error' | 'exception'> & { value?: unknown };

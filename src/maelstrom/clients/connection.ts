@@ -3,9 +3,9 @@
  * responses that arrive after the timeout.
  */
 import type { Transport } from '../network/network.ts';
-import { ResponseTimeout } from '../../harness/wire/node-protocol/errors.ts';
-import { type ResponseSchema, validateResponse } from '../../harness/wire/node-protocol/schema.ts';
-import type { Body } from '../../harness/wire/node-protocol/message.ts';
+import { ResponseTimeout } from '../../cluster/wire/node-protocol/errors.ts';
+import { type ResponseSchema, validateResponse } from '../../cluster/wire/node-protocol/schema.ts';
+import type { Body } from '../../cluster/wire/node-protocol/message.ts';
 
 export const TIMEOUT_MS = 5_000;
 

@@ -8,7 +8,7 @@ import {
   isClient,
   involvesClient,
   formatValue,
-} from '../../harness/wire/node-protocol/message.ts';
+} from '../../cluster/wire/node-protocol/message.ts';
 import type { Problem } from '../checkers/workload-result.ts';
 
 /** A message with the times at which it was sent and delivered or dropped. */

@@ -5,8 +5,8 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { parseJson } from '../../harness/wire/node-protocol/json.ts';
-import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
+import { parseJson } from '../../cluster/wire/node-protocol/json.ts';
+import { type Message, involvesClient } from '../../cluster/wire/node-protocol/message.ts';
 import { BufferedFile } from '../buffered-file.ts';
 
 export interface JournalEvent {

@@ -5,7 +5,7 @@
  */
 import { type Random, random } from '../../base/random.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
+import { type Message, involvesClient } from '../../cluster/wire/node-protocol/message.ts';
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import type { Body } from '../../harness/wire/node-protocol/message.ts';
+import type { Body } from '../../cluster/wire/node-protocol/message.ts';
 import { type Service, createServices } from './services.ts';
 
 const named = (name: string, seed = 1): Service =>

@@ -6,9 +6,9 @@ import { type Random, random } from '../../base/random.ts';
 import {
   KEY_DOES_NOT_EXIST,
   PRECONDITION_FAILED,
-} from '../../harness/wire/node-protocol/errors.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { type Body, type Message, formatValue } from '../../harness/wire/node-protocol/message.ts';
+} from '../../cluster/wire/node-protocol/errors.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
+import { type Body, type Message, formatValue } from '../../cluster/wire/node-protocol/message.ts';
 
 export interface Service {
   /** Handles a request to the service and returns the response body, without `in_reply_to`. */

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { truncate } from '../../base/truncate.ts';
 import type { Transport } from '../network/network.ts';
-import { isClient, readMessage } from '../../harness/wire/node-protocol/message.ts';
+import { isClient, readMessage } from '../../cluster/wire/node-protocol/message.ts';
 import { Connection } from '../clients/connection.ts';
-import { NodeProcess } from '../../harness/wire/node-protocol/node-process.ts';
+import { NodeProcess } from '../../cluster/wire/node-protocol/node-process.ts';
 
 const INIT_MS = 10_000;
 /** The maximum number of characters to show from a line of node output. */

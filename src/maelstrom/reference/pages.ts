@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { ERROR_KINDS } from '../../harness/wire/node-protocol/errors.ts';
+import { ERROR_KINDS } from '../../cluster/wire/node-protocol/errors.ts';
 import { WORKLOADS } from '../workloads/workloads.ts';
 import { type Exchange, SERVICE_REFERENCE } from './service-exchanges.ts';
 import { WORKLOAD_REFERENCE } from './workload-exchanges.ts';

@@ -1,5 +1,5 @@
 /** The reference for the built-in services, as a sequence of example exchanges. */
-import type { Body } from '../../harness/wire/node-protocol/message.ts';
+import type { Body } from '../../cluster/wire/node-protocol/message.ts';
 
 /** An example request and its response. Tests check the examples against the implementation. */
 export interface Exchange {

@@ -6,8 +6,8 @@
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { JournalEvent } from '../network/journal.ts';
 import type { Delivered } from '../network/network.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { type Body, type Message, isClient } from '../../harness/wire/node-protocol/message.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
+import { type Body, type Message, isClient } from '../../cluster/wire/node-protocol/message.ts';
 
 /** A recorded message and the body sent in its place during the replay, if any. */
 export interface ReplayedMessage {

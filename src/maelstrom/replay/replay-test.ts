@@ -9,16 +9,16 @@ import { type JournalEvent, readJournal, countTraffic } from '../network/journal
 import { seededServices } from '../network/services.ts';
 import { Nodes, type NodeExit, describeExit } from '../nodes/nodes.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
-import { ResponseTimeout } from '../../harness/wire/node-protocol/errors.ts';
-import { validateResponse } from '../../harness/wire/node-protocol/schema.ts';
-import { type Body, formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { ResponseTimeout } from '../../cluster/wire/node-protocol/errors.ts';
+import { validateResponse } from '../../cluster/wire/node-protocol/schema.ts';
+import { type Body, formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import {
   type Analysis,
   type StoredTest,
   checkTest,
   workloadOptions,
 } from '../store/stored-test.ts';
-import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../cluster/wire/node-protocol/requests.ts';
 import { getWorkload } from '../workloads/workloads.ts';
 import { type ReplayedMessage, RecordedOrder, contentKey } from './recorded-order.ts';
 

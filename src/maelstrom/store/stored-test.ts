@@ -11,7 +11,7 @@ import { type Results, buildResults } from '../checkers/results.ts';
 import type { Traffic } from '../network/journal.ts';
 import { topology } from '../network/topology.ts';
 import type { TestPlan } from '../plan.ts';
-import { parseJson } from '../../harness/wire/node-protocol/json.ts';
+import { parseJson } from '../../cluster/wire/node-protocol/json.ts';
 import type { TestOptions } from '../test-options.ts';
 import type { WorkloadOptions } from '../workloads/workload.ts';
 import { getWorkload } from '../workloads/workloads.ts';

@@ -1,7 +1,7 @@
 /** The workloads for eventually consistent counters. `g-counter` only increases, and `pn-counter` can also decrease. */
 import type { TestEvent } from '../history.ts';
-import { integer } from '../../harness/wire/node-protocol/schema.ts';
-import { formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { integer } from '../../cluster/wire/node-protocol/schema.ts';
+import { formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import { Seq } from '../../history/formats/write-edn.ts';
 import { finalRead } from './sets.ts';
 import type { WorkloadResult } from '../checkers/workload-result.ts';

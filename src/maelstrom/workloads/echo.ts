@@ -1,8 +1,8 @@
 /** The simplest workload, in which a node returns the value that it was sent. */
 import type { TestEvent } from '../history.ts';
-import { anything } from '../../harness/wire/node-protocol/schema.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { anything } from '../../cluster/wire/node-protocol/schema.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
+import { formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import type { MaelstromWorkload } from './workload.ts';
 
 const RESPONSE = { type: 'echo_ok', fields: { echo: anything } };

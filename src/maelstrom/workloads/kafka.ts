@@ -9,7 +9,7 @@ import {
   mapOf,
   tuple,
   integer,
-} from '../../harness/wire/node-protocol/schema.ts';
+} from '../../cluster/wire/node-protocol/schema.ts';
 import { type Entries, type LogStep, highestOffsets } from '../checkers/log-steps.ts';
 import {
   type Client,
@@ -19,7 +19,7 @@ import {
   type WorkloadOptions,
   keyGenerator,
 } from './workload.ts';
-import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../cluster/wire/node-protocol/requests.ts';
 
 export const kafka: MaelstromWorkload = {
   name: 'kafka',

@@ -7,7 +7,7 @@ import type { TestEvent } from '../history.ts';
 import { toValue } from '../checkers/values.ts';
 import type { WorkloadResult } from '../checkers/workload-result.ts';
 import type { MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
-import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
+import { requestRegister } from '../../cluster/wire/node-protocol/requests.ts';
 
 /** After this many processes have used a key, the clients move on to a new key, which keeps the check tractable. */
 const PROCESSES_PER_KEY = 20;

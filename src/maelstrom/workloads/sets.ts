@@ -1,6 +1,6 @@
 /** The `broadcast` and `g-set` workloads, in which every node must eventually have every element. */
 import { checkSet } from '../checkers/set-full.ts';
-import { anything, listOf } from '../../harness/wire/node-protocol/schema.ts';
+import { anything, listOf } from '../../cluster/wire/node-protocol/schema.ts';
 import type { Invocation } from '../history.ts';
 import { type MaelstromWorkload, type Requests, addAndReadClient, mix } from './workload.ts';
 

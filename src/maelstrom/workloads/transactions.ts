@@ -17,7 +17,7 @@ import {
 import {
   type MicroOperation,
   requestTransaction,
-} from '../../harness/wire/node-protocol/requests.ts';
+} from '../../cluster/wire/node-protocol/requests.ts';
 
 function transactions(name: string, summary: string, write: 'append' | 'w'): MaelstromWorkload {
   return {

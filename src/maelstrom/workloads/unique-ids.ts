@@ -1,9 +1,9 @@
 /** The `unique-ids` workload, in which nodes generate globally unique IDs of any type. */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TestEvent } from '../history.ts';
-import { anything } from '../../harness/wire/node-protocol/schema.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { formatValue } from '../../harness/wire/node-protocol/message.ts';
+import { anything } from '../../cluster/wire/node-protocol/schema.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
+import { formatValue } from '../../cluster/wire/node-protocol/message.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';
 import type { MaelstromWorkload } from './workload.ts';
 

@@ -2,8 +2,8 @@
 import type { Random } from '../../base/random.ts';
 import type { WorkloadResult } from '../checkers/workload-result.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import type { Schema } from '../../harness/wire/node-protocol/schema.ts';
-import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
+import type { Schema } from '../../cluster/wire/node-protocol/schema.ts';
+import type { SendRequest } from '../../cluster/wire/node-protocol/requests.ts';
 
 export interface WorkloadOptions {
   readonly nodes: readonly string[];

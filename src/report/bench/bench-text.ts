@@ -5,7 +5,7 @@ import type { Crash } from '../../bench/crash.ts';
 import { formatMix } from '../../bench/mix.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import type { Row } from '../../bench/row.ts';
-import { describePlacement } from '../../harness/regions/regions.ts';
+import { describePlacement } from '../../cluster/regions/regions.ts';
 import { aligned } from '../text.ts';
 import { storeLabeler } from './bench-charts.ts';
 import { performanceCells, cpuCells, limitText, UNORDERED_REMARK } from './cells.ts';

@@ -2,7 +2,7 @@
 import type { BenchDocument } from '../../bench/document.ts';
 import { OPERATIONS } from '../../bench/wan/latencies.ts';
 import type { WanResults } from '../../bench/wan/wan-figures.ts';
-import { longestRoundTripMs } from '../../harness/regions/regions.ts';
+import { longestRoundTripMs } from '../../cluster/regions/regions.ts';
 import { type Chart, seriesColor } from '../charts/line-chart.ts';
 import { type Html, html } from '../html/html.ts';
 import { page } from '../html/page.ts';

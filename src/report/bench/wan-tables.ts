@@ -7,7 +7,7 @@ import {
   type WanOperation,
 } from '../../bench/wan/latencies.ts';
 import type { WanResults } from '../../bench/wan/wan-figures.ts';
-import { describePlacement } from '../../harness/regions/regions.ts';
+import { describePlacement } from '../../cluster/regions/regions.ts';
 
 /** The latencies of one operation, with a row per store and a column per region or percentage. */
 export interface WanTable {

@@ -4,8 +4,8 @@
  */
 import { listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Link } from '../../harness/nemesis/fault.ts';
-import { formatFault } from '../../harness/nemesis/fault-text.ts';
+import type { Link } from '../../nemesis/fault.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
 import type { History, NemesisEvent } from '../../history/event.ts';
 import { roundDown } from './axis.ts';
 

@@ -1,5 +1,5 @@
 /** The colours and fonts of the charts, for light and dark themes. Faults are always labelled as well as coloured. */
-import { KINDS } from '../../harness/nemesis/kinds.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
 
 const KIND_COLORS: Readonly<Record<string, readonly [light: string, dark: string]>> = {
   ...Object.fromEntries(

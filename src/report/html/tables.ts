@@ -2,7 +2,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
-import type { FaultResult } from '../../harness/runner/results.ts';
+import type { FaultResult } from '../../runner/run/results.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { formatMetrics, splitCamelCase } from '../property-text.ts';
 import { verdictSign } from '../verdict-sign.ts';

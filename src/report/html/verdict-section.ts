@@ -1,10 +1,10 @@
 /** Renders the header of a report: the verdict, what it means, and what was run. */
 import { rewriteCommands } from '../../base/invocation.ts';
 import { count, duration, plural } from '../../base/format.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { describePlacement } from '../../harness/regions/regions.ts';
-import { outcomeTexts } from '../../harness/runner/tally.ts';
-import type { Results } from '../../harness/runner/results.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { describePlacement } from '../../cluster/regions/regions.ts';
+import { outcomeTexts } from '../../runner/run/tally.ts';
+import type { Results } from '../../runner/run/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
@@ -28,7 +28,7 @@ import { runLinks } from './run-links.ts';
 import { listServiceFaults } from '../service-faults.ts';
 import { isAssertion } from '../assertion-text.ts';
 import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
-import { listNodes } from '../../harness/nemesis/groups.ts';
+import { listNodes } from '../../nemesis/groups.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {

@@ -1,6 +1,6 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
-import type { FeatureKind, HuntResult } from '../../harness/hunt/hunt-result.ts';
+import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { describeRaces } from '../run-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';

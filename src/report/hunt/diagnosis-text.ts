@@ -1,7 +1,7 @@
 /** Formats a diagnosis for the terminal. */
 import { shellQuote } from '../../base/shell-quote.ts';
 import { wrap } from '../../base/wrap.ts';
-import type { DiagnosisResult, RecipeReport } from '../../harness/diagnosis/diagnosis-result.ts';
+import type { DiagnosisResult, RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import { formatDirectory } from '../run-text.ts';
 import { COLUMNS, type Line, withText } from '../text.ts';
 import { describeUnexplained, diagnosisHeadline, recipeLines } from './recipe-lines.ts';

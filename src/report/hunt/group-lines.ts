@@ -6,8 +6,8 @@ import type {
   GroupStatus,
   HuntResult,
   Shrunk,
-} from '../../harness/hunt/hunt-result.ts';
-import { describeSize } from '../../harness/shrink/shrink-plan.ts';
+} from '../../search/hunt/hunt-result.ts';
+import { describeSize } from '../../search/shrink/shrink-plan.ts';
 import { type Line, withText } from '../text.ts';
 import { formatElapsed } from './elapsed.ts';
 

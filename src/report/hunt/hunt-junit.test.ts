@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import { junitXml } from '../junit.ts';
 import { toHuntSuite } from './hunt-junit.ts';
 import { hunt, unsafeHunt } from './hunt.case.ts';

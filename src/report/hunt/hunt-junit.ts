@@ -1,5 +1,5 @@
 /** Formats a hunt as JUnit XML for CI systems. */
-import type { FailureGroup, HuntResult } from '../../harness/hunt/hunt-result.ts';
+import type { FailureGroup, HuntResult } from '../../search/hunt/hunt-result.ts';
 import type { TestOutcome, TestSuite } from '../junit.ts';
 import type { Line } from '../text.ts';
 import { coverageLines } from './coverage-lines.ts';

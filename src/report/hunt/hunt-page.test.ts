@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import { huntPage } from './hunt-page.ts';
 import { DIAGNOSIS, group, hunt, manyGroups, RUN_ID, SHRUNK, unsafeHunt } from './hunt.case.ts';
 

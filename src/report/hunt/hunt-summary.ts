@@ -1,7 +1,7 @@
 /** Describes a hunt as a whole, in the words that the terminal, the HTML page and the JUnit file share. */
 import { count, plural } from '../../base/format.ts';
-import type { GroupStatus, HuntResult } from '../../harness/hunt/hunt-result.ts';
-import { countUseful } from '../../harness/hunt/hunt-tally.ts';
+import type { GroupStatus, HuntResult } from '../../search/hunt/hunt-result.ts';
+import { countUseful } from '../../search/hunt/hunt-tally.ts';
 import { type Line, withText } from '../text.ts';
 import { STATUSES } from './group-lines.ts';
 import { formatElapsed } from './elapsed.ts';

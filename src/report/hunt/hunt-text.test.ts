@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import { formatElapsed } from './elapsed.ts';
 import { formatHunt } from './hunt-text.ts';
 import {

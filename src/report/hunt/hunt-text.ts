@@ -1,7 +1,7 @@
 /** Formats the final summary of a hunt for the terminal. */
 import { truncate } from '../../base/truncate.ts';
 import { wrap } from '../../base/wrap.ts';
-import { type FailureGroup, HUNT_FILES, type HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { type FailureGroup, HUNT_FILES, type HuntResult } from '../../search/hunt/hunt-result.ts';
 import { formatDirectory } from '../run-text.ts';
 import { COLUMNS, labelRows, type Line, painter, wantsColor, withText } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';

@@ -1,11 +1,11 @@
 /** The results of hunts for the tests of their reports and views. */
-import type { DiagnosisResult, RecipeReport } from '../../harness/diagnosis/diagnosis-result.ts';
+import type { DiagnosisResult, RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import {
   type FailureGroup,
   HUNT_FORMAT,
   type HuntProgress,
   type HuntResult,
-} from '../../harness/hunt/hunt-result.ts';
+} from '../../search/hunt/hunt-result.ts';
 
 export const HUNT_ID = 'hunt-20261226T081116Z-7';
 export const RUN_ID = '20261226T081205Z-304';

@@ -6,8 +6,8 @@ import type {
   DiagnosisResult,
   RecipeReport,
   Unexplained,
-} from '../../harness/diagnosis/diagnosis-result.ts';
-import { describeCut } from '../../harness/diagnosis/recipe-text.ts';
+} from '../../search/diagnosis/diagnosis-result.ts';
+import { describeCut } from '../../search/diagnosis/recipe-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { formatElapsed } from './elapsed.ts';
 

@@ -2,7 +2,7 @@
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { computeLags } from '../../maelstrom/checkers/realtime-lag.ts';
-import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
+import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
 import { type LogStep, polledEntries } from '../../maelstrom/checkers/log-steps.ts';
 import { type Point, type Series, chartFile, seriesColor } from '../charts/line-chart.ts';
 import { testTimeAxis } from './faults.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { rememberSecrets } from '../../base/secrets.ts';
-import { createRun } from '../../harness/diagnosis/recipe.case.ts';
-import type { Results } from '../../harness/runner/results.ts';
+import { createRun } from '../../search/diagnosis/recipe.case.ts';
+import type { Results } from '../../runner/run/results.ts';
 import { RECIPE } from '../hunt/hunt.case.ts';
 import { type BugReportInput, formatBugReport } from './bug-report.ts';
 

@@ -10,11 +10,11 @@ import {
   listRecipeDirectories,
   readRecipe,
   type StoredRecipe,
-} from '../../harness/diagnosis/recipe-files.ts';
-import { getSymptom } from '../../harness/diagnosis/symptom.ts';
-import { readLogExcerpt } from '../../harness/runner/log-excerpt.ts';
-import { readRun } from '../../harness/runner/read-run.ts';
-import { readSamples } from '../../harness/runner/read-samples.ts';
+} from '../../search/diagnosis/recipe-files.ts';
+import { getSymptom } from '../../search/diagnosis/symptom.ts';
+import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
+import { readRun } from '../../runner/run/read-run.ts';
+import { readSamples } from '../../runner/run/read-samples.ts';
 import type { History } from '../../history/event.ts';
 import { readHistory } from '../../history/read.ts';
 import { locate } from '../../history/store.ts';

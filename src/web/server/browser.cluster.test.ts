@@ -7,9 +7,9 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { launchBrowser } from '../playground/browser.case.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
-import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
+import { fuzzRun } from '../../runner/fuzz-run.ts';
 import { pageText } from '../../kv/scene/page-text.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { prepareTest } from '../../runner/setup/test-setup.ts';
 import { unpackRuns } from './archive.ts';
 import { listen, type RunningServer } from './listen.ts';
 

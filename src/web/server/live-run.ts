@@ -2,9 +2,9 @@
 import { open } from 'node:fs/promises';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { runDirectory } from '../../history/store.ts';
-import { formatFault } from '../../harness/nemesis/fault-text.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import { readDocument } from '../../harness/runner/read-run.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { readDocument } from '../../runner/run/read-run.ts';
 
 export interface RunProgress {
   /** The numbers of operations invoked so far and planned in total. */

@@ -3,8 +3,8 @@ import { plural } from '../../base/format.ts';
 import { formatBytes } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { comparedRows } from '../../report/side-by-side.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
-import type { Results } from '../../harness/runner/results.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Results } from '../../runner/run/results.ts';
 import { runUrl, primaryUrl, runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the hunts in a store and renders their list. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../harness/hunt/hunt-result.ts';
-import { readDocument } from '../../harness/runner/read-run.ts';
+import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
+import { readDocument } from '../../runner/run/read-run.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { table } from '../../report/html/tables.ts';
 import { describeTime, huntHeadline } from '../../report/hunt/hunt-summary.ts';

@@ -1,6 +1,6 @@
 /** Opens a connection with one channel, and never recovers either. */
 import type { ConfirmChannel } from 'amqplib';
-import type { NodeInfo } from '../../../src/harness/target-api.ts';
+import type { NodeInfo } from '../../../src/cluster/target-api.ts';
 import { asLoginError, CREDENTIALS_HINT, type Login, tlsOptions } from '../../shared/login.ts';
 
 export interface Connection {

@@ -5,7 +5,7 @@ import {
   type Op,
   Unavailable,
   type Value,
-} from '../../../src/harness/target-api.ts';
+} from '../../../src/cluster/target-api.ts';
 import { asDefinite } from '../../shared/as-definite.ts';
 import { decodeValue } from '../../shared/decode-value.ts';
 import type { Connection } from './connection.ts';

@@ -4,7 +4,7 @@ import {
   type Mode,
   type UrlSettings,
   UserError,
-} from '../../../src/harness/target-api.ts';
+} from '../../../src/cluster/target-api.ts';
 
 export interface BuiltInTemplate {
   readonly modes: readonly [Mode, ...Mode[]];

@@ -1,7 +1,7 @@
 /** Builds the request for an entry of a template, and interprets the response. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
-import { Definite, Unavailable, type Value } from '../../../src/harness/target-api.ts';
+import { Definite, Unavailable, type Value } from '../../../src/cluster/target-api.ts';
 import { excerpt, type HttpRequest } from '../../shared/http-client.ts';
 import { type Entry, HEADER_VALUE, type Pattern, SUBSTITUTION, type Template } from './template.ts';
 

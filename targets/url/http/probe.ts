@@ -1,6 +1,6 @@
 /** Tries the entries of a template before the run, so that a mistake in it is not reported as an anomaly of the store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LoginError, type NodeInfo, UserError } from '../../../src/harness/target-api.ts';
+import { LoginError, type NodeInfo, UserError } from '../../../src/cluster/target-api.ts';
 import { rethrowCertificateAlert } from '../../shared/dial-tls.ts';
 import { describeResponse, type HttpResponse, interpret, selectVersion } from './exchange.ts';
 import type { Arguments, Store } from './store.ts';

@@ -7,7 +7,7 @@ import {
   rememberSecrets,
   type UrlSettings,
   type Value,
-} from '../../../src/harness/target-api.ts';
+} from '../../../src/cluster/target-api.ts';
 import { asDefinite } from '../../shared/as-definite.ts';
 import { HttpClient, readBody } from '../../shared/http-client.ts';
 import { keyPrefix } from '../../shared/key-prefix.ts';

@@ -1,6 +1,6 @@
 /** Reads and validates the JSON or YAML file that describes an HTTP store. */
 import { readFile } from 'node:fs/promises';
-import { didYouMean, fileError, UserError } from '../../../src/harness/target-api.ts';
+import { didYouMean, fileError, UserError } from '../../../src/cluster/target-api.ts';
 import { parse } from './yaml.ts';
 
 /** The placeholders that each entry must use, and the fields that it may have besides the common ones. */

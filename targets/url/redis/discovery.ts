@@ -9,7 +9,7 @@ import {
   RespClient,
   type RespReply,
   type UrlSettings,
-} from '../../../src/harness/target-api.ts';
+} from '../../../src/cluster/target-api.ts';
 import { flattenReply, request } from '../../redis/operations.ts';
 import { type Address, dialTls } from '../../shared/dial-tls.ts';
 import { keyPrefix } from '../../shared/key-prefix.ts';

@@ -1,5 +1,5 @@
 /** Runs commands on the primary, and follows Redis Cluster's ASK redirections while the run's slot migrates. */
-import { type RespClient, type RespReply, Unavailable } from '../../../src/harness/target-api.ts';
+import { type RespClient, type RespReply, Unavailable } from '../../../src/cluster/target-api.ts';
 import type { Commands } from '../../redis/operations.ts';
 import type { Address } from '../../shared/dial-tls.ts';
 

@@ -5,7 +5,7 @@ import {
   type NodeInfo,
   type TlsSettings,
   Unavailable,
-} from '../../../src/harness/target-api.ts';
+} from '../../../src/cluster/target-api.ts';
 import { excerpt, HttpClient, readBody } from '../../shared/http-client.ts';
 import { keyPrefix } from '../../shared/key-prefix.ts';
 import { aws4 } from './signer.ts';

@@ -1,5 +1,5 @@
 /** Implements the operations with S3 objects. A register is an object that holds JSON, and a set is a directory. */
-import { Definite, type Op, Unavailable, type Value } from '../../../src/harness/target-api.ts';
+import { Definite, type Op, Unavailable, type Value } from '../../../src/cluster/target-api.ts';
 import { asDefinite } from '../../shared/as-definite.ts';
 import { decodeValue } from '../../shared/decode-value.ts';
 import type { Bucket } from './bucket.ts';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { toDataView } from '../../../base/memory.ts';
-import { PROTOCOL_KIND } from '../../../harness/wire/frames.ts';
+import { PROTOCOL_KIND } from '../../../cluster/wire/frames.ts';
 import { decodeInPlace, hermesCodec } from './codec.ts';
 import { type HermesMessage, ReusableMessage, retainMessage } from './messages.ts';
 

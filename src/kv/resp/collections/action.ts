@@ -3,7 +3,7 @@ import { latin1Text } from '../../../base/encodings.ts';
 import { parseInt64 } from '../../../base/int64.ts';
 import { copyBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
-import type { Reply, RespVersion } from '../../../harness/wire/resp.ts';
+import type { Reply, RespVersion } from '../../../cluster/wire/resp.ts';
 import type { Entries } from './entries.ts';
 
 /**

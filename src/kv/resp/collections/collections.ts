@@ -4,7 +4,7 @@
  */
 import type { Bytes } from '../../../base/operation.ts';
 import { type Kind, readKind, WRONG_TYPE_MESSAGE } from '../../codec/value-kind.ts';
-import { parseErrorReply, type Reply } from '../../../harness/wire/resp.ts';
+import { parseErrorReply, type Reply } from '../../../cluster/wire/resp.ts';
 import { type Action, type Actions, type CommandContext, CommandError } from './action.ts';
 import { Entries } from './entries.ts';
 import { HASHES } from './hashes.ts';

@@ -4,10 +4,10 @@ import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
 import { concatBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
-import { MAX_FRAME_BYTES } from '../../../harness/wire/frames.ts';
+import { MAX_FRAME_BYTES } from '../../../cluster/wire/frames.ts';
 import { interpret } from '../resp-interpret.ts';
 import { FastPathReader, ReusableCommand } from '../resp-fast-path.ts';
-import { encodeRequest, MAX_BULK_BYTES } from '../../../harness/wire/resp.ts';
+import { encodeRequest, MAX_BULK_BYTES } from '../../../cluster/wire/resp.ts';
 import { applyEdits, packEdit, splitReplies } from './edits.ts';
 
 const MAX = 8 * 1024 * 1024;

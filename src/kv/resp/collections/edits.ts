@@ -6,7 +6,7 @@ import { Reader, Writer } from '../../../base/bytes.ts';
 import { copyBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import { writeReply } from '../resp-write.ts';
-import { parseErrorReply, type Reply } from '../../../harness/wire/resp.ts';
+import { parseErrorReply, type Reply } from '../../../cluster/wire/resp.ts';
 import type { CommandContext } from './action.ts';
 import {
   executeCommand,

@@ -2,7 +2,7 @@
 import { latin1Bytes } from '../../../base/encodings.ts';
 import { parseInt64 } from '../../../base/int64.ts';
 import type { Bytes } from '../../../base/operation.ts';
-import type { Reply } from '../../../harness/wire/resp.ts';
+import type { Reply } from '../../../cluster/wire/resp.ts';
 import {
   type Action,
   type Actions,

@@ -1,6 +1,6 @@
 /** Lists are stored as one entry per element. */
 import type { Bytes } from '../../../base/operation.ts';
-import { OK } from '../../../harness/wire/resp.ts';
+import { OK } from '../../../cluster/wire/resp.ts';
 import {
   type Action,
   type Actions,

@@ -6,7 +6,7 @@
 import type { Writer } from '../../../base/bytes.ts';
 import { latin1Bytes } from '../../../base/encodings.ts';
 import type { Bytes } from '../../../base/operation.ts';
-import { type Reply, ReplyParser, type RespVersion } from '../../../harness/wire/resp.ts';
+import { type Reply, ReplyParser, type RespVersion } from '../../../cluster/wire/resp.ts';
 import { formatDouble, writeReply } from '../resp-write.ts';
 import { type CollectionCommand, executeCommand } from './collections.ts';
 import { unpackEdit } from './edits.ts';

@@ -3,7 +3,7 @@ import { latin1Text } from '../../../base/encodings.ts';
 import { firstWhere } from '../../../base/first-where.ts';
 import { allocate } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
-import type { Reply } from '../../../harness/wire/resp.ts';
+import type { Reply } from '../../../cluster/wire/resp.ts';
 import {
   type Action,
   type Actions,

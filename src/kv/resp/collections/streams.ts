@@ -3,7 +3,7 @@ import { Reader, Writer } from '../../../base/bytes.ts';
 import { latin1Bytes } from '../../../base/encodings.ts';
 import { firstWhere } from '../../../base/first-where.ts';
 import type { Bytes } from '../../../base/operation.ts';
-import type { Reply } from '../../../harness/wire/resp.ts';
+import type { Reply } from '../../../cluster/wire/resp.ts';
 import {
   type Actions,
   array,

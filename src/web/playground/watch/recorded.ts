@@ -1,7 +1,7 @@
 /** Converts recordings to scenes: Maelstrom journals (`messages.jsonl`) and replica traces (`trace.jsonl`). */
 import type { ShownEvent, TraceEvent } from '../../../base/trace-event.ts';
 import { trackMessages, toTraceEvents } from '../../../maelstrom/explain/relevant-messages.ts';
-import { parseJson } from '../../../harness/wire/node-protocol/json.ts';
+import { parseJson } from '../../../cluster/wire/node-protocol/json.ts';
 import type { JournalEvent } from '../../../maelstrom/network/journal.ts';
 import { PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
 import { parseTraceLine } from '../../../kv/trace/parse-trace.ts';

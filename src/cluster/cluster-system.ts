@@ -1,0 +1,311 @@
+/**
+ * Adapts a running cluster to the `System` interface. Clients connect to the nodes directly, and faults go through the
+ * supervisor.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { setLongTimeout } from '../base/long-timers.ts';
+import { describeError } from '../base/client-error.ts';
+import type { NodeName, NodeStatus } from '../base/operation.ts';
+import type { Fault, FaultReport } from '../nemesis/fault.ts';
+import type { Capabilities, Session, System, SystemEvent } from './system.ts';
+import type { NodeInfo } from './target/node-info.ts';
+import type { Peek, Target } from './target.ts';
+import { WrongNode } from './wrong-node.ts';
+import {
+  type SupervisorClient,
+  readLogTail,
+  type OwnedSupervisor,
+} from './supervisor/supervisor-client.ts';
+import { awaitRecovery } from './await-recovery.ts';
+import { withTimeout } from './with-timeout.ts';
+import { clientNodes, findNode } from './find-node.ts';
+import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
+import { listLeaders, resolveLeader } from './resolve-leader.ts';
+import { untilResponds, untilSettled } from './until-ready.ts';
+
+const STATUS_TIMEOUT_MS = 300;
+const PEEK_TIMEOUT_MS = 1_000;
+/** How long a killed node may take to respond again after its restart. */
+const RESTART_TIMEOUT_MS = 30_000;
+/** How long running pods may take to be ready again after a fault has been healed. */
+const RECOVERY_TIMEOUT_MS = 120_000;
+const SHUTDOWN_TIMEOUT_MS = 60_000;
+
+export interface ClusterSystemOptions {
+  readonly client: Pick<SupervisorClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
+  /**
+   * The supervisor that this process started. If it is undefined, the cluster belongs to another process and `stop`
+   * leaves it running.
+   */
+  readonly own: OwnedSupervisor | undefined;
+  readonly target: Target;
+  readonly infos: readonly NodeInfo[];
+  readonly capabilities: Capabilities;
+  readonly clientTimeoutMs: number | undefined;
+  /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
+  readonly teardown?: () => Promise<readonly string[]>;
+}
+
+export class ClusterSystem implements System {
+  readonly nodes: readonly NodeName[];
+  readonly infos: readonly NodeInfo[];
+  readonly capabilities: Capabilities;
+  readonly peek?: NonNullable<System['peek']>;
+  readonly settled?: NonNullable<System['settled']>;
+  readonly leader?: NonNullable<System['leader']>;
+  readonly exec?: NonNullable<System['exec']>;
+  readonly erase?: NonNullable<System['erase']>;
+  readonly #options: ClusterSystemOptions;
+  readonly #sessions: ClusterSession[] = [];
+  readonly #timers = new Set<() => void>();
+  readonly #listeners: ((event: SystemEvent) => void)[] = [];
+  /** The notes so far. Each is reported once, also to listeners that subscribe after the start. */
+  readonly #notes = new Set<string>();
+  readonly #startedAt = process.hrtime.bigint();
+  readonly #finished = Promise.withResolvers<void>();
+  readonly #activeFaults = new Map<number, Fault>();
+  #stopped: Promise<{ left: readonly string[] }> | undefined;
+  /** Cancels the wait for a node that never recovers, which would otherwise keep this process alive. */
+  readonly #stopping = new AbortController();
+  #detached = false;
+  /** Whether the supervisor exited unexpectedly. If so, any process may now be listening on the nodes' addresses. */
+  #supervisorExited = false;
+
+  constructor(options: ClusterSystemOptions) {
+    this.#options = options;
+    this.infos = options.infos;
+    this.nodes = options.infos.map(({ name }) => name);
+    this.capabilities = options.capabilities;
+    options.client.onEvent = (event) => this.#emit(event as SystemEvent);
+    void options.client.closed.then(() => this.#onSupervisorExit());
+    if (options.target.peek !== undefined) this.peek = this.#peek;
+    if (options.target.settled !== undefined || this.#outlivesRun) this.settled = this.#settled;
+    const { target, client } = options;
+    if (client.name !== '') {
+      this.exec = (node, argv) => client.call('execInside', { node, argv });
+      this.erase = (node) => client.call('erase', { node });
+    }
+    if (target.leader !== undefined && target.status === undefined)
+      this.leader = async () =>
+        this.#stopped === undefined ? target.leader?.(this.infos) : undefined;
+  }
+
+  get #outlivesRun(): boolean {
+    return this.infos[0]?.service?.existing === true;
+  }
+
+  listLeaders(): Promise<NodeName[]> {
+    return listLeaders(this.#options.target, this.infos, this.#options.client);
+  }
+
+  nowNs(): number {
+    return Number(process.hrtime.bigint() - this.#startedAt);
+  }
+
+  at(ns: number, fn: () => void): () => void {
+    let timer: NodeJS.Timeout | undefined;
+    const cancel = (): void => {
+      clearTimeout(timer);
+      this.#timers.delete(cancel);
+    };
+    const poll = (): void => {
+      const remainingNs = ns - this.nowNs();
+      if (remainingNs > 0) {
+        timer = setLongTimeout(poll, Math.ceil(remainingNs / 1e6));
+        return;
+      }
+      this.#timers.delete(cancel);
+      fn();
+    };
+    this.#timers.add(cancel);
+    timer = setLongTimeout(poll, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
+    return cancel;
+  }
+
+  session(node: NodeName): Session {
+    const timeoutMs = this.#options.clientTimeoutMs ?? CLIENT_TIMEOUT_MS;
+    const session = new ClusterSession(
+      this.#options.target,
+      findNode(this.infos, node),
+      timeoutMs,
+      (hook, error) => {
+        if (error instanceof WrongNode) this.#reportWrongNode(error.message);
+        else this.#emit({ type: 'client-error', node, hook, error });
+      },
+    );
+    if (this.#supervisorExited) session.retire();
+    this.#sessions.push(session);
+    return session;
+  }
+
+  inject(fault: Fault, done: (report: FaultReport) => void): void {
+    this.#activeFaults.set(fault.id, fault);
+    this.#inject(fault).then(done, (error: Error) => done(failedReport(fault.id, error)));
+  }
+
+  undo(id: number, done: (report: FaultReport) => void): void {
+    this.#undo(id).then(done, (error: Error) => done(failedReport(id, error)));
+  }
+
+  status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
+    const { target } = this.#options;
+    if (target.status === undefined) queueMicrotask(() => done(undefined));
+    else
+      target
+        .status(findNode(this.infos, node), AbortSignal.timeout(STATUS_TIMEOUT_MS))
+        .then(done, () => done(undefined));
+  }
+
+  onEvent(fn: (event: SystemEvent) => void): void {
+    this.#listeners.push(fn);
+    for (const text of this.#notes) fn({ type: 'note', text });
+  }
+
+  run(): Promise<void> {
+    return this.#finished.promise;
+  }
+
+  finish(): void {
+    this.#finished.resolve();
+  }
+
+  /** Detaches the cluster, so that it outlives this process and `stop` leaves it running. */
+  async keep(): Promise<void> {
+    if (this.#options.own !== undefined || this.#options.teardown === undefined)
+      await this.#options.client.call('keep', {});
+    this.#options.own?.release();
+    this.#detached = true;
+  }
+
+  stop(): Promise<{ left: readonly string[] }> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  /** Handles the exit of the supervisor, which also terminates the nodes. */
+  #onSupervisorExit(): void {
+    if (this.#stopped !== undefined) return;
+    this.#supervisorExited = true;
+    for (const session of this.#sessions) session.retire();
+    const { client, own } = this.#options;
+    const report = (status: string): void =>
+      this.#emit({
+        type: 'gone',
+        text: `the cluster's supervisor exited${status}`,
+        log: readLogTail(client.name),
+      });
+    if (own === undefined) report('');
+    else void own.gone.then(report);
+  }
+
+  /** Reports that another process is listening on a node's address. */
+  #reportWrongNode(text: string): void {
+    if (this.#supervisorExited) return;
+    this.#emit({ type: 'note', text: `${text}; clients will not use it` });
+  }
+
+  async #stop(): Promise<{ left: readonly string[] }> {
+    this.finish();
+    this.#stopping.abort();
+    for (const cancel of [...this.#timers]) cancel();
+    for (const session of this.#sessions) session.close();
+    const { client, own, teardown } = this.#options;
+    if (own === undefined || this.#detached) {
+      client.close();
+      return { left: this.#detached ? [] : ((await teardown?.()) ?? []) };
+    }
+    const data = (await teardown?.()) ?? [];
+    const shutdown = client.call('down', {}).catch(() => ({ left: [] }));
+    const deadline = {
+      left: [`the supervisor did not exit within ${SHUTDOWN_TIMEOUT_MS / 1000} s`],
+    };
+    const timedOut = sleep(SHUTDOWN_TIMEOUT_MS, deadline, { ref: false });
+    const result = await Promise.race([shutdown, timedOut]);
+    client.close();
+    own.end();
+    await Promise.race([own.gone, timedOut]);
+    return { left: [...data, ...result.left] };
+  }
+
+  async #inject(fault: Fault): Promise<FaultReport> {
+    const { client, target } = this.#options;
+    return client.call('inject', { fault: await resolveLeader(fault, target, this.infos, client) });
+  }
+
+  /**
+   * Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. After an
+   * upgrade, waits until the system has recovered, as an operator does before the next node.
+   */
+  async #undo(id: number): Promise<FaultReport> {
+    const { kind, awaitsRestart = true } = this.#activeFaults.get(id) ?? {};
+    const { client, target } = this.#options;
+    const report = await client.call('undo', { id });
+    if (report.left === true) return report;
+    this.#activeFaults.delete(id);
+    if (this.#outlivesRun) return this.#confirmRecovery(report);
+    if (!awaitsRestart) return report;
+    if ((kind !== 'kill' && kind !== 'upgrade') || report.error !== undefined) return report;
+    // Another active fault may still keep a node down.
+    const { nodes } = await client.call('describe', {});
+    const runningNodes = clientNodes(nodes).filter(
+      ({ name, state }) => report.nodes.includes(name) && state !== 'down',
+    );
+    // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
+    const timeout = new AbortController();
+    this.at(this.nowNs() + RESTART_TIMEOUT_MS * 1e6, () => timeout.abort());
+    try {
+      const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
+      await Promise.all(runningNodes.map((node) => untilResponds(target, node, deadline)));
+      if (kind === 'upgrade') await untilSettled(target, this.infos, deadline);
+      return report;
+    } catch (error) {
+      return { ...report, error: (error as Error).message };
+    }
+  }
+
+  async #confirmRecovery(report: FaultReport): Promise<FaultReport> {
+    const problem = await this.#awaitRecovery(RECOVERY_TIMEOUT_MS);
+    if (problem === undefined) return report;
+    const error = `the pods did not recover within ${RECOVERY_TIMEOUT_MS / 1000} s: ${problem}`;
+    this.#emit({ type: 'note', text: `no further fault was injected, because ${error}` });
+    return { ...report, error, unrecovered: true };
+  }
+
+  async #awaitRecovery(ms: number): Promise<string | undefined> {
+    const { target, client } = this.#options;
+    if (!this.#outlivesRun) return undefined;
+    return awaitRecovery(target, this.infos, client, ms, this.#stopping.signal);
+  }
+
+  readonly #peek: NonNullable<System['peek']> = (node, key, done) => {
+    const { target, clientTimeoutMs = 0 } = this.#options;
+    const ms = Math.max(PEEK_TIMEOUT_MS, clientTimeoutMs);
+    const peek = async (): Promise<Pick<Peek, 'value'> | undefined> =>
+      target.peek?.(findNode(this.infos, node), key, AbortSignal.timeout(ms));
+    withTimeout(ms, peek(), () => new Error('timeout')).then(
+      (copy) => done({ ts: null, state: '', value: null, ...copy }),
+      (error: unknown) => done({ error: describeError(error) }),
+    );
+  };
+
+  readonly #settled: NonNullable<System['settled']> = (ms, done) => {
+    // The run may have ended before the last fault's wait for recovery did.
+    const recovery = this.#awaitRecovery(ms);
+    untilSettled(this.#options.target, this.infos, AbortSignal.timeout(ms)).then(
+      async () => done(await recovery),
+      (error: Error) => done(error.message),
+    );
+  };
+
+  #emit(event: SystemEvent): void {
+    if (event.type === 'note') {
+      if (this.#notes.has(event.text)) return;
+      this.#notes.add(event.text);
+    }
+    for (const fn of this.#listeners) fn(event);
+  }
+}
+
+function failedReport(id: number, error: Error): FaultReport {
+  return { id, links: [], nodes: [], counters: {}, bitten: false, error: error.message };
+}

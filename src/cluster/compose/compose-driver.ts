@@ -1,0 +1,323 @@
+/** The driver that creates, starts and removes the isolated copy of a Compose project (see `isolate.ts`). */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
+import type { NodeName } from '../../base/operation.ts';
+import { rememberSecrets } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { EngineDriver, ERASE } from '../docker/engine-driver.ts';
+import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
+import { LABEL, labelFlags } from '../docker/labels.ts';
+import type { Tunnel } from '../docker/tunnel.ts';
+import type { Command, Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
+import { PEER_PORT } from '../ports.ts';
+import { observeChild } from '../observe-child.ts';
+import { FILES } from '../state/state-directory.ts';
+import { spawnGroup } from '../watchdog.ts';
+import { engineEnv, outputTail } from './compose-command.ts';
+import type { ComposeConfig } from './compose-config.ts';
+import { type ContainerMount, selectDataDirectories } from './data-directories.ts';
+import { createGateway } from './gateway.ts';
+import { copyHostFiles, type HostCopy } from './host-files.ts';
+import { GATEWAY, isolate, sandboxName } from './isolate.ts';
+import { findNetworkOwner, type Project } from './project.ts';
+import { ServiceContainer } from './service-container.ts';
+import { withSetupAccess } from './setup-access.ts';
+import { nameAnonymousVolumes, withImage } from './upgrade.ts';
+import { SuiteHost } from '../../extensions/suite/suite-host.ts';
+
+const FAILURE_LINES = 8;
+const DOCKER_TIMEOUT_MS = 120_000;
+
+export default function createDriver(config: DriverConfig<ComposeConfig>, emit: Emit): Driver {
+  for (const secret of config.options.secrets) rememberSecrets({ SECRET: secret });
+  return new ComposeDriver(config, emit);
+}
+
+class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implements Driver {
+  /** The name of the copy, which is unique on the engine. */
+  readonly #name = `hermes-${this.labels[LABEL.id]}`;
+  /** The addresses of each sandbox container. */
+  readonly #addresses = new Map<string, readonly string[]>();
+  /** The services for which `start` has been called. */
+  readonly #requested = new Set<NodeName>();
+  readonly #recreated = new Set<NodeName>();
+  suite: SuiteHost | undefined;
+  #copy: Project | undefined;
+  #tunnel: Tunnel | undefined;
+  #gateway: Server | undefined;
+  #opened: Promise<void> | undefined;
+  #started: Promise<void> | undefined;
+
+  async create(members: readonly MemberSpec[]): Promise<readonly Placement[]> {
+    const { options } = this.config;
+    for (const service of Object.keys(options.project.services))
+      this.containers.set(
+        service,
+        new ServiceContainer(this.context, service, this.#container(service), options),
+      );
+    await this.track(() => this.#create());
+    return members.map(({ node }) => {
+      const addresses = this.#addresses.get(this.sandbox(node)) ?? [];
+      const networkOwner = findNetworkOwner(options.project, node);
+      return {
+        node,
+        host: addresses[0] ?? '',
+        peerPort: PEER_PORT,
+        addresses,
+        networkOwner,
+        dataDir: '',
+      };
+    });
+  }
+
+  /** The first start of any service starts all of them in the order of their dependencies, and runs `--setup`. */
+  async start(node: NodeName, program?: Command): Promise<void> {
+    if (this.#requested.has(node)) {
+      if (program?.image !== undefined)
+        await this.track(() => this.#recreate(node, program.image as string));
+      return this.container(node).start();
+    }
+    this.#requested.add(node);
+    return (this.#started ??= this.track(() => this.#startProject()));
+  }
+
+  /** Gives a stopped service a new container, and empties the volumes that no other service writes to. */
+  erase(node: NodeName): Promise<void> {
+    return this.track(async () => {
+      const mounts = await this.#listMounts([...this.containers.keys()]);
+      const others = [...mounts].flatMap(([name, its]) => (name === node ? [] : its));
+      const isOwn = ({ Type, RW, Name }: ContainerMount): boolean =>
+        Type === 'volume' && RW && !others.some((each) => each.Name === Name && each.RW);
+      for (const { Name } of mounts.get(node)?.filter(isOwn) ?? []) {
+        const flags = ['--rm', '--network', 'none', '--user', '0:0', ...labelFlags(this.labels)];
+        const mount = ['--volume', `${Name}:/volume`, '--workdir', '/volume'];
+        const program = ['--entrypoint', INSIDE.node, this.config.options.image, '-e', ERASE];
+        await this.engine.step(`erase the data of ${node}`, [
+          'run',
+          ...flags,
+          ...mount,
+          ...program,
+        ]);
+      }
+      await this.#replaceContainer(`erase ${node}`, node);
+    });
+  }
+
+  /** Connects to the port that `--address` names, or else to the service's first declared port. */
+  forward(client: Socket, node: NodeName): void {
+    const { layout, project } = this.config.options;
+    const [host] = this.#addresses.get(this.sandbox(node)) ?? [];
+    const port =
+      layout.endpoints.find(({ name }) => name === node)?.port ??
+      project.services[node]?.ports?.[0]?.target;
+    if (host === undefined || port === undefined) client.destroy();
+    else this.#tunnel?.forward(client, { host, port });
+  }
+
+  override destroy(): Promise<readonly string[]> {
+    for (const container of this.containers.values()) container.abandon();
+    this.#gateway?.close();
+    return super.destroy(this.#opened === undefined);
+  }
+
+  protected sandbox(service: string): string {
+    return this.#container(sandboxName(this.config.options.project, service));
+  }
+
+  #container(service: string): string {
+    return `${this.#name}-${service}`;
+  }
+
+  async #create(): Promise<void> {
+    const { project, image, allowOutbound } = this.config.options;
+    const options = { name: this.#name, labels: this.labels, image, allowOutbound };
+    const hostCopy = await copyHostFiles(this.engine, project, options, this.removing.signal);
+    this.#copy = isolate(project, { ...options, filesRoot: hostCopy.root });
+    if (Object.values(project.services).some(({ build }) => build !== undefined))
+      await this.#compose('build the images', ['build']);
+    await this.#createContainers();
+    await this.#startSandboxes(this.#copy);
+    // No client connects before the services have started, so the gateway opens in the meantime.
+    this.#opened = this.track(() => this.#openGateway());
+    this.#opened.catch(() => {});
+    if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
+  }
+
+  async #openGateway(): Promise<void> {
+    const exec = [
+      'exec',
+      '--interactive',
+      this.#container(GATEWAY),
+      INSIDE.node,
+      insideEntry('tunnel'),
+    ];
+    this.#tunnel = await this.openTunnel(this.own(this.engine.spawn(exec)));
+    this.#gateway = createGateway(this.#tunnel);
+    await once(this.#gateway.listen(FILES.gateway(this.config.dir)), 'listening');
+  }
+
+  async #createContainers(): Promise<void> {
+    const create = (): Promise<void> =>
+      this.#compose('create the containers', ['up', '--no-start', '--no-build', '--quiet-pull']);
+    await (this.config.options.hasSuite ? this.#createWithSuite(create) : create());
+    if (!this.config.hasUpgrade) return;
+    // The volumes that the images declare are known only now.
+    const services = [...this.containers.keys()];
+    const named = nameAnonymousVolumes(
+      this.#copy as Project,
+      await this.#listMounts(services),
+      this.labels,
+    );
+    if (named === undefined) return;
+    await this.engine.step('remove containers', [
+      'rm',
+      '--volumes',
+      ...services.map((name) => this.#container(name)),
+    ]);
+    this.#copy = named;
+    await create();
+  }
+
+  async #createWithSuite(create: () => Promise<void>): Promise<void> {
+    const { engine, labels, containers, config } = this;
+    const spawn = (args: readonly string[]): ChildProcess => this.own(engine.spawn(args));
+    const copy = this.#copy as Project;
+    this.suite = new SuiteHost({ engine, labels, containers, spawn, image: config.options.image });
+    await this.suite.createVolume(`${this.#name}-hermes-suite`, config.seed ?? 0);
+    this.#copy = this.suite.mountInto(copy);
+    await create();
+    // The architectures are known only now, because Compose may have had to pull the images.
+    const others = await this.suite.listOtherArchitectures();
+    if (others.length === 0) return;
+    this.#copy = this.suite.mountInto(copy, others);
+    await create();
+  }
+
+  /** Gives a stopped service a container of another image, with the same volumes and sandbox. */
+  async #recreate(node: NodeName, image: string): Promise<void> {
+    if (this.#recreated.has(node)) return;
+    this.#recreated.add(node);
+    if (!(await this.#listMounts([node])).get(node)?.some(({ RW }) => RW))
+      this.context.emit({
+        type: 'note',
+        text: `${node} has no volume, so its upgrade discards its files`,
+      });
+    this.#copy = withImage(this.#copy as Project, node, image);
+    await this.#replaceContainer(`upgrade ${node}`, node);
+  }
+
+  #replaceContainer(action: string, node: NodeName): Promise<void> {
+    const flags = ['--no-start', '--no-deps', '--no-build', '--force-recreate'];
+    return this.#compose(action, ['up', ...flags, node]);
+  }
+
+  async #listMounts(services: readonly string[]): Promise<Map<string, ContainerMount[]>> {
+    const lines = await this.#inspect('{{json .Mounts}}', services);
+    return new Map(services.map((name, i) => [name, JSON.parse(lines[i] as string)]));
+  }
+
+  async #startSandboxes({ services }: Project): Promise<void> {
+    const names = Object.keys(services).filter((name) => !this.containers.has(name));
+    // The sandboxes with fixed addresses start first, so that the engine does not assign those to others.
+    const isFixed = (name: string): boolean =>
+      Object.values(services[name]?.networks ?? {}).some((each) => each?.ipv4_address);
+    const call = { timeoutMs: DOCKER_TIMEOUT_MS, signal: this.removing.signal };
+    for (const batch of [names.filter(isFixed), names.filter((name) => !isFixed(name))])
+      await Promise.all(
+        batch.map((name) =>
+          this.engine.step(`start ${name}`, ['start', this.#container(name)], call),
+        ),
+      );
+    const format = '{{.Name}}{{range .NetworkSettings.Networks}} {{.IPAddress}}{{end}}';
+    for (const line of await this.#inspect(format, names)) {
+      const [name = '', ...addresses] = line.slice(1).split(' ');
+      this.#addresses.set(name, addresses);
+    }
+  }
+
+  async #openDisks(hostCopy: HostCopy): Promise<void> {
+    const { layout } = this.config.options;
+    // A job may prepare another service's volume, since it has completed before the first fault.
+    const nodes = [...this.containers.keys()].filter((name) => !layout.jobs.includes(name));
+    const mounts = [...(await this.#listMounts(nodes)).values()];
+    const open = async (node: NodeName): Promise<void> => {
+      const i = nodes.indexOf(node);
+      const directories = selectDataDirectories(
+        mounts[i] ?? [],
+        mounts.toSpliced(i, 1).flat(),
+        hostCopy,
+      );
+      if (directories.length > 0)
+        return this.openDisk(node, this.#container(`hermes-disk-${node}`), directories);
+      const text = `${node} has no writable volume of its own, so disk faults, power losses and file damage do not reach its data`;
+      this.context.emit({ type: 'note', text });
+    };
+    await Promise.all(layout.aimed.map(open));
+  }
+
+  /** Returns one line for each service. */
+  async #inspect(format: string, services: readonly string[]): Promise<string[]> {
+    const inspect = [
+      'inspect',
+      '--format',
+      format,
+      ...services.map((name) => this.#container(name)),
+    ];
+    return (await this.engine.step('inspect containers', inspect)).trim().split('\n');
+  }
+
+  async #startProject(): Promise<void> {
+    await this.#compose('start the services', ['up', '--detach', '--no-recreate', '--no-build']);
+    await this.#opened;
+    const { options, dir } = this.config;
+    if (options.setup === undefined) return;
+    const argv = ['/bin/sh', '-c', options.setup];
+    const failure = await withSetupAccess(
+      options,
+      this.#tunnel as Tunnel,
+      FILES.gateway(dir),
+      (variables) => this.#run(argv, '', variables),
+    );
+    if (failure !== undefined)
+      throw new UserError('the --setup command failed.', failure || undefined);
+  }
+
+  /** Runs Compose on the copy, which it reads from stdin. */
+  async #compose(action: string, args: readonly string[]): Promise<void> {
+    const flags = ['--ansi', 'never', '--project-name', this.#name, '--file', '-'];
+    const argv = [...this.config.options.command, ...flags, ...args];
+    const failure = await this.#run(argv, JSON.stringify(this.#copy));
+    if (failure === undefined) return;
+    const reason = failure.replaceAll(`${this.#name}-`, '');
+    const lines = reason
+      .split('\n')
+      .filter((line) => !/^ *(?:Container|Network|Volume) /.test(line));
+    throw new UserError(
+      `Docker Compose could not ${action}: ${lines.at(-1)?.trim()}`,
+      (await this.#explain(reason)) || lines.slice(0, -1).join('\n') || undefined,
+    );
+  }
+
+  async #explain(reason: string): Promise<string | undefined> {
+    if (/overlaps/.test(reason))
+      return 'The project has fixed addresses, so only one instance can run. Stop the other one.';
+    const [, unhealthy] = /container (\S+) is unhealthy/.exec(reason) ?? [];
+    if (unhealthy === undefined) return undefined;
+    const format = '{{range .State.Health.Log}}exit {{.ExitCode}}: {{.Output}}\n{{end}}';
+    const checks = (await this.#inspect(format, [unhealthy]).catch(() => [])).join('\n');
+    return `Its last health check ended with ${outputTail(checks.slice(checks.lastIndexOf('\nexit ') + 1), FAILURE_LINES)}`;
+  }
+
+  /** Returns the end of the command's output if it fails. */
+  async #run(argv: readonly string[], input: string, variables = {}): Promise<string | undefined> {
+    this.removing.signal.throwIfAborted();
+    const { engine, cwd } = this.config.options;
+    const env = { ...engineEnv(engine), ...variables, COMPOSE_PROJECT_NAME: this.#name };
+    const child = this.own(spawnGroup(argv, { stdio: 'pipe', env, cwd }));
+    const { ended, output } = observeChild(child, [child.stdout, child.stderr]);
+    child.stdin?.end(input);
+    return (await ended) === 'exit 0' ? undefined : outputTail(output(), FAILURE_LINES);
+  }
+}

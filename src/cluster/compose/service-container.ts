@@ -1,0 +1,99 @@
+/**
+ * The container of one Compose service. Compose starts it once, and after that only the engine's own commands are used,
+ * because `compose start` would run the jobs in `depends_on` again.
+ */
+import { appendFileSync, mkdirSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import type { NodeName } from '../../base/operation.ts';
+import { redact } from '../../base/secrets.ts';
+import { Container, type ContainerContext, SIGNALS } from '../docker/container.ts';
+import type { Signal } from '../driver.ts';
+import type { ComposeConfig } from './compose-config.ts';
+import type { Service } from './project.ts';
+
+const RESTART_DELAY_MS = 1_000;
+
+export class ServiceContainer extends Container {
+  readonly #service: Service;
+  readonly #role: 'endpoint' | 'node' | 'spared' | 'job';
+  readonly #isInSuite: boolean;
+  #completed = false;
+  #wasKilled = false;
+  #restartTimer: NodeJS.Timeout | undefined;
+
+  constructor(
+    context: ContainerContext,
+    node: NodeName,
+    name: string,
+    { project, layout, hasSuite }: ComposeConfig,
+  ) {
+    super(context, node, name);
+    this.#service = project.services[node] as Service;
+    this.#isInSuite = hasSuite === true;
+    if (layout.jobs.includes(node)) this.#role = 'job';
+    else if (layout.endpoints.some((each) => each.name === node)) this.#role = 'endpoint';
+    else this.#role = layout.spared.includes(node) ? 'spared' : 'node';
+  }
+
+  async start(): Promise<void> {
+    if (this.#completed) return;
+    clearTimeout(this.#restartTimer);
+    const { promise: started } = this.started;
+    await this.context.engine.step(`start ${this.node}`, ['start', this.name]);
+    if (this.state === 'down') await started;
+  }
+
+  override signal(signal: Signal): Promise<boolean> {
+    if (signal !== 'pause' && signal !== 'resume') {
+      clearTimeout(this.#restartTimer);
+      this.#wasKilled ||= this.state !== 'down';
+    }
+    return super.signal(signal);
+  }
+
+  /** Stops following the container, which the removal of the project kills together with all others. */
+  abandon(): void {
+    clearTimeout(this.#restartTimer);
+    this.#completed = true;
+  }
+
+  protected follow(since: string): Promise<unknown> {
+    const { engine, logDir } = this.context;
+    mkdirSync(logDir, { recursive: true });
+    appendFileSync(this.logFile, '');
+    const client = engine.spawn(['logs', '--follow', '--since', since, this.name]);
+    for (const input of [client.stdout, client.stderr] as Readable[])
+      createInterface({ input }).on('line', (line) => {
+        if (!this.#completed) appendFileSync(this.logFile, `${redact(line)}\n`);
+      });
+    return new Promise((resolve) => client.once('close', resolve));
+  }
+
+  protected override onExit(code: number): void {
+    if (this.#completed) return;
+    const node = this.node;
+    const role = this.#role;
+    const note = (text: string): void => this.context.emit({ type: 'note', text });
+    const isFatal = SIGNALS[code] === 'SIGSEGV' || SIGNALS[code] === 'SIGABRT';
+    // A suite's workload may run in a service, and complete after a fault has restarted it.
+    const mayComplete = role !== 'endpoint' && (!this.#wasKilled || this.#isInSuite);
+    // Some systems exit by design when they lose a dependency, and rely on their restart policy.
+    if (this.#restartsAfter(code) && (!isFatal || role === 'spared')) {
+      note(`${node} exited with status ${code} and was restarted, as its restart policy requires`);
+      this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);
+    } else if (code === 0 && mayComplete) {
+      this.#completed = true;
+      if (role === 'node' && (this.#wasKilled || !this.#isInSuite))
+        note(`${node} completed, so faults on it have no effect; exclude it with --spare ${node}`);
+    } else if (role === 'spared') note(`the spared service ${node} exited with status ${code}`);
+    else super.onExit(code);
+  }
+
+  #restartsAfter(code: number): boolean {
+    const { restart, deploy } = this.#service;
+    const policy = deploy?.restart_policy?.condition ?? (deploy?.restart_policy ? 'any' : restart);
+    if (policy?.startsWith('on-failure') === true) return code !== 0;
+    return policy === 'always' || policy === 'unless-stopped' || policy === 'any';
+  }
+}

@@ -1,0 +1,355 @@
+/** Tests real mounts. Each agent runs in a private mount namespace, which the tests reach through `/proc`. */
+import { type ChildProcessWithoutNullStreams as Child, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { AGENT_ENTRY, connectDisk } from './agent-client.ts';
+import type { DiskFailures, DiskResult, PowerLoss } from '../../nemesis/disk-requests.ts';
+import type { NodeDisk } from './node-disk.ts';
+
+const supported = process.getuid?.() === 0 && fs.existsSync('/dev/fuse');
+const skipped = supported ? '' : ' (skipped: needs root and /dev/fuse)';
+const PATIENCE = { timeout: 60_000, interval: 10 };
+const scratch = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'hermes-disk-')));
+const children: Child[] = [];
+
+afterAll(() => {
+  for (const child of children) child.kill('SIGKILL');
+  fs.rmSync(scratch, { recursive: true });
+});
+
+/** A mount namespace with a new directory. It outlives its agents, so that a leftover mount would be visible. */
+class Namespace {
+  readonly directory = fs.mkdtempSync(join(scratch, 'data-'));
+  readonly #flags: readonly string[];
+  readonly #holder: Child;
+
+  constructor(flags: readonly string[]) {
+    this.#flags = flags;
+    const root = flags.includes('--user') ? ['--map-root-user'] : [];
+    this.#holder = spawn('unshare', [...flags, ...root, 'sh', '-c', 'echo; exec cat']);
+    children.push(this.#holder);
+  }
+
+  static async create(...flags: string[]): Promise<Namespace> {
+    const namespace = new Namespace(['--mount', ...flags]);
+    await once(namespace.#holder.stdout, 'data');
+    return namespace;
+  }
+
+  path(name = ''): string {
+    return join(`/proc/${this.#holder.pid}/root`, this.directory, name);
+  }
+
+  get mounts(): string[] {
+    const lines = fs.readFileSync(`/proc/${this.#holder.pid}/mounts`, 'utf8').split('\n');
+    return lines.filter((line) => line.includes(this.directory));
+  }
+
+  spawn(...command: string[]): Child {
+    const child = spawn('nsenter', [`--target=${this.#holder.pid}`, ...this.#flags, ...command]);
+    children.push(child);
+    return child;
+  }
+
+  agent(directories = [this.directory]): Child {
+    return this.spawn(process.execPath, AGENT_ENTRY, 'mounted', ...directories);
+  }
+
+  python(script: string): Child {
+    const prelude = `import ctypes, errno, fcntl, mmap, os, signal, socket, struct, sys; os.chdir(sys.argv[1])`;
+    return this.spawn('python3', '-Suc', `${prelude}\n${script}`, this.directory);
+  }
+
+  shell(script: string): Promise<string> {
+    return output(this.spawn('sh', '-ec', `cd "$0"; ${script}`, this.directory));
+  }
+}
+
+async function output({ stdout, stderr }: Child): Promise<string> {
+  return (await Promise.all([text(stdout), text(stderr)])).join('').trim();
+}
+
+function snapshot(directory: string): string[] {
+  return fs
+    .readdirSync(directory)
+    .sort()
+    .flatMap((name) => {
+      const path = join(directory, name);
+      const stats = fs.lstatSync(path);
+      const line = `${name} ${stats.mode.toString(8)} ${stats.uid}:${stats.gid}`;
+      if (stats.isDirectory()) return [line, ...snapshot(path).map((entry) => `${name}/${entry}`)];
+      const contents = stats.isFile() ? fs.readFileSync(path) : fs.readlinkSync(path);
+      return `${line} ${stats.nlink} ${stats.size} ${createHash('sha1').update(contents).digest('hex')}`;
+    });
+}
+
+function drawOperation(rng: Random): (root: string) => unknown {
+  const drawName = (): string =>
+    Array.from({ length: rng.pick([1, 1, 2]) }, () => rng.pick(['a', 'b', 'c', 'é'])).join('/');
+  const first = drawName();
+  const second = drawName();
+  const offset = rng.below(20_000);
+  const bytes = Buffer.alloc(rng.below(10_000), String(rng.next()));
+  const flags = rng.pick(['r+', 'r+', 'w+', 'a+', 'wx+']);
+  const write = (path: string, other?: string): string => {
+    const descriptor = fs.openSync(path, flags);
+    try {
+      if (other !== undefined) fs.unlinkSync(path);
+      fs.writeSync(descriptor, bytes, 0, bytes.length, offset);
+      const result = Buffer.alloc(100);
+      return result.toString('hex', 0, fs.readSync(descriptor, result, 0, 100, offset >> 1));
+    } finally {
+      fs.closeSync(descriptor);
+    }
+  };
+  const operation = rng.pick<(path: string, other: string) => unknown>([
+    ...Array.from({ length: 4 }, () => (path: string) => write(path)),
+    write,
+    (path) => fs.truncateSync(path, offset),
+    (path) => fs.mkdirSync(path, offset & 0o777),
+    (path) => fs.rmdirSync(path),
+    (path) => fs.unlinkSync(path),
+    (path) => fs.symlinkSync(second, path),
+    (path) => fs.chmodSync(path, offset & 0o2777),
+    (path) => fs.lchownSync(path, offset % 3, offset % 5),
+    (path) => (fs.utimesSync(path, offset, offset + 0.5), fs.statSync(path).mtimeMs),
+    (path) => fs.mkdirSync(path + 'x'.repeat(255)),
+    fs.renameSync,
+    fs.renameSync,
+    fs.linkSync,
+  ]);
+  return (root) => {
+    try {
+      return operation(join(root, first), join(root, second));
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code;
+    }
+  };
+}
+
+/** Writes a page to one file for each way of making data durable, and to two files that are not synced. */
+const DURABLE_CALLS = `
+page = mmap.mmap(-1, 4096); page.write(b'x' * 4096)
+def create(name, flags=0): return os.open('durable/' + name, os.O_CREAT | os.O_RDWR | flags)
+def mapped(name):
+    fd = create(name); os.posix_fallocate(fd, 0, 4096); fcntl.flock(fd, fcntl.LOCK_EX)
+    memory = mmap.mmap(fd, 4096); memory.write(page[:]); return memory
+def aio(fd, flags):
+    setup, submit, wait = (206, 209, 208) if os.uname().machine == 'x86_64' else (0, 2, 4)
+    call, long, context = ctypes.CDLL(None).syscall, ctypes.c_long, ctypes.c_long()
+    address = ctypes.addressof(ctypes.c_char.from_buffer(page))
+    block = ctypes.c_char_p(struct.pack('QIIHhIQQqQII', 0, 0, flags, 1, 0, fd, address, 4096, 0, 0, 0, 0))
+    assert call(setup, 1, ctypes.byref(context)) == 0
+    assert call(submit, context, long(1), ctypes.byref(block)) == 1
+    assert call(wait, context, long(1), long(1), ctypes.create_string_buffer(32), None) == 1
+os.mkdir('durable')
+for prefix, direct in ('', 0), ('direct-', os.O_DIRECT):
+    for sync in os.fsync, os.fdatasync:
+        fd = create(prefix + sync.__name__, direct); os.write(fd, page); sync(fd)
+    os.write(create(prefix + 'O_SYNC', direct | os.O_SYNC), page)
+    os.write(create(prefix + 'O_DSYNC', direct | os.O_DSYNC), page)
+    os.pwritev(create(prefix + 'RWF_DSYNC', direct), [page], 0, os.RWF_DSYNC)
+aio(create('aio-O_DSYNC', os.O_DIRECT | os.O_DSYNC), 0)
+aio(create('aio-RWF_DSYNC', os.O_DIRECT), os.RWF_DSYNC)
+mapped('msync').flush()
+mapped('unsynced-mmap')
+os.write(create('unsynced-write'), page)`;
+
+describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
+  let namespace: Namespace;
+  let disk: NodeDisk;
+  const reference = join(scratch, 'reference');
+  const read = (name: string): string => fs.readFileSync(namespace.path(name), 'utf8');
+  const write = (name: string, data: string, options: fs.WriteFileOptions = {}): void =>
+    fs.writeFileSync(namespace.path(name), data, options);
+  const cut = (loss: PowerLoss = 'unsynced'): Promise<DiskResult> =>
+    disk.request({ op: 'cut', loss, seed: 1 });
+  const fail = async (failures: DiskFailures): Promise<DiskResult['counters']> =>
+    (await disk.request({ op: 'fail', failures })).counters;
+  const awaitStall = (): Promise<void> =>
+    expect.poll(async () => (await fail({ sync: 'stall' }))['syncsStalled'], PATIENCE).toBe(1);
+
+  beforeAll(async () => {
+    namespace = await Namespace.create();
+    fs.chmodSync(namespace.directory, 0o755);
+    for (const root of [reference, join(namespace.directory, 'random')]) {
+      fs.mkdirSync(join(root, 'a'), { recursive: true, mode: 0o750 });
+      fs.writeFileSync(join(root, 'a/é'), 'existing', { mode: 0o400 });
+      fs.chownSync(join(root, 'a/é'), 999, 998);
+      fs.linkSync(join(root, 'a/é'), join(root, 'b'));
+      fs.symlinkSync('a/é', join(root, 'c'));
+    }
+    disk = await connectDisk(namespace.agent());
+  });
+  afterEach(async () => {
+    await fail({});
+    await disk.request({ op: 'flush' });
+  });
+  afterAll(() => disk.close());
+
+  test('starts with the existing contents and behaves like a real directory', async () => {
+    const root = namespace.path('random');
+    expect(fs.readdirSync(namespace.path())).toEqual(['random']);
+    const rng = random(TEST_SEED);
+    for (let step = 0; step < cases(600); step++) {
+      if (step % 50 === 0) expect(snapshot(root), `step ${step}`).toEqual(snapshot(reference));
+      const operation = drawOperation(rng);
+      expect(operation(root), `step ${step}`).toBe(operation(reference));
+    }
+    await disk.request({ op: 'flush' });
+    expect(await cut('entries')).toEqual({
+      counters: { bytesWritten: 0, bytesDropped: 0, entriesDropped: 0 },
+    });
+    expect(snapshot(root)).toEqual(snapshot(reference));
+  });
+
+  test('keeps the data of every durable call', async () => {
+    expect(await output(namespace.python(DURABLE_CALLS))).toBe('');
+    expect((await cut()).counters['bytesDropped']).toBe(2 * 4096);
+    const names = fs.readdirSync(namespace.path('durable'));
+    const lost = names.filter((name) => read(`durable/${name}`) !== 'x'.repeat(4096));
+    expect([names.length, lost.sort()]).toEqual([15, ['unsynced-mmap', 'unsynced-write']]);
+  });
+
+  test('serves nothing from the caches of the kernel after a power loss', async () => {
+    for (const name of ['overwritten', 'appended', 'unlinked']) write(name, 'old');
+    await disk.request({ op: 'flush' });
+    write('overwritten', 'new', { flag: 'r+' });
+    write('appended', 'new', { flag: 'a' });
+    fs.renameSync(namespace.path('unlinked'), namespace.path('renamed'));
+    expect(['overwritten', 'appended', 'renamed'].map(read)).toEqual(['new', 'oldnew', 'old']);
+    expect((await cut('entries')).detail).toBe(
+      'dropped 3 bytes of overwritten, 3 bytes of appended; reverted renamed, unlinked',
+    );
+    expect(fs.statSync(namespace.path('appended')).size).toBe(3);
+    expect(fs.existsSync(namespace.path('renamed'))).toBe(false);
+    expect(['overwritten', 'appended', 'unlinked'].map(read)).toEqual(['old', 'old', 'old']);
+  });
+
+  test('checks permissions, and supports sockets and large directories', async () => {
+    const script = `
+os.mkdir('private', 0o700); os.mkdir('own', 0o700); os.chown('own', 999, 998); os.setgid(998); os.setuid(999)
+server = socket.socket(socket.AF_UNIX); server.bind('own/socket'); server.listen()
+socket.socket(socket.AF_UNIX).connect('own/socket')
+for index in range(300): os.mkdir('own/%0200d' % index)
+print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.listdir('own'))))`;
+    expect(await output(namespace.python(script))).toBe('(999, 998) False 301');
+  });
+
+  test('fails writes and fsyncs, and a failed fsync makes nothing durable', async () => {
+    for (const errno of ['ENOSPC', 'EIO'] as const) {
+      await fail({ write: errno });
+      expect(() => write('failed', 'data')).toThrow(errno);
+      expect(await fail({})).toMatchObject({ writesFailed: 1, syncsFailed: 0 });
+    }
+    await fail({ sync: 'EIO' });
+    expect(() => write('unsynced', 'data', { flush: true })).toThrow('EIO');
+    expect(await fail({ syncDelayMs: 5 })).toMatchObject({ writesFailed: 0, syncsFailed: 1 });
+    write('delayed', 'data', { flush: true });
+    expect(await fail({})).toMatchObject({ syncsDelayed: 1 });
+    await cut();
+    expect(['failed', 'unsynced', 'delayed'].map(read)).toEqual(['', '', 'data']);
+  });
+
+  test('holds a stalled fsync across signals until the disk heals or the caller is killed', async () => {
+    const stall = async (name: string): Promise<Child> => {
+      await fail({ sync: 'stall' });
+      // Python's own fsync would retry after EINTR.
+      const child = namespace.python(`
+signal.signal(signal.SIGUSR1, lambda *_: None)
+fd = os.open('${name}', os.O_CREAT | os.O_WRONLY); os.write(fd, b'data'); print(ctypes.CDLL(None).fsync(fd))`);
+      await awaitStall();
+      child.kill('SIGUSR1');
+      write('other', name);
+      expect(read('other')).toBe(name);
+      await awaitStall();
+      return child;
+    };
+    const killed = await stall('killed');
+    killed.kill('SIGKILL');
+    await once(killed, 'exit');
+    const healed = output(await stall('healed'));
+    await fail({});
+    expect(await healed).toBe('0');
+    await cut();
+    expect(['killed', 'healed'].map(read)).toEqual(['', 'data']);
+  });
+
+  test('damages files durably, even while it is failing', async () => {
+    write('victim', 'first', { flush: true });
+    await disk.request({ op: 'copy', files: ['victim'] });
+    write('victim', 'second', { flush: true });
+    await fail({ write: 'EIO', sync: 'stall' });
+    await disk.request({ op: 'damage', damage: 'stale', files: ['victim'], seed: 1 });
+    await cut();
+    expect(read('victim')).toBe('first');
+  });
+});
+
+describe.skipIf(!supported).concurrent(`the disk agent${skipped}`, () => {
+  const serverOf = ({ pid }: Child): number =>
+    Number(fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+  const isRunning = (pid: number): boolean => {
+    try {
+      return !/\) Z /.test(fs.readFileSync(`/proc/${pid}/stat`, 'utf8'));
+    } catch {
+      return false;
+    }
+  };
+
+  test('mounts two directories in a user namespace, and unmounts them on SIGTERM', async () => {
+    const namespace = await Namespace.create('--user');
+    await namespace.shell('mkdir a b; echo old > a/file');
+    const agent = namespace.agent(['a', 'b'].map((name) => join(namespace.directory, name)));
+    const disk = await connectDisk(agent);
+    await namespace.shell('echo new >> a/file; echo new > b/file');
+    const { counters } = await disk.request({ op: 'cut', loss: 'unsynced', seed: 1 });
+    expect([counters['bytesDropped'], await namespace.shell('cat */file')]).toEqual([8, 'old']);
+    agent.kill('SIGTERM');
+    expect(await once(agent, 'exit')).toEqual([0, null]);
+    expect(namespace.mounts).toEqual([]);
+  });
+
+  test('leaves no mount or process after SIGKILL, even if a file is open', async ({ expect }) => {
+    const namespace = await Namespace.create();
+    const agent = namespace.agent();
+    await connectDisk(agent);
+    const server = serverOf(agent);
+    await once(
+      namespace.spawn('sh', '-c', 'exec 3>"$0/file"; echo; exec cat', namespace.directory).stdout,
+      'data',
+    );
+    agent.kill('SIGKILL');
+    await expect.poll(() => [isRunning(server), namespace.mounts], PATIENCE).toEqual([false, []]);
+  });
+
+  test('reports the death of its server, and removes the mount', async () => {
+    const namespace = await Namespace.create();
+    const agent = namespace.agent();
+    const disk = await connectDisk(agent);
+    process.kill(serverOf(agent), 'SIGKILL');
+    await expect(disk.request({ op: 'flush' })).rejects.toThrow('exited with SIGKILL');
+    await disk.close();
+    await disk.close();
+    expect(namespace.mounts).toEqual([]);
+  });
+
+  test('reports why it cannot start', async () => {
+    const namespace = await Namespace.create();
+    const command = [process.execPath, AGENT_ENTRY, 'mounted', namespace.directory];
+    await expect(connectDisk(namespace.spawn('unshare', '--user', ...command))).rejects.toThrow(
+      'cannot mount FUSE',
+    );
+    await expect(connectDisk(spawn('sh', ['-c', 'echo no image >&2; exit 3']))).rejects.toThrow(
+      'status 3: no image',
+    );
+    await expect(connectDisk(spawn(join(scratch, 'missing')))).rejects.toThrow('ENOENT');
+  });
+});

@@ -1,0 +1,87 @@
+/**
+ * Inspects the Docker engine for `hermes doctor`. It builds no image, so it can report the supported packet faults only
+ * after a cluster has run on the engine.
+ */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { hostname } from 'node:os';
+import type { UserError } from '../../base/user-error.ts';
+import type { Problem } from '../netns/probe.ts';
+import { FILES } from '../state/state-directory.ts';
+import { resolveEngine, engineVersion, type Engine } from './engine.ts';
+import { hasImage } from './image/base-image.ts';
+import { imageTag, oldImages } from './image/program-image.ts';
+import type { PacketFeatures } from './inside/measure.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './packet-features.ts';
+import { findClusters, type EngineCluster } from './resources.ts';
+
+export interface DockerProbe {
+  /** The problem that prevents Docker clusters from running, if any. */
+  readonly problem: Problem | undefined;
+  /**
+   * A description such as `20.10.24, linux/amd64, at unix:///var/run/docker.sock`. It is empty if the engine is
+   * unreachable.
+   */
+  readonly engine: string;
+  /** Whether the current hermes image exists. Otherwise the first run builds it. */
+  readonly imageReady: boolean;
+  /** The unused images of older hermes versions. */
+  readonly oldImages: readonly string[];
+  /** The supported packet faults, or undefined if they have not been probed yet. */
+  readonly packets: PacketFeatures | undefined;
+  /** The leftovers of clusters from this machine whose supervisor has exited. */
+  readonly dead: readonly EngineCluster[];
+}
+
+/** An engine that does not respond within this time is considered unreachable. */
+const RESPONSE_TIMEOUT_MS = 2_000;
+
+/**
+ * Probes the Docker engine and reports every failure in the result instead of throwing. If `measure` is set, packet
+ * faults that did not work before are tried again in a container.
+ */
+export async function probeDocker({ measure = false } = {}): Promise<DockerProbe> {
+  try {
+    const engine = await resolveEngine(undefined);
+    const version = await engineVersion(engine, RESPONSE_TIMEOUT_MS);
+    const tag = imageTag();
+    const [imageReady, outdated, cached, dead] = await Promise.all([
+      hasImage(engine, tag),
+      oldImages(engine, tag),
+      cachedPacketFeatures(engine, measure ? 0 : undefined),
+      findDeadClusters(engine),
+    ]);
+    let packets = cached;
+    if (measure && imageReady)
+      packets ??= await probePacketFeatures(engine, tag, () => {}).catch(() => undefined);
+    const description = `${version}, at ${engine.address.url}`;
+    return {
+      problem: undefined,
+      engine: description,
+      imageReady,
+      oldImages: outdated,
+      packets,
+      dead,
+    };
+  } catch (error) {
+    const { message, hint: fix = '' } = error as UserError;
+    const problem = { reason: message.replace(/\.$/, ''), fix };
+    return { problem, engine: '', imageReady: false, oldImages: [], packets: undefined, dead: [] };
+  }
+}
+
+/** Returns the clusters started from this machine whose supervisor no longer responds. Throws `EngineError`. */
+export async function findDeadClusters(engine: Engine): Promise<EngineCluster[]> {
+  const localClusters = (await findClusters(engine)).filter(({ host }) => host === hostname());
+  const alive = await Promise.all(localClusters.map(({ dir }) => isListening(FILES.control(dir))));
+  return localClusters.filter((_, i) => !alive[i]);
+}
+
+function isListening(path: string): Promise<boolean> {
+  const socket = connect(path);
+  return once(socket, 'connect').then(
+    () => Boolean(socket.destroy()),
+    // A socket that belongs to another user is assumed to be alive.
+    ({ code }: NodeJS.ErrnoException) => code === 'EACCES' || code === 'EPERM',
+  );
+}

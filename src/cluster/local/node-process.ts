@@ -1,0 +1,204 @@
+/**
+ * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
+ * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
+ */
+import { execFileSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  closeSync,
+  fchownSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+} from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { NodeName } from '../../base/operation.ts';
+import type { Command, Exit, ProcessState } from '../driver.ts';
+import { runTool } from '../netns/tool.ts';
+import { spawnGroup } from '../watchdog.ts';
+import { waitAtMost } from '../with-timeout.ts';
+import { prepareSpawn } from './drop-root.ts';
+
+const POLL_INTERVAL_MS = 2;
+const STATE_TIMEOUT_MS = 1_000;
+const TAIL_LINES = 20;
+const TAIL_BYTES = 16_384;
+
+export class NodeProcess {
+  readonly node: NodeName;
+  /** Resolves when the most recently started process has exited. */
+  #gone: Promise<void> = Promise.resolve();
+  readonly logFile: string;
+  readonly #onExit: (exit: Exit) => void;
+  #child: ChildProcess | undefined;
+  #paused = false;
+  #expected = false;
+
+  constructor(node: NodeName, logFile: string, onExit: (exit: Exit) => void) {
+    this.node = node;
+    this.logFile = logFile;
+    this.#onExit = onExit;
+  }
+
+  get state(): ProcessState {
+    if (this.#child === undefined) return 'down';
+    return this.#paused ? 'paused' : 'running';
+  }
+
+  /** The pid, which is also the process group id, or undefined if the process is not running. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  /** `argv` is the program's command line, after any prefix that enters the node's namespace. */
+  async start(argv: readonly string[], program: Command): Promise<void> {
+    if (this.#child !== undefined) throw new Error(`${this.node} is already running`);
+    const { argv: line, options, account } = prepareSpawn(argv, program);
+    mkdirSync(dirname(this.logFile), { recursive: true });
+    const log = openSync(this.logFile, 'a');
+    // A program that logs to /dev/stderr reopens the file, which only its owner may do.
+    if (account !== undefined) fchownSync(log, account.uid >>> 0, account.gid >>> 0);
+    const child = spawnGroup(line, { ...options, stdio: ['pipe', log, log] });
+    closeSync(log);
+    this.#expected = false;
+    this.#paused = false;
+    this.#child = child;
+    if (program.stdin !== undefined) child.stdin?.write(program.stdin);
+    this.#gone = new Promise((resolve) => {
+      child.once('exit', (code, signal) => this.#onChildExit(code, signal, resolve));
+      child.once('error', () => resolve());
+    });
+    await once(child, 'spawn').catch((error: Error) => {
+      this.#child = undefined;
+      throw new Error(`${this.node} cannot be started: ${error.message}`);
+    });
+  }
+
+  async hold(paused: boolean): Promise<boolean> {
+    if (this.#child === undefined || !this.#signal(paused ? 'SIGSTOP' : 'SIGCONT')) return false;
+    this.#paused = paused;
+    return this.#waitForState((state) => (state === 'T') === paused);
+  }
+
+  /** Sends SIGKILL. Returns false if the process was already down. */
+  async kill(): Promise<boolean> {
+    if (this.#child === undefined) return false;
+    this.#expected = true;
+    this.#signal('SIGKILL');
+    await this.#gone;
+    return true;
+  }
+
+  /** Closes stdin and sends SIGTERM, and kills whatever remains after `graceMs`. */
+  async stop(graceMs: number): Promise<boolean> {
+    const child = this.#child;
+    if (child === undefined) return false;
+    this.#expected = true;
+    child.stdin?.end();
+    if (this.#paused) this.#signal('SIGCONT');
+    if (child.pid !== undefined) sendSignal(-child.pid, 'SIGTERM');
+    await waitAtMost(graceMs, this.#gone);
+    if (this.#child === child) this.#signal('SIGKILL');
+    await this.#gone;
+    return true;
+  }
+
+  /** Sends a signal to the process group and to any descendants in other groups. */
+  #signal(signal: NodeJS.Signals): boolean {
+    const { pid } = this;
+    if (pid === undefined) return false;
+    const descendants = findDescendants(pid);
+    const sent = sendSignal(-pid, signal);
+    for (const each of descendants) sendSignal(each, signal);
+    return sent;
+  }
+
+  #onChildExit(code: number | null, signal: string | null, resolve: () => void): void {
+    const pid = this.pid;
+    this.#child = undefined;
+    this.#paused = false;
+    // The children of an exited node must not outlive it.
+    if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
+    resolve();
+    if (!this.#expected)
+      this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
+  }
+
+  async #waitForState(matches: (state: string) => boolean): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs < STATE_TIMEOUT_MS; waitedMs += POLL_INTERVAL_MS) {
+      const { pid } = this;
+      if (pid === undefined) return false;
+      if (matches(await processState(pid))) return true;
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    }
+    return false;
+  }
+}
+
+/** Returns the kernel's state code for a process, such as `T` for stopped, or an empty string if it has exited. */
+export async function processState(pid: number): Promise<string> {
+  if (process.platform === 'linux') {
+    const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+    // The state follows the command name, which is in parentheses and may contain any character.
+    return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
+  }
+  return (await runTool(['ps', '-o', 'stat=', '-p', String(pid)]).catch(() => ''))
+    .trim()
+    .slice(0, 1);
+}
+
+/** Signals a process, or a group if `pid` is negative. Returns false if it does not exist. */
+export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    process.kill(pid, signal);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the last lines of a log without reading the whole file. */
+export function lastLines(file: string, count = TAIL_LINES): string[] {
+  let log: number | undefined;
+  try {
+    log = openSync(file, 'r');
+    const { size } = fstatSync(log);
+    const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
+    readSync(log, bytes, 0, bytes.length, size - bytes.length);
+    return bytes.toString('utf8').trimEnd().split('\n').slice(-count);
+  } catch {
+    return [];
+  } finally {
+    if (log !== undefined) closeSync(log);
+  }
+}
+
+/**
+ * Returns all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
+ * in its own group.
+ */
+export function findDescendants(pid: number): readonly number[] {
+  const getChildren = process.platform === 'linux' ? childrenFromProc : childrenFromPs();
+  const pids = [pid];
+  // The loop also visits pids that are added while it runs.
+  for (const each of pids) pids.push(...getChildren(each));
+  return pids.slice(1);
+}
+
+function childrenFromProc(pid: number): readonly number[] {
+  try {
+    const output = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+    return output.split(' ').filter(Boolean).map(Number);
+  } catch {
+    return []; // The process has just exited.
+  }
+}
+
+function childrenFromPs(): (pid: number) => readonly number[] {
+  const output = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
+  const rows = output.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
+}

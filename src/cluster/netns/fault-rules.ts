@@ -1,0 +1,173 @@
+/**
+ * Installs, counts and removes the iptables rules of packet faults, keyed by fault id. Changes to one node's rules are
+ * serialized.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { Link } from '../../nemesis/fault.ts';
+import {
+  formatInstall,
+  parseCounters,
+  buildIsolationRules,
+  buildRules,
+  formatRemoval,
+  type RuleEffect,
+} from './rules.ts';
+import type { Site } from './site.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
+
+/** The packets and bytes that a fault's rules have matched, summed over all nodes. */
+export interface RuleCounters {
+  readonly packets: number;
+  readonly bytes: number;
+}
+
+const SAVE = ['iptables-save', '-c', '-t', 'filter'];
+
+interface RuleFault {
+  readonly links: readonly Link[];
+  readonly effect: RuleEffect;
+  /** The nodes that also lose their traffic with what lies outside the cluster. */
+  readonly isolated: readonly NodeName[];
+  /** The counters of the rules that have been replaced. */
+  readonly replaced: RuleCounters[];
+}
+
+export class FaultRules {
+  readonly #site: Site;
+  /** The installed rules, by fault id and node. */
+  readonly #applied = new Map<number, Map<NodeName, string[]>>();
+  /** The faults whose healing has not begun. */
+  readonly #active = new Map<number, RuleFault>();
+  /** Serializes the changes to each node's rules. */
+  readonly #mutex = new KeyedMutex();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** Returns whether a fault has rules installed. */
+  has(id: number): boolean {
+    return this.#applied.has(id);
+  }
+
+  /**
+   * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
+   * is already installed.
+   */
+  async apply(
+    id: number,
+    links: readonly Link[],
+    effect: RuleEffect,
+    isolated: readonly NodeName[] = [],
+  ): Promise<void> {
+    if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
+    const fault = { links, effect, isolated, replaced: [] };
+    const rules = this.#build(id, fault);
+    this.#applied.set(id, rules);
+    this.#active.set(id, fault);
+    const failed = new Map<NodeName, Error>();
+    const installations = [...rules].map(([node, lines]) =>
+      this.#mutex
+        .run(node, () => this.#restore(node, formatInstall(id, lines)))
+        .catch((error: Error) => failed.set(node, error)),
+    );
+    await Promise.all(installations);
+    const [first] = failed.values();
+    if (first === undefined) return;
+    // The rollback includes the nodes that failed, because a killed command may already have taken effect.
+    await this.undo(id).catch(() => {});
+    for (const node of failed.keys()) rules.delete(node);
+    if (rules.size === 0) this.#applied.delete(id);
+    throw first;
+  }
+
+  /**
+   * Removes a fault's rules and returns their counters. An unknown id is ignored. After a `ToolError`, the nodes that
+   * still have rules are remembered, so the call can be retried.
+   */
+  async undo(id: number): Promise<RuleCounters> {
+    const nodes = this.#applied.get(id);
+    const counters = this.#active.get(id)?.replaced ?? [];
+    this.#active.delete(id);
+    const removed = await Promise.allSettled(
+      [...(nodes?.keys() ?? [])].map(async (node) => {
+        counters.push(await this.#mutex.run(node, () => this.#remove(id, node)));
+        nodes?.delete(node);
+      }),
+    );
+    const failed = removed.find((result) => result.status === 'rejected');
+    if (failed !== undefined) throw failed.reason;
+    this.#applied.delete(id);
+    const sum = (field: keyof RuleCounters): number =>
+      counters.reduce((total, each) => total + each[field], 0);
+    return { packets: sum('packets'), bytes: sum('bytes') };
+  }
+
+  /** Rebuilds the rules of the faults that involve a node with the current addresses. Returns whether there are any. */
+  async reapply(changed: NodeName): Promise<boolean> {
+    const updates = [...this.#active].flatMap(([id, fault]) => {
+      const { links, replaced } = fault;
+      const rules = this.#build(id, fault);
+      return [...new Set(links.filter((link) => link.includes(changed)).flat())].map((node) => {
+        const lines = rules.get(node) ?? [];
+        this.#applied.get(id)?.set(node, lines);
+        return this.#mutex.run(node, async () => {
+          const saved = await this.#site.run(node, SAVE);
+          await this.#restore(node, formatInstall(id, lines, saved));
+          replaced.push(parseCounters(saved, id));
+        });
+      });
+    });
+    return (await Promise.all(updates)).length > 0;
+  }
+
+  /** Forgets the rules of a removed node, which disappear with its network. */
+  forget(node: NodeName): void {
+    for (const nodes of this.#applied.values()) nodes.delete(node);
+    this.#mutex.forget(node);
+  }
+
+  #build(id: number, { links, effect, isolated }: RuleFault): Map<NodeName, string[]> {
+    const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
+    for (const node of isolated) {
+      const surroundings = this.#site.surroundings?.(node);
+      if (surroundings) rules.get(node)?.push(...buildIsolationRules(id, surroundings));
+    }
+    return rules;
+  }
+
+  /** Removes a fault's rules from one node and returns their counters. */
+  async #remove(id: number, node: NodeName): Promise<RuleCounters> {
+    const saved = await this.#site.run(node, SAVE);
+    const text = formatRemoval(id, saved);
+    if (text !== undefined) await this.#restore(node, text);
+    return parseCounters(saved, id);
+  }
+
+  #restore(node: NodeName, input: string): Promise<string> {
+    return this.#site.run(node, ['iptables-restore', '--noflush', '--wait', '5'], input);
+  }
+}
+
+/**
+ * Resets the TCP connections of the links, whichever side opened them, and returns their number. Without
+ * `INET_DIAG_DESTROY` in the kernel, `ss` resets nothing. Throws `ToolError`.
+ */
+export async function disconnect(links: readonly Link[], site: Site): Promise<number> {
+  const peers = new Map<NodeName, Set<string>>();
+  for (const [from, to] of links) {
+    const peerAddresses = getOrCreate(peers, from, () => new Set<string>());
+    for (const address of site.addresses(to)) peerAddresses.add(address);
+  }
+  const resetCounts = await Promise.all(
+    [...peers].map(async ([node, addresses]) => {
+      // Without a filter, every connection would be reset.
+      if (addresses.size === 0) return 0;
+      const filter = [...addresses].map((address) => `dst ${address}`).join(' or ');
+      const output = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
+      return output.split('\n').filter((line) => line.trim() !== '').length;
+    }),
+  );
+  return resetCounts.reduce((sum, count) => sum + count, 0);
+}

@@ -1,0 +1,329 @@
+/**
+ * Starts a cluster in steps: supervisor, network, processes, readiness and set-up. If a step fails or times out, or the
+ * caller aborts, everything is torn down before the error is thrown.
+ */
+import { resolve } from 'node:path';
+import { randomInt } from 'node:crypto';
+import { setLongTimeout } from '../base/long-timers.ts';
+import { aborted } from '../base/aborted.ts';
+import { targetError } from '../base/client-error.ts';
+import { fromKeys } from '../base/from-keys.ts';
+import { plural } from '../base/format.ts';
+import type { NodeName } from '../base/operation.ts';
+import { UserError } from '../base/user-error.ts';
+import type { NodeInfo } from './target/node-info.ts';
+import type { RuntimeOptions } from './runtime.ts';
+import type { System } from './system.ts';
+import type { Target } from './target.ts';
+import { ClusterSystem } from './cluster-system.ts';
+import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
+import {
+  requireSupervisor,
+  startSupervisor,
+  type SupervisorClient,
+} from './supervisor/supervisor-client.ts';
+import { withTimeout } from './with-timeout.ts';
+import { clusterDir, FILES } from './state/state-directory.ts';
+import { buildNodeCommands } from './target/node-commands.ts';
+import { reportsPortInUse } from './port-in-use.ts';
+import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
+import type { Command, Programs } from './driver.ts';
+import { clientNodes } from './find-node.ts';
+import { withoutClosedDisks } from './capabilities.ts';
+import { withQueuedConnects } from './session.ts';
+import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
+import { untilReady } from './until-ready.ts';
+
+/** The timeout of each startup step in milliseconds. The timeouts are generous because the machine may be busy. */
+const STEP_TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 60_000 };
+/** How long a starting Compose project may reject the login, because a script may still be creating the user. */
+const LOGIN_GRACE_MS = 10_000;
+/** The number of start attempts when a port turns out to be in use. */
+const MAX_ATTEMPTS = 3;
+const RECOVERY_TIMEOUT_MS = 30_000;
+
+/** The settings with which a kind of cluster starts. */
+export interface StartupSettings extends Pick<
+  SupervisorConfig,
+  'driver' | 'options' | 'location' | 'layout'
+> {
+  /** The name of the first step, if it does more than create a network. */
+  readonly firstPhase?: string;
+  readonly timeoutsMs?: typeof STEP_TIMEOUTS_MS;
+}
+
+type ProbedSettings = StartupSettings &
+  Pick<SupervisorConfig, 'runtime' | 'capabilities' | 'noPacketsReason'>;
+
+/** Starts a cluster. On failure, throws a `UserError` that names the node and the step. */
+export async function openCluster(
+  settings: ProbedSettings,
+  target: Target,
+  options: RuntimeOptions,
+  onPhase: (phase: string) => void,
+  signal: AbortSignal,
+): Promise<ClusterSystem> {
+  const { name, nodes, basePort, links, disks, regions, seed } = options;
+  const dir = clusterDir(name);
+  const config = {
+    ...settings,
+    name,
+    dir,
+    nodes,
+    basePort,
+    links,
+    disks,
+    regions,
+    seed,
+    ports: settings.layout === undefined ? target.ports : undefined,
+    // The path must be absolute, because the supervisor has a different working directory.
+    logDir: resolve(options.logDir ?? FILES.logs(dir)),
+    capabilities: withoutClosedDisks(settings.capabilities, target, disks),
+    dataFiles: target.dataFiles,
+    hasUpgrade: options.upgrade !== undefined,
+    hasFaultPoints: target.faults !== undefined,
+    frames: getFramesSpec(target),
+    target: getSpec(target),
+    secret: getSecret(target),
+  };
+  for (let attempt = 1; ; attempt++) {
+    const skipBlocks = attempt === 1 ? 0 : randomInt(1, 40);
+    try {
+      return await open({ ...config, skipBlocks }, target, options, onPhase, signal);
+    } catch (error) {
+      // Another process may take a port between the time when it was chosen and the time when it is bound.
+      const { message, hint = '' } = error as UserError;
+      const mayRetry = reportsPortInUse(basePort === undefined ? `${message}\n${hint}` : hint);
+      if (!mayRetry || attempt === MAX_ATTEMPTS) throw error;
+    }
+  }
+}
+
+/**
+ * Attaches to a running cluster as a `System` whose `stop` leaves it running. `run` is the key prefix for its clients.
+ */
+export async function attachCluster(
+  name: string,
+  target: Target,
+  clientTimeoutMs?: number,
+  run?: string,
+): Promise<ClusterSystem> {
+  const client = await requireSupervisor(name);
+  const { nodes, capabilities, layout } = await client.call('describe', {});
+  await client.call('events', {});
+  const infos = clientNodes(run === undefined ? nodes : nodes.map((node) => ({ ...node, run })));
+  // In a Compose project, each run creates its own tables.
+  const needsSetup = layout !== undefined && run !== undefined;
+  if (needsSetup)
+    await setUp(target, infos).catch((error: unknown) => {
+      client.close();
+      throw error;
+    });
+  return new ClusterSystem({
+    client,
+    own: undefined,
+    target,
+    infos,
+    capabilities,
+    clientTimeoutMs,
+    ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
+  });
+}
+
+/** One run's connection to a cluster that other runs use too. `stop` leaves the cluster and the run's data. */
+export interface SharedSystem extends System {
+  removeData(): Promise<readonly string[]>;
+}
+
+/** Sets up another run on a cluster that this process has started. The run that started it is not set up again. */
+export async function shareCluster(
+  name: string,
+  target: Target,
+  clientTimeoutMs: number,
+  run: string,
+  direct = false,
+): Promise<SharedSystem> {
+  const client = await requireSupervisor(name);
+  try {
+    const { nodes, capabilities, layout } = await client.call('describe', {});
+    await client.call('events', {});
+    const infos = clientNodes(nodes)
+      .map((node) => (run === name ? node : { ...node, run, sharedWith: node.run }))
+      .map((node) => (direct ? withOwnAddresses(node) : node));
+    if (run !== name) await setUp(target, infos);
+    if (capabilities.power === true && target.setup !== undefined) await client.call('flush', {});
+    const options = {
+      client,
+      own: undefined,
+      target: withQueuedConnects(target),
+      infos,
+      capabilities,
+      clientTimeoutMs,
+    };
+    return Object.assign(new ClusterSystem(options), {
+      removeData: () =>
+        layout?.kubernetes?.existing
+          ? healAndTearDown(client, target, infos)
+          : tearDown(target, infos),
+    });
+  } catch (error) {
+    client.close();
+    throw error;
+  }
+}
+
+function withOwnAddresses(node: NodeInfo): NodeInfo {
+  const places = node.places?.map((place) => ({ ...place, outside: place.host }));
+  return { ...node, host: node.listen.host, port: node.listen.port, ...(places && { places }) };
+}
+
+async function open(
+  config: SupervisorConfig & StartupSettings,
+  baseTarget: Target,
+  options: RuntimeOptions,
+  onPhase: (phase: string) => void,
+  signal: AbortSignal,
+): Promise<ClusterSystem> {
+  const count = options.nodes.length;
+  const { layout, timeoutsMs: timeouts = STEP_TIMEOUTS_MS } = config;
+  const isExisting = layout?.kubernetes?.existing === true;
+  const target = isExisting ? withDefaultTeardown(baseTarget) : baseTarget;
+  let mayHaveData = false;
+  onPhase(config.firstPhase ?? `network for ${plural(count, 'node')} ${config.location}`);
+  const supervisor = await startSupervisor(config);
+  let system: ClusterSystem | undefined;
+  using abortedPromise = aborted(signal);
+  abortedPromise.catch(() => {});
+  try {
+    const { client } = supervisor;
+    await client.call('events', {});
+    const prepared = client.call('prepare', {});
+    const infos = clientNodes(
+      await runStep(timeouts.network, 'creating the network', abortedPromise, prepared),
+    );
+    system = new ClusterSystem({
+      client,
+      own: supervisor,
+      target,
+      infos,
+      capabilities: config.capabilities,
+      clientTimeoutMs: options.clientTimeoutMs,
+      ...(isExisting && {
+        teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
+      }),
+    });
+    onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
+    const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
+    stop.catch(() => {});
+    const programs = layout === undefined ? buildPrograms(target, infos) : {};
+    const upgrades = buildUpgrades(options, programs, infos);
+    await runStep(
+      timeouts.start,
+      'starting the nodes',
+      stop,
+      client.call('start', { programs, upgrades }),
+    );
+    await waitUntilAllReady(target, infos, timeouts.ready, stop);
+    mayHaveData = true;
+    if (target.setup !== undefined) {
+      onPhase('set-up of the target');
+      await Promise.race([setUp(target, infos), stop]);
+    }
+    // Installers and set-up scripts often skip fsync, so the first power loss would otherwise destroy their work.
+    if (config.disks === 'mounted')
+      await runStep(timeouts.start, 'syncing the disks', stop, client.call('flush', {}));
+    if (options.detached) await system.keep();
+    return system;
+  } catch (error) {
+    if (system === undefined) {
+      await supervisor.client.call('down', {}).catch(() => {});
+      supervisor.client.close();
+      supervisor.end();
+      await supervisor.gone;
+    } else await system.stop();
+    throw error;
+  }
+}
+
+/** A run may be aborted during a fault, and its data can be removed only once the nodes serve again. */
+async function healAndTearDown(
+  client: SupervisorClient,
+  target: Target,
+  infos: readonly NodeInfo[],
+): Promise<string[]> {
+  // If the connection is closed, the supervisor is already healing the run's faults.
+  const { faults } = await client.call('describe', {}).catch(() => ({ faults: [] }));
+  for (const { id } of faults) client.call('undo', { id }).catch(() => {});
+  const deadline = AbortSignal.timeout(RECOVERY_TIMEOUT_MS);
+  await Promise.allSettled(infos.map((info) => untilReady(target, info, deadline)));
+  return tearDown(target, infos);
+}
+
+function buildPrograms(target: Target, infos: readonly NodeInfo[]): Record<NodeName, Programs> {
+  const names = infos.map(({ name }) => name);
+  try {
+    return Object.fromEntries(
+      infos.map((info) => [info.name, buildNodeCommands(target, info, names)]),
+    );
+  } catch (error) {
+    throw targetError('program', error);
+  }
+}
+
+/** Returns the command with which each node restarts on the new build. A service has no command of ours to keep. */
+function buildUpgrades(
+  { upgrade, nodes }: RuntimeOptions,
+  programs: Readonly<Record<NodeName, Programs>>,
+  infos: readonly NodeInfo[],
+): Record<NodeName, Command> {
+  if (upgrade === undefined) return {};
+  const base = 'target' in upgrade ? buildPrograms(upgrade.target, infos) : programs;
+  return fromKeys(nodes, (node) => ({
+    command: '',
+    args: [],
+    ...base[node]?.again,
+    ...('image' in upgrade && upgrade),
+  }));
+}
+
+/** Rejects if a node or the supervisor exits before the cluster is up. */
+function rejectOnExit(system: ClusterSystem): Promise<never> {
+  return new Promise((_, reject) => {
+    system.onEvent((event) => {
+      if (event.type === 'gone') reject(new Error([event.text, ...event.log].join('\n  ')));
+      if (event.type !== 'exit') return;
+      const status = event.signal === null ? `code ${event.code}` : event.signal;
+      const log = event.log.join('\n  ');
+      const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
+      reject(new UserError(text, log));
+    });
+  });
+}
+
+async function waitUntilAllReady(
+  target: Target,
+  infos: readonly NodeInfo[],
+  timeoutMs: number,
+  stop: Promise<never>,
+): Promise<void> {
+  const finished = new AbortController();
+  const timer = setLongTimeout(() => finished.abort(), timeoutMs);
+  const ready = infos.map((info) =>
+    untilReady(target, info, finished.signal, LOGIN_GRACE_MS).catch((error: Error) => {
+      if (error instanceof UserError) throw error;
+      throw new UserError(
+        `${info.name} was not ready within ${timeoutMs / 1000} s.`,
+        error.message,
+      );
+    }),
+  );
+  await Promise.race([Promise.all(ready), stop]).finally(() => {
+    clearTimeout(timer);
+    finished.abort();
+  });
+}
+
+function runStep<T>(ms: number, step: string, stop: Promise<never>, work: Promise<T>): Promise<T> {
+  const deadline = (): Error => new UserError(`${step} took longer than ${ms / 1000} s.`);
+  return withTimeout(ms, Promise.race([work, stop]), deadline);
+}

@@ -1,0 +1,82 @@
+/**
+ * Allocates the client ports of a cluster in blocks of 20, with node n at base + n. hermes binds the ports as soon as
+ * it chooses them. It keeps them if it forwards connections to the nodes (`Driver.forward`), and otherwise
+ * releases them just before the nodes bind them. It holds the unused base port for the cluster's lifetime, so that no
+ * other cluster takes the block in between.
+ */
+import type { AddressInfo, Server } from 'node:net';
+import { UserError } from '../../base/user-error.ts';
+import { findPortOwner, LOOPBACK, releasePorts, tryListen } from '../ports.ts';
+
+const FIRST_BASE = 7_100;
+const LAST_BASE = 9_900;
+const BLOCK = 20;
+
+/** The listeners on the ports from `base + 1` upward, in order. */
+export interface ReservedPorts {
+  readonly base: number;
+  /**
+   * The listener on the base port. It is undefined if the user requested this block and another process has that port.
+   */
+  readonly guard: Server | undefined;
+  readonly servers: readonly Server[];
+}
+
+/**
+ * Reserves the requested block of ports, or else the first free one after skipping `skip` blocks. If a requested port
+ * is in use, throws a `UserError` that names it and, if possible, its owner.
+ */
+export async function reservePorts(
+  requested: number | undefined,
+  count: number,
+  skip = 0,
+): Promise<ReservedPorts> {
+  if (requested !== undefined) {
+    const servers = await listenOnAll(requested, count);
+    if (typeof servers === 'number') throw await portInUseError(servers, requested, count);
+    return { base: requested, guard: await tryListen(requested), servers };
+  }
+  const step = Math.ceil((count + 1) / BLOCK) * BLOCK;
+  for (let base = FIRST_BASE + skip * step; base <= LAST_BASE; base += step) {
+    const guard = await tryListen(base);
+    if (guard === undefined) continue;
+    const servers = await listenOnAll(base, count);
+    if (typeof servers !== 'number') return { base, guard, servers };
+    guard.close();
+  }
+  throw new UserError(
+    `could not find ${count} consecutive free ports between ${FIRST_BASE} and ${LAST_BASE + BLOCK}.`,
+    'Choose another range with --base-port, or stop clusters with: hermes cluster down --all',
+  );
+}
+
+/** Listens on the requested port or, if it is in use, on any free one. */
+export async function reservePort(requested: number): Promise<Server> {
+  const server = (await tryListen(requested)) ?? (await tryListen(0));
+  if (server === undefined) throw new Error(`no free port on ${LOOPBACK}`);
+  return server;
+}
+
+export function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
+}
+
+/** Listens on all of the ports. Returns the listeners, or the first port that is in use. */
+async function listenOnAll(base: number, count: number): Promise<Server[] | number> {
+  const results = await Promise.all(
+    Array.from({ length: count }, (_, i) => tryListen(base + 1 + i)),
+  );
+  const servers = results.filter((server) => server !== undefined);
+  if (servers.length === count) return servers;
+  await releasePorts(servers);
+  return base + 1 + results.indexOf(undefined);
+}
+
+async function portInUseError(port: number, base: number, count: number): Promise<UserError> {
+  const owner = await findPortOwner(port);
+  const next = base + Math.ceil((count + 1) / BLOCK) * BLOCK;
+  return new UserError(
+    `port ${port} is in use by another process${owner === undefined ? '' : ` (${owner})`}.`,
+    `Choose another range with --base-port ${next}, or stop that process.`,
+  );
+}

@@ -1,0 +1,325 @@
+/** Tracks the members of a cluster, including those that joined or left after the start, and controls them. */
+import type { Server } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Link } from '../../nemesis/fault.ts';
+import { oneWayMs } from '../regions/regions.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { Target } from '../target.ts';
+import { buildNodeCommands } from '../target/node-commands.ts';
+import { getClusterId, getSecret } from '../target/target-spec.ts';
+import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
+import { findNode } from '../find-node.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
+import { NodePackets } from '../netns/node-packets.ts';
+import { releasePorts } from '../ports.ts';
+import { portOf, reservePort, reservePorts } from './client-ports.ts';
+import { LinkFaults } from './link-faults.ts';
+import { createMember, describeMembers, type Member, toNodeInfos } from './members.ts';
+import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
+
+const POLL_INTERVAL_MS = 50;
+
+export class Cluster {
+  readonly driver: Driver;
+  readonly linkFaults: LinkFaults;
+  /** The initial members, including any that were replaced since. */
+  founders: readonly NodeName[];
+  /** The members that left the cluster and whose process was then stopped. */
+  readonly left = new Set<NodeName>();
+  basePort = 0;
+  /** Called whenever a member starts again, whatever the cause. */
+  onRestart: (node: NodeName) => void = () => {};
+  readonly #config: SupervisorConfig;
+  readonly #stopping: AbortSignal;
+  readonly #packets: NodePackets;
+  /** Removed members stay listed, because active faults may still refer to their addresses. */
+  readonly #members = new Map<NodeName, Member>();
+  /** Serializes the changes of the membership. */
+  readonly #mutex = new KeyedMutex();
+  readonly #servers: Server[] = [];
+  /** The protocol id of the next new member. Ids are never reused. */
+  #nextId: number;
+  /** The cluster identity that the members use (`NodeInfo.cluster`). */
+  #identity: string | undefined;
+
+  constructor(config: SupervisorConfig, driver: Driver, stopping: AbortSignal) {
+    this.#config = config;
+    this.driver = driver;
+    this.#stopping = stopping;
+    this.founders = config.nodes;
+    this.#identity = getClusterId(config.secret);
+    this.#nextId = Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
+    this.#packets = new NodePackets({
+      run: (node, argv, input = '') => driver.exec(node, argv, input),
+      addresses: (node) => this.#members.get(node)?.addresses ?? [],
+      networkOwner: (node) => this.#members.get(node)?.networkOwner,
+      surroundings: (node) => driver.describeSurroundings?.(node),
+    });
+    const proxy = config.links === 'proxy' ? driver.proxy : undefined;
+    this.linkFaults = new LinkFaults(proxy, config.noPacketsReason ?? this.#packets);
+  }
+
+  get infos(): readonly NodeInfo[] {
+    return toNodeInfos(this.#current(), this.#config, this.#identity);
+  }
+
+  describe(): readonly MemberDescription[] {
+    return describeMembers(this.#current(), this.infos);
+  }
+
+  isDown(node: NodeName): boolean {
+    return this.#members.get(node)?.state === 'down';
+  }
+
+  handleEvent(event: DriverEvent): void {
+    const member = 'node' in event ? this.#members.get(event.node) : undefined;
+    if (member === undefined) return;
+    if (event.type === 'exit' && event.lost !== undefined) member.lost = true;
+    if (event.type !== 'state') return;
+    const hasStarted = member.state === 'down' && event.state !== 'down';
+    Object.assign(member, { state: event.state, pid: event.pid });
+    if (hasStarted && ++member.starts > 1) this.onRestart(member.node);
+  }
+
+  /** Applies the active packet faults to a member's new network. Returns whether any of them involves it. */
+  async changeNetwork(node: NodeName, addresses: readonly string[]): Promise<boolean> {
+    Object.assign(this.#members.get(node) ?? {}, { addresses, host: addresses[0] ?? '' });
+    return this.#packets.reapply(node);
+  }
+
+  /** Creates the initial members. Their named ports follow the client ports of all members. */
+  async prepare(): Promise<readonly NodeInfo[]> {
+    if (this.basePort !== 0) throw new Error('the members have already been created');
+    const { nodes, ports = [], basePort, skipBlocks } = this.#config;
+    const count = nodes.length * (1 + ports.length);
+    const { base, guard, servers } = await reservePorts(basePort, count, skipBlocks);
+    this.basePort = base;
+    if (guard !== undefined) this.#servers.push(guard);
+    const byNode = Map.groupBy(servers, (_, i) => nodes[i % nodes.length] as NodeName);
+    await this.#create(byNode);
+    return this.infos;
+  }
+
+  /** Starts a member for the first time. `programs` is omitted if the cluster defines what its members run. */
+  async start(node: NodeName, programs: Programs | undefined, upgrade?: Command): Promise<void> {
+    const member = Object.assign(this.#member(node), { programs, upgrade });
+    // Unless the supervisor forwards connections, the member binds its ports itself.
+    if (this.driver.forward === undefined) await releasePorts(member.servers);
+    await this.#launch(member, 'first');
+  }
+
+  /** Restarts a member with its existing data. Returns false if it is running, lost or unknown. */
+  async restart(node: NodeName): Promise<boolean> {
+    const member = this.#members.get(node);
+    this.left.delete(node);
+    if (member?.state !== 'down' || member.starts === 0) return false;
+    if (member.starting || member.lost || member.removed) return false;
+    await this.#launch(member, 'again');
+    return true;
+  }
+
+  /** Pauses a member. Returns false if it is not running. */
+  async pause(node: NodeName, fault: number): Promise<boolean> {
+    const { pauses } = this.#member(node);
+    pauses.add(fault);
+    return this.driver.signal(node, 'pause').catch((error: unknown) => {
+      pauses.delete(fault);
+      throw error;
+    });
+  }
+
+  /** Resumes a member unless another fault still pauses it. */
+  async resume(node: NodeName, fault: number): Promise<void> {
+    const member = this.#members.get(node);
+    member?.pauses.delete(fault);
+    if (member?.pauses.size === 0 && !member.removed) await this.driver.signal(node, 'resume');
+  }
+
+  /** Kills a member. Returns false if it was already down. */
+  async kill(node: NodeName): Promise<boolean> {
+    return this.driver.signal(this.#member(node).node, 'kill');
+  }
+
+  /** Runs a command in a member's container or, if it has none, in its network and its data directory. */
+  execInside(node: NodeName, argv: readonly string[]): Promise<string> {
+    const { dataDir } = this.#member(node);
+    return (
+      this.driver.execInside?.(node, argv) ??
+      this.driver.exec(node, ['sh', '-c', 'cd "$0" && exec "$@"', dataDir, ...argv])
+    );
+  }
+
+  /** Shuts a member down, and makes its later starts use the new build. */
+  async replace(node: NodeName): Promise<boolean> {
+    const member = this.#member(node);
+    const { upgrade } = member;
+    if (upgrade === undefined) throw new Error(`${node} has no build to upgrade to`);
+    await this.driver.signal(node, 'shutdown');
+    member.programs = { first: upgrade, again: upgrade };
+    return true;
+  }
+
+  /** Throws unless a member keeps running. A restart policy may hide its exit, so its starts are compared too. */
+  async confirm(node: NodeName, ms: number): Promise<void> {
+    const member = this.#member(node);
+    const { starts } = member;
+    const end = performance.now() + ms;
+    while (member.state !== 'down' && member.starts === starts) {
+      if (performance.now() >= end) return;
+      await sleep(POLL_INTERVAL_MS, undefined, { signal: this.#stopping });
+    }
+    throw new Error(`${node} exited after it started with the new build`);
+  }
+
+  /** Stops the process of a member that has left the cluster. */
+  async retire(node: NodeName): Promise<void> {
+    this.left.add(this.#member(node).node);
+    await this.driver.signal(node, 'stop');
+  }
+
+  /** Creates and starts a new member. On failure, it is removed again. */
+  add(target: Target): Promise<NodeInfo> {
+    return this.#mutex.run('members', async () => {
+      if (this.driver.remove === undefined)
+        throw new UserError('this cluster has a fixed set of members.');
+      if (this.#nextId >= MAX_NODES)
+        throw new UserError(
+          `this cluster has used all ${MAX_NODES} node names.`,
+          'Names are never reused. Rejoin a node that left, or start a new cluster.',
+        );
+      const node = nodeName(this.#nextId++);
+      const server = await reservePort(this.basePort + this.#nextId);
+      try {
+        await this.#create(new Map([[node, [server]]]));
+        const info = findNode(this.infos, node);
+        await this.start(node, buildNodeCommands(target, info, this.founders));
+        return info;
+      } catch (error) {
+        server.close();
+        await this.#remove(node).catch(() => {});
+        throw error;
+      }
+    });
+  }
+
+  /** Stops a member permanently and removes its resources and data. An unknown member is ignored. */
+  remove(node: NodeName): Promise<void> {
+    return this.#mutex.run('members', async () => {
+      if (this.#members.get(node)?.removed === false) await this.#remove(node);
+    });
+  }
+
+  /** Restarts a member with an empty data directory, as if it had lost its disk. */
+  wipe(node: NodeName): Promise<void> {
+    return this.#mutex.run('members', async () => {
+      await this.erase([this.#member(node).node]);
+      await this.restart(node);
+    });
+  }
+
+  /** Stops all members, empties their data directories and starts them as a new cluster of `target`. */
+  refound(target: Target, onErased: () => void): Promise<readonly NodeInfo[]> {
+    return this.#mutex.run('members', async () => {
+      const nodes = this.#current().map(({ node }) => node);
+      await this.erase(nodes);
+      onErased();
+      this.left.clear();
+      this.founders = nodes;
+      this.#identity = getClusterId(getSecret(target));
+      const { infos } = this;
+      await Promise.all(
+        infos.map((info) => this.start(info.name, buildNodeCommands(target, info, nodes))),
+      );
+      return infos;
+    });
+  }
+
+  /** Stops and removes everything, and returns whatever could not be removed. */
+  async destroy(): Promise<readonly string[]> {
+    const leftovers = await this.driver.destroy();
+    for (const server of this.#servers) server.close();
+    return leftovers;
+  }
+
+  /** Creates members on the ports of these listeners, and their links to all others. */
+  async #create(listeners: ReadonlyMap<NodeName, readonly Server[]>): Promise<void> {
+    const { driver } = this;
+    const specs = [...listeners].map(([node, servers]) => ({
+      node,
+      servers,
+      ports: servers.map(portOf),
+    }));
+    this.#servers.push(...specs.flatMap(({ servers }) => servers));
+    // The cluster may be stopped during any step, and nothing must be created after its removal.
+    this.#stopping.throwIfAborted();
+    const placements = await driver.create(specs.map(({ node, ports }) => ({ node, ports })));
+    this.#stopping.throwIfAborted();
+    for (const spec of specs) {
+      const { node, servers } = spec;
+      this.#members.set(node, createMember(spec, placements));
+      for (const server of servers)
+        server.on('connection', (socket) => driver.forward?.(socket, node, portOf(server)));
+    }
+    const nodes = this.#current().map(({ node }) => node);
+    const links = nodes.flatMap((from) => nodes.map((to): Link => [from, to]));
+    const added = links.filter((link) => link.some((node) => listeners.has(node)));
+    await Promise.all(added.filter(([from, to]) => from !== to).map((link) => this.#connect(link)));
+  }
+
+  /** Gives a link its proxy, if proxies are enabled, and the delay between its regions. */
+  async #connect([from, to]: Link): Promise<void> {
+    const { links, regions } = this.#config;
+    const address = links === 'proxy' ? await this.driver.link?.(from, to) : undefined;
+    if (address !== undefined) this.#member(from).proxies.set(to, address);
+    const delayMs = regions && oneWayMs(regions, nodeId(from) ?? 0, nodeId(to) ?? 0);
+    if (delayMs) await this.linkFaults.delayPermanently([from, to], delayMs);
+  }
+
+  async #launch(member: Member, start: keyof Programs): Promise<void> {
+    this.#stopping.throwIfAborted();
+    member.starting = true;
+    await this.driver
+      .start(member.node, member.programs?.[start], member.programs?.again)
+      .finally(() => (member.starting = false));
+  }
+
+  async #remove(node: NodeName): Promise<void> {
+    const member = this.#members.get(node);
+    if (member !== undefined) {
+      await this.driver.signal(node, 'stop');
+      member.removed = true;
+      for (const server of member.servers) server.close();
+    }
+    this.left.delete(node);
+    this.#packets.forget(node);
+    await this.driver.remove?.(node);
+  }
+
+  /** Stops members and empties their data directories. */
+  async erase(nodes: readonly NodeName[]): Promise<void> {
+    const hint = 'Stop it with hermes cluster down, and start a new one.';
+    if (this.driver.erase === undefined)
+      throw new UserError('the data of this kind of cluster cannot be erased.', hint);
+    // A mount point cannot be removed, and its backing files lie beneath it.
+    if (this.#config.disks === 'mounted')
+      throw new UserError(
+        'the data of a cluster that was kept from a run with disk faults cannot be erased.',
+        hint,
+      );
+    await Promise.all(nodes.map((node) => this.driver.signal(node, 'stop')));
+    await Promise.all(nodes.map(async (node) => this.driver.erase?.(node)));
+  }
+
+  #current(): Member[] {
+    return [...this.#members.values()].filter(({ removed }) => !removed);
+  }
+
+  #member(node: NodeName): Member {
+    const member = this.#members.get(node);
+    if (member?.removed !== false) throw new Error(`unknown node ${node}`);
+    return member;
+  }
+}

@@ -1,0 +1,233 @@
+/**
+ * Injects and heals in-process faults (clock and disk) through the target, and reapplies them when a node restarts. A
+ * node that exits because of a disk fault is restarted when the fault is healed, and its exit counts as an effect of
+ * the fault rather than as a crash. If the target has no injection points, clock faults go through the driver.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { ProgramFaults as TargetFaults, Target } from '../target.ts';
+import { type ClockFaultContext, ClockFaults } from '../clock/clock-faults.ts';
+import { findNode } from '../find-node.ts';
+import { ReplicaError } from '../target/refused.ts';
+import { retryUntil } from './retry.ts';
+
+export interface ProgramFaultContext extends ClockFaultContext {
+  target(): Promise<Target>;
+  infos(): readonly NodeInfo[];
+  /** Returns whether another fault keeps the node down. */
+  keptDown(node: NodeName): boolean;
+  restart(node: NodeName): Promise<boolean>;
+}
+
+/** The response timeout for a running node, and for one that may be starting or paused. */
+const RESPONSE_TIMEOUT_MS = 1_000;
+const START_TIMEOUT_MS = 8_000;
+/** How long to wait for an unresponsive node that may be exiting. */
+const EXIT_TIMEOUT_MS = 1_000;
+/**
+ * How long to wait for an unresponsive node after a disk fault. The wait is longer because an exit is likely and a busy
+ * Docker engine reports it late.
+ */
+const DISK_EXIT_TIMEOUT_MS = 5_000;
+const RETRY_DELAY_MS = 50;
+
+type Counts = Record<string, number>;
+
+interface ActiveProgramFault {
+  readonly fault: Fault;
+  readonly nodes: readonly NodeName[];
+  readonly counters: Counts;
+  /** The nodes that exited because of the fault. */
+  readonly ended: Set<NodeName>;
+  /** Whether the fault is being healed. */
+  healing: boolean;
+  done: Promise<void>;
+}
+
+export class ProgramFaults {
+  readonly #context: ProgramFaultContext;
+  readonly #applied = new Map<number, ActiveProgramFault>();
+  readonly #clocks: ClockFaults;
+
+  constructor(context: ProgramFaultContext) {
+    this.#context = context;
+    this.#clocks = new ClockFaults({
+      ...context,
+      // A node that was removed has no processes either.
+      down: async (node) =>
+        !context.infos().some(({ name }) => name === node) || context.down(node),
+    });
+  }
+
+  /** Injects a fault and returns its counters. Rejects if the target has no injection points or rejects this fault. */
+  async inject(requested: Fault, nodes: readonly NodeName[]): Promise<Counts> {
+    const fault = { ...requested, nodes };
+    if (fault.kind === 'clock' && (await this.#context.target()).faults === undefined)
+      return this.#clocks.inject(fault);
+    const applied: ActiveProgramFault = {
+      fault,
+      nodes,
+      counters: {},
+      ended: new Set<NodeName>(),
+      healing: false,
+      done: Promise.resolve(),
+    };
+    this.#applied.set(fault.id, applied);
+    try {
+      const faults = await this.#faults();
+      applied.done = this.#applyTo(applied, nodes, faults);
+      await applied.done;
+      return { ...applied.counters };
+    } catch (error) {
+      this.#applied.delete(fault.id);
+      throw error;
+    }
+  }
+
+  /** Heals a fault and returns its final counters. The fault is inactive afterwards even if this rejects. */
+  async heal(id: number): Promise<Counts> {
+    if (this.#clocks.has(id)) return this.#clocks.heal(id);
+    const applied = this.#applied.get(id);
+    if (applied === undefined) return {};
+    // The fault is marked as healing first, so that it is not reapplied to a node that the healing restarts.
+    applied.healing = true;
+    await applied.done.catch(() => {});
+    try {
+      const faults = await this.#faults();
+      await Promise.all(applied.nodes.map((node) => this.#undoOn(applied, node, faults)));
+      return { ...applied.counters };
+    } finally {
+      this.#applied.delete(id);
+    }
+  }
+
+  /** Records an unexpected exit of a node, and attributes it to any active disk fault on that node. */
+  exited(node: NodeName): void {
+    for (const { fault, nodes, ended } of this.#applied.values())
+      if (fault.kind === 'disk' && nodes.includes(node)) ended.add(node);
+  }
+
+  /** Reapplies the active faults to a node that was restarted. */
+  async restarted(node: NodeName): Promise<void> {
+    const { faults } = await this.#context.target();
+    if (faults === undefined) return this.#clocks.restarted(node);
+    const active = [...this.#applied.values()].filter(
+      ({ nodes, healing }) => !healing && nodes.includes(node),
+    );
+    await Promise.all(
+      active.map(async (applied) => {
+        const reapplied = this.#untilApplied(applied, node, faults);
+        // Errors are reported to the caller that injected the fault, so `done` tracks only completion.
+        applied.done = Promise.allSettled([applied.done, reapplied]).then(() => {});
+        await reapplied;
+      }),
+    ).catch(() => {});
+  }
+
+  async #faults(): Promise<TargetFaults> {
+    const target = await this.#context.target();
+    if (target.faults === undefined)
+      throw new Error(`${target.name} has no fault injection points`);
+    return target.faults;
+  }
+
+  async #applyTo(
+    applied: ActiveProgramFault,
+    nodes: readonly NodeName[],
+    faults: TargetFaults,
+  ): Promise<void> {
+    await Promise.all(
+      nodes.map(async (node) => {
+        const info = this.#info(node);
+        // A node that is down gets the fault when it restarts. An unresponsive one gets it as soon as it responds.
+        if (await this.#context.down(node)) return;
+        const signal = this.#deadline(RESPONSE_TIMEOUT_MS);
+        try {
+          add(applied.counters, await faults.apply(info, applied.fault, signal));
+        } catch (error) {
+          if (error instanceof ReplicaError) throw error;
+          void this.#untilApplied(applied, node, faults);
+        }
+      }),
+    );
+  }
+
+  async #untilApplied(
+    applied: ActiveProgramFault,
+    node: NodeName,
+    faults: TargetFaults,
+  ): Promise<void> {
+    const { fault, counters } = applied;
+    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, async () => {
+      if (applied.healing || this.#applied.get(fault.id) !== applied) return true;
+      add(
+        counters,
+        await faults.apply(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)),
+      );
+      return true;
+    });
+  }
+
+  async #undoOn(applied: ActiveProgramFault, node: NodeName, faults: TargetFaults): Promise<void> {
+    const { fault, counters } = applied;
+    if (!this.#context.infos().some(({ name }) => name === node)) return;
+    if (!(await this.#context.down(node))) {
+      const deadline = this.#deadline(RESPONSE_TIMEOUT_MS);
+      const result = await faults.undo(this.#info(node), fault, deadline).catch(() => undefined);
+      if (result !== undefined) {
+        add(counters, result);
+        return this.#reapplyOthers(applied, node, faults);
+      }
+      // If the node has not exited, it may be paused, so the fault is healed as soon as it responds.
+      const end = this.#deadline(fault.kind === 'disk' ? DISK_EXIT_TIMEOUT_MS : EXIT_TIMEOUT_MS);
+      if (!(await retryUntil(end, RETRY_DELAY_MS, () => this.#context.down(node))))
+        // A node that is removed in the meantime needs no healing.
+        return void this.#untilUndone(fault, node, faults).catch(() => {});
+    }
+    if (fault.kind !== 'disk' || !applied.ended.has(node)) return;
+    add(counters, { died: 1 });
+    if (this.#context.keptDown(node)) return;
+    if (await this.#context.restart(node)) add(counters, { restarted: 1 });
+  }
+
+  /** Reapplies the remaining faults of a kind, because a node heals all faults of that kind at once. */
+  async #reapplyOthers(
+    healedFault: ActiveProgramFault,
+    node: NodeName,
+    faults: TargetFaults,
+  ): Promise<void> {
+    const active = [...this.#applied.values()].filter(
+      (other) =>
+        other !== healedFault &&
+        other.fault.kind === healedFault.fault.kind &&
+        other.nodes.includes(node),
+    );
+    await Promise.all(active.map((other) => this.#applyTo(other, [node], faults)));
+  }
+
+  async #untilUndone(fault: Fault, node: NodeName, faults: TargetFaults): Promise<void> {
+    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, () =>
+      faults.undo(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)).then(
+        () => true,
+        () => this.#context.down(node),
+      ),
+    );
+  }
+
+  #info(node: NodeName): NodeInfo {
+    return findNode(this.#context.infos(), node);
+  }
+
+  #deadline(ms: number): AbortSignal {
+    return AbortSignal.any([this.#context.signal, AbortSignal.timeout(ms)]);
+  }
+}
+
+/** Adds counters together. For clock skew, the maximum is kept. */
+function add(counters: Counts, increments: Readonly<Counts>): void {
+  for (const [name, count] of Object.entries(increments)) {
+    const current = counters[name] ?? 0;
+    counters[name] = name.includes('Moved') ? Math.max(current, count) : current + count;
+  }
+}

@@ -1,0 +1,202 @@
+/**
+ * The supervisor of a cluster: a detached process that owns all of the cluster's resources and serves commands on a
+ * control socket. When it exits, nothing of the cluster remains.
+ */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:net';
+import { given } from '../../base/given.ts';
+import { UserError } from '../../base/user-error.ts';
+import { FaultEngine } from '../../nemesis/engine.ts';
+import type { NodeInfo } from '../target/node-info.ts';
+import type { SystemEvent } from '../system.ts';
+import type { Target } from '../target.ts';
+import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
+import type { TargetSecret } from '../target/target-spec.ts';
+import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
+import type { Driver, DriverEvent } from '../driver.ts';
+import { removeClusterDirectory } from '../state/data-directory.ts';
+import { FILES } from '../state/state-directory.ts';
+import { killGroups } from '../watchdog.ts';
+import { ActiveFaults } from './active-faults.ts';
+import { Cluster } from './cluster.ts';
+import { createClusterFaultSite } from './cluster-fault-site.ts';
+import { ProgramFaults } from './program-faults.ts';
+import type { ClusterDescription, ControlCalls, SupervisorConfig } from './supervisor-config.ts';
+
+export class Supervisor {
+  /** Whether the cluster outlives the process that started it. */
+  kept = false;
+  readonly #config: SupervisorConfig;
+  readonly #startedAt = Date.now();
+  readonly #listeners = new Set<Rpc>();
+  readonly #stopping = new AbortController();
+  readonly #cluster: Cluster;
+  readonly #programFaults: ProgramFaults;
+  readonly #faults: ActiveFaults;
+  #server: Server | undefined;
+  #target: Promise<Target> | undefined;
+  #stopped: Promise<readonly string[]> | undefined;
+
+  constructor(config: SupervisorConfig, driver: Driver) {
+    const { signal } = this.#stopping;
+    const cluster = new Cluster(config, driver, signal);
+    const target = (): Promise<Target> => (this.#target ??= this.#loadTarget(config.secret));
+    const programs = new ProgramFaults({
+      target,
+      signal,
+      infos: () => cluster.infos,
+      down: async (node) => cluster.isDown(node),
+      setClocks: async (node, errors) => driver.setClocks?.(node, errors) ?? {},
+      keptDown: (node) => engine.keepsDown(node),
+      restart: (node) => cluster.restart(node),
+    });
+    const engine = new FaultEngine(
+      createClusterFaultSite({ cluster, programs, config, target, signal }),
+    );
+    cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
+    this.#config = config;
+    this.#cluster = cluster;
+    this.#programFaults = programs;
+    this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), signal);
+  }
+
+  handleEvent(event: DriverEvent): void {
+    this.#cluster.handleEvent(event);
+    if (this.#stopping.signal.aborted) return;
+    if (event.type === 'exit') this.#programFaults.exited(event.node);
+    if (event.type === 'lost') {
+      process.stderr.write(`${event.reason}\n`);
+      // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
+      this.#emit({ type: 'note', text: event.reason });
+      void this.stop().then(() => process.exit(1));
+    } else if (event.type === 'network') void this.#changeNetwork(event);
+    else if (event.type !== 'state') this.#emit(event);
+  }
+
+  async #changeNetwork({
+    node,
+    addresses,
+    isReset,
+  }: Extract<DriverEvent, { type: 'network' }>): Promise<void> {
+    const text = await this.#cluster.changeNetwork(node, addresses).then(
+      (isFaulted) =>
+        isFaulted &&
+        isReset &&
+        `${node} was briefly outside a network fault, which now applies to it again`,
+      ({ message }: Error) => `${node} escaped a network fault: ${message}`,
+    );
+    if (text !== false) this.#emit({ type: 'reaction', node, kind: 'escape', text });
+  }
+
+  /** Opens the control socket. */
+  async listen(): Promise<void> {
+    this.#server = createServer((socket) => {
+      const rpc: Rpc = new Rpc(socket, socket, (op, args) => {
+        if (this.#stopping.signal.aborted && op !== 'describe' && op !== 'down')
+          throw new Error(`cluster ${this.#config.name} is not up`);
+        return handle(op, args);
+      });
+      const handle = createHandler('the supervisor', this.#methods(rpc));
+      void rpc.closed.then(() => {
+        this.#listeners.delete(rpc);
+        this.#faults.healFaultsOfRun(rpc).catch(() => {});
+      });
+    });
+    await once(this.#server.listen(FILES.control(this.#config.dir)), 'listening');
+  }
+
+  /** Stops the cluster, removes its directory and returns whatever could not be removed. This is idempotent. */
+  stop(): Promise<readonly string[]> {
+    return (this.#stopped ??= this.#stop());
+  }
+
+  async #stop(): Promise<readonly string[]> {
+    this.#stopping.abort();
+    const leftovers = [...(await this.#cluster.destroy())];
+    await killGroups();
+    this.#server?.close();
+    try {
+      removeClusterDirectory(this.#config.dir);
+    } catch (error) {
+      leftovers.push(`${this.#config.dir}: ${(error as Error).message}`);
+    }
+    return leftovers;
+  }
+
+  #methods(caller: Rpc): Methods<ControlCalls> {
+    const cluster = this.#cluster;
+    const forEachNode = async (action: (info: NodeInfo) => unknown): Promise<void> =>
+      void (await Promise.all(cluster.infos.map(action)));
+    return {
+      describe: () => this.#describe(),
+      prepare: () => cluster.prepare(),
+      start: ({ programs, upgrades }) =>
+        forEachNode(({ name }) => cluster.start(name, programs[name], upgrades[name])),
+      flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
+      keep: () => void (this.kept = true),
+      exec: ({ node, argv }) => cluster.driver.exec(node, argv),
+      execInside: ({ node, argv }) => cluster.execInside(node, argv),
+      suite: ({ method, args }) => createObjectHandler(cluster.driver.suite ?? {})(method, args),
+      erase: ({ node }) => cluster.erase([node]),
+      inject: ({ fault }) => this.#faults.inject(fault, caller),
+      undo: ({ id }) => this.#faults.undo(id),
+      awaitReadiness: ({ ms }) => cluster.driver.awaitReadiness?.(ms),
+      restart: ({ node }) => cluster.restart(node),
+      add: async () => cluster.add(await (this.#target ??= this.#loadTarget(this.#config.secret))),
+      remove: ({ node }) => cluster.remove(node),
+      retire: ({ node }) => cluster.retire(node),
+      wipe: ({ node }) => cluster.wipe(node),
+      refound: async () => {
+        // The target is loaded without the old secret, so that leftovers of the old cluster cannot join the new one.
+        const target = await this.#loadTarget();
+        return cluster.refound(target, () => (this.#target = Promise.resolve(target)));
+      },
+      events: () => void this.#listeners.add(caller),
+      down: async () => {
+        const left = await this.stop();
+        // The exit is delayed so that the response is sent first.
+        setTimeout(() => process.exit(0), 20);
+        return { left };
+      },
+    };
+  }
+
+  /** Loads the cluster's target. The secret is needed to start more nodes of the same cluster. */
+  async #loadTarget(secret?: TargetSecret): Promise<Target> {
+    const target = await restoreTarget(this.#config.target, secret);
+    if (target !== undefined) return target;
+    throw new UserError(
+      `the cluster's supervisor cannot reload the target ${nameOfSpec(this.#config.target)}.`,
+      'Define the target in its own file and pass that file (--target ./target.ts).',
+    );
+  }
+
+  #describe(): ClusterDescription {
+    const { name, runtime, location, links, target, capabilities, dir, logDir, layout } =
+      this.#config;
+    const { basePort, founders, left } = this.#cluster;
+    return {
+      name,
+      runtime,
+      location,
+      links,
+      target,
+      capabilities,
+      dir,
+      logDir,
+      ...given({ layout }),
+      pid: process.pid,
+      startedAt: this.#startedAt,
+      kept: this.kept,
+      basePort,
+      nodes: this.#cluster.describe(),
+      founders,
+      left: [...left],
+      faults: this.#faults.list,
+    };
+  }
+
+  #emit(event: SystemEvent): void {
+    for (const rpc of this.#listeners) rpc.emit(event);
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * A *system* is a running cluster, real or simulated, as the clients and the nemesis see it. Its methods take callbacks
+ * instead of returning promises, which keeps the simulator deterministic and fast.
+ */
+import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
+import type { Anomaly } from '../checkers/verdict.ts';
+import type { History } from '../history/event.ts';
+import type { Fault, FaultKind, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
+import type { ObservedRun, Observer } from '../runner/run/observer.ts';
+import type { RunningSuite } from '../runner/run/running-suite.ts';
+import type { Peek } from './target.ts';
+import type { NodeInfo } from './target/node-info.ts';
+
+export interface System {
+  readonly nodes: readonly NodeName[];
+  /** The nodes as the target's hooks receive them. A simulated system has none. */
+  readonly infos?: readonly NodeInfo[];
+  /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
+  explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
+  /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
+  readonly firstId?: number;
+  /** Creates the observer of a run whose state is checked by assertions. */
+  createObserver?(run: ObservedRun): Observer;
+  /** The test suite that runs inside the services. */
+  readonly suite?: RunningSuite;
+  /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
+  readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
+  /** Removes the files of a node that is down. */
+  readonly erase?: (node: NodeName) => Promise<void>;
+  readonly capabilities: Capabilities;
+  /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
+  nowNs(): number;
+  /**
+   * Runs `fn` once `nowNs()` has reached `ns`, but never synchronously, and returns a function that cancels it. Clients
+   * and faults must use no other timers.
+   */
+  at(ns: number, fn: () => void): () => void;
+  session(node: NodeName): Session;
+  inject(fault: Fault, done: (report: FaultReport) => void): void;
+  undo(id: number, done: (report: FaultReport) => void): void;
+  status(node: NodeName, done: (status: NodeStatus | undefined) => void): void;
+  /**
+   * Calls `fn` once with the trigger's target, right after the next matching message is delivered, and returns a function
+   * that cancels the call. Only simulated systems have it.
+   */
+  onMessage?(trigger: MessageTrigger, fn: (target: NodeName) => void): () => void;
+  /** Readmits the nodes that the system evicted to make room for a node that a fault added. */
+  rejoinEvicted?(): void;
+  /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */
+  leader?(): Promise<NodeName | undefined>;
+  /** Resolves with the leader of each group of nodes that has one. A simulated system does not have it. */
+  listLeaders?(): Promise<readonly NodeName[]>;
+  /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */
+  peek?(node: NodeName, key: number, done: (peek: Peek | { readonly error: string }) => void): void;
+  /**
+   * Waits up to `ms` milliseconds for the system to recover from faults. If it does not, `done` receives the reason. It
+   * is present only if the target has `settled`.
+   */
+  settled?(ms: number, done: (why: string | undefined) => void): void;
+  onEvent(fn: (event: SystemEvent) => void): void;
+  /** Resolves after `finish()` is called. The simulator advances virtual time until then. */
+  run(): Promise<void>;
+  finish(): void;
+  /**
+   * A hash of everything that has happened so far, which is equal for identical runs. Only deterministic systems have
+   * it.
+   */
+  readonly traceHash?: string;
+  /**
+   * Detaches the system, so that it outlives this process and `stop` leaves it running. Not every system supports this.
+   */
+  keep?(): Promise<void>;
+  /** Stops the system. `left` lists whatever could not be removed. It is safe to call this more than once. */
+  stop(): Promise<{ readonly left: readonly string[] }>;
+}
+
+/** A client's connection to one node. */
+export interface Session {
+  /**
+   * Registers a callback for each time the session becomes usable. It is called immediately if the session already is.
+   */
+  onUp(fn: () => void): void;
+  /**
+   * Submits an operation, of which only one may be in flight. `done` is never called before `submit` returns. If
+   * `reconnects` is set, the session is unusable until the next `onUp`.
+   */
+  submit(op: Op, done: (outcome: Outcome, reconnects?: true) => void): void;
+  close(): void;
+}
+
+/** For each kind of fault, true if it can be injected into the system, or else the reason why not. */
+export type Capabilities = Readonly<Record<FaultKind, true | string>> & {
+  /** The reasons why individual shapes of a supported kind, such as `link:corrupt`, are unsupported. */
+  readonly [shape: `${FaultKind}:${string}`]: string;
+};
+
+export type SystemEvent =
+  | ({ readonly type: 'reaction' } & Reaction)
+  | {
+      readonly type: 'exit';
+      readonly node: NodeName;
+      readonly code: number | null;
+      readonly signal: string | null;
+      /** The name of the host that was lost, if that caused the exit. The node itself did not fail. */
+      readonly lost?: string;
+      readonly log: readonly string[];
+    }
+  | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }
+  | { readonly type: 'note'; readonly text: string }
+  /** The target's `connect` threw, or its `invoke` threw a programming error. */
+  | {
+      readonly type: 'client-error';
+      readonly node: NodeName;
+      readonly hook: 'connect' | 'invoke';
+      readonly error: unknown;
+    }
+  /** An internal check of the system failed: an invariant was violated or a state machine threw an error. */
+  | {
+      readonly type: 'broken';
+      readonly kind: string;
+      /** The name of the invariant or error. */
+      readonly name: string;
+      readonly text: string;
+      /** The consequence of the failure for users, without a final full stop. */
+      readonly means?: string | undefined;
+    }
+  /** The process that ran the system has exited, so later events say nothing about the system. */
+  | {
+      readonly type: 'gone';
+      readonly text: string;
+      readonly log: readonly string[];
+      readonly hint?: string;
+    };
+
+/** Something that Kubernetes did to a node. With `escape`, a node was briefly outside an active network fault. */
+export interface Reaction {
+  readonly node: NodeName;
+  readonly kind: 'restart' | 'back-off' | 'replacement' | 'escape';
+  readonly text: string;
+}

@@ -1,0 +1,81 @@
+/** Calls a target's `setup` and `teardown` with a timeout, and attributes their errors to the target. */
+import { outcomeFromResponse } from '../base/client-outcome.ts';
+import { describeError, targetError } from '../base/client-error.ts';
+import { UserError } from '../base/user-error.ts';
+import type { NodeInfo } from './target/node-info.ts';
+import type { Target } from './target.ts';
+import { withTimeout } from './with-timeout.ts';
+
+const SETUP_TIMEOUT_MS = 60_000;
+/** How long an aborted `setup` may take to report what it was waiting for. */
+const ABORT_GRACE_MS = 500;
+const TEARDOWN_TIMEOUT_MS = 30_000;
+
+/** Throws a `UserError` if `setup` throws or times out. */
+export async function setUp(
+  target: Target,
+  nodes: readonly NodeInfo[],
+  timeoutMs: number = SETUP_TIMEOUT_MS,
+): Promise<void> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const timeout = (cause: unknown): UserError =>
+    new UserError(
+      `the setup() of the target ${target.name} did not finish within ${timeoutMs / 1000} s.`,
+      cause === signal.reason
+        ? 'Check what it waits for: ready() had succeeded on every node.'
+        : `Its last error was: ${describeError(cause)}`,
+    );
+  try {
+    const work = Promise.resolve(target.setup?.(nodes, signal));
+    await withTimeout(timeoutMs + ABORT_GRACE_MS, work, () => signal.reason as Error);
+  } catch (error) {
+    throw signal.aborted ? timeout(error) : targetError('setup', error);
+  }
+}
+
+/** Returns a description of what is left if the data could not be removed. It never throws. */
+export async function tearDown(target: Target, nodes: readonly NodeInfo[]): Promise<string[]> {
+  const describeLeftovers = (reason: string): string[] => [
+    `the data of the run ${nodes[0]?.run}: ${reason}`,
+  ];
+  if (target.teardown === undefined) return describeLeftovers('the target has no teardown()');
+  try {
+    const teardown = target.teardown(nodes, AbortSignal.timeout(TEARDOWN_TIMEOUT_MS));
+    await withTimeout(TEARDOWN_TIMEOUT_MS, teardown, () => new Error('timeout'));
+    return [];
+  } catch (error) {
+    return describeLeftovers(`teardown() failed (${describeError(error)})`);
+  }
+}
+
+/** Gives a target that has `delete` but no `teardown` one that deletes every key its clients have used. */
+export function withDefaultTeardown(target: Target): Target {
+  if (target.teardown !== undefined || !target.operations.includes('delete')) return target;
+  const keys = new Set<number>();
+  return {
+    ...target,
+    async connect(node, signal) {
+      const client = await target.connect(node, signal);
+      return {
+        ...(client.closed !== undefined && { closed: client.closed }),
+        close: () => client.close(),
+        invoke(op, timeout) {
+          keys.add(op.key);
+          return client.invoke(op, timeout);
+        },
+      };
+    },
+    async teardown([node], signal) {
+      const client = await target.connect(node as NodeInfo, signal);
+      try {
+        for (const key of keys) {
+          const op = { f: 'delete', key, value: null };
+          const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
+          if (outcome.type !== 'ok') throw new Error(outcome.error);
+        }
+      } finally {
+        await client.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,171 @@
+/**
+ * A *target* describes a system under test: how to start its nodes, connect to them and run operations. It does not
+ * depend on where the nodes run, which is the concern of a runtime (`runtime.ts`).
+ */
+import type { Mode } from '../base/mode.ts';
+import type { NodeName, NodeStatus, OpName, Value } from '../base/operation.ts';
+import type { Fault, FaultKind } from '../nemesis/fault.ts';
+import type { SqlAccess } from './target/sql-access.ts';
+import type { Client } from './target/client.ts';
+import type { NodeInfo } from './target/node-info.ts';
+import type { NeededProgram, Program, StartOptions } from './target/program.ts';
+import type { FrameFormat } from './wire/frames.ts';
+
+/**
+ * Describes a system under test: how to start its nodes, connect to them and run operations. A file passed to
+ * `--target` must export one as its default.
+ */
+export interface Target<V = Value> {
+  readonly name: string;
+  readonly operations: readonly OpName[];
+  /** The executables that the target needs. The first is the system's server, which `--bin` overrides. */
+  readonly needs?: readonly NeededProgram[];
+  /** The number of nodes to start if the user does not pass `--nodes`. The default is 5. */
+  readonly usualNodes?: number;
+  /** The workload to run if the user does not pass `--workload`. The default is `rmw`. */
+  readonly usualWorkload?: string;
+  /** Replaces the defaults of the flags with these names, unless the workload does. */
+  readonly defaults?: Readonly<Partial<Record<'keys' | 'opsPerKey' | 'concurrency', number>>>;
+  /** Returns a sentence for each part of a workload that the client cannot perform. `mix` holds the planned weights. */
+  warnings?(workload: { name: string; mix: Readonly<Record<string, number>> }): string[];
+  /**
+   * The modes that `--mode` can select, with the default first. A target without modes is expected to be linearizable.
+   */
+  readonly modes?: readonly Mode[];
+  /** Returns the target configured for a mode. Omit it if the target is the same in every mode. */
+  inMode?(name: string): Target<V>;
+  /** Returns the target for a run that invokes only these operations, so that `setup` requires no more than they do. */
+  forOperations?(operations: readonly OpName[]): Target<V>;
+  /**
+   * Returns the command that starts a node. Omit it for a system that is already running at `--address`, in which case
+   * no faults can be injected.
+   */
+  program?(node: NodeInfo, start: StartOptions): Program;
+  ready(node: NodeInfo, signal: AbortSignal): Promise<void>;
+  /**
+   * Prepares the system, for example by creating a schema. It is called once, after all nodes are ready and before the
+   * first operation.
+   */
+  setup?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
+  /**
+   * Removes the data that this run created, and nothing else. It is called at the end of a run on nodes that hermes
+   * did not start (`--address`), even if `setup` or the run failed.
+   */
+  teardown?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
+  /**
+   * The operations that affect data beyond the keys of the run, such as etcd's `compact`. With `--address` they run
+   * only if the user passes `--allow-store-wide`.
+   */
+  readonly storeWide?: readonly OpName[];
+  /**
+   * Declares that all data of a run is named after `node.run`, and that `setup` and `teardown` may be called for several
+   * runs at once. `hermes hunt` then runs several workloads on one cluster, and reuses it.
+   */
+  readonly isolatesRuns?: boolean;
+  /** Patterns of log lines that indicate a panic. They replace the default patterns for Go, Rust, the JVM and C. */
+  readonly panicPatterns?: readonly RegExp[];
+  connect(node: NodeInfo, signal: AbortSignal): Promise<Client<V>>;
+  status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
+  leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;
+  /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
+  readonly fixedLeader?: boolean;
+  /**
+   * The names of the ports that each node needs in addition to its client port. If this is set, `NodeInfo.places` lists
+   * every node's addresses, and the nodes connect to each other directly instead of through the link proxy. Network
+   * faults then need a runtime with packet faults, such as netns or docker.
+   */
+  readonly ports?: readonly string[];
+  /** The time in milliseconds that the system needs to replace a leader. Faults are made to last longer than this. */
+  readonly failoverMs?: number;
+  /**
+   * Resolves if the system has recovered from faults, and rejects otherwise. hermes polls it before the final reads.
+   */
+  settled?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
+  /**
+   * Reads the node's own copy of a key without consulting other nodes. The value is `null` for an absent key. At the
+   * end of a run, hermes waits until every node shows the final write and then compares their copies.
+   */
+  peek?(
+    node: NodeInfo,
+    key: number,
+    signal: AbortSignal,
+  ): Promise<Peek<V> | Pick<Peek<V>, 'value'>>;
+  /** Lets the target run a user's SQL file as its workload. */
+  readonly sql?: SqlAccess<NodeInfo> | undefined;
+  /** The operations that change the membership at run time. Omit it if the membership is fixed. */
+  readonly members?: MemberChanges;
+  /** The hooks that inject clock and disk faults inside a node's process. Without them, hermes does so from outside. */
+  readonly faults?: ProgramFaults;
+  /**
+   * Glob patterns of the files that `--nemesis corrupt` damages, relative to the data directory. Without them, any file
+   * may be damaged.
+   */
+  readonly dataFiles?: readonly string[];
+  /** Whether the system promises to detect damage to `dataFiles` instead of serving or replicating it. */
+  readonly detectsCorruption?: boolean;
+  /**
+   * Whether the system's timers keep working if its monotonic clock moves forward, as those of Go programs do. Otherwise
+   * clock faults move only the wall clock.
+   */
+  readonly monotonicJumps?: boolean;
+  /**
+   * The framing of messages between nodes. It lets the link proxy drop, duplicate or reorder individual messages
+   * instead of seeing only a byte stream.
+   */
+  readonly frames?: FrameFormat;
+  /** The kinds of faults that the target does not support, each with the reason to show to the user. */
+  readonly unable?: Readonly<Partial<Record<FaultKind, string>>>;
+  /**
+   * The reason why a restarted node may not serve again without an administrator. Running pods are then restarted only by
+   * the faults that the user names.
+   */
+  readonly restartHazard?: string | undefined;
+  /**
+   * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
+   * cut their power. The default is `memory`, with which they always spare a node that has the data.
+   */
+  readonly survives?: { readonly data: 'memory' | 'disk' };
+  /**
+   * Returns the settings that `hermes hunt` varies, for the version that the server reports. A knob may change how often
+   * rare code runs, such as snapshots or elections, but never what the system promises.
+   */
+  knobs?(version: string | undefined): Knobs;
+}
+
+/** The values of each knob other than the system's default, with the most extreme one first. */
+export type Knobs = Readonly<Record<string, readonly KnobValue[]>>;
+
+export interface KnobValue {
+  /** Additional arguments of the server, as with `--arg`. */
+  readonly args: readonly string[];
+  /** Replaces the target's `failoverMs`, if the arguments change it. */
+  readonly failoverMs?: number;
+}
+
+/** The membership operations of a target. On failure, each should reject with the system's own error. */
+export interface MemberChanges {
+  /** Adds a node whose process is already running. Resolves when it is a full member and is serving. */
+  join(node: NodeInfo, signal: AbortSignal): Promise<void>;
+  /** Removes a member gracefully. Resolves when it has left, with its process still running. */
+  leave(node: NodeInfo, signal: AbortSignal): Promise<void>;
+  /**
+   * Restores the voting rights of a node that lost its disk, and rejects if that would be unsafe. Omit it if nodes do
+   * not vote or cannot regain the right to.
+   */
+  mend?(node: NodeInfo, signal: AbortSignal): Promise<void>;
+}
+
+/** Injects and heals faults inside a node's process. Both methods resolve with the counters that the node measured. */
+export interface ProgramFaults {
+  apply(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
+  undo(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
+}
+
+/** One replica's local copy of a key. hermes compares the copies at the end of a run. */
+export interface Peek<V = Value> {
+  readonly value: V;
+  /** The timestamp of the value in the replica's own notation, or null if the system has no timestamps. */
+  readonly ts: string | null;
+  /** The protocol state of the key, such as `V` (valid) or `I` (invalid) in Hermes. */
+  readonly state: string;
+}

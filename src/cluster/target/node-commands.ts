@@ -1,0 +1,47 @@
+/** Builds the commands for a node's first start and for its restarts. */
+import type { NodeName } from '../../base/operation.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Target } from '../target.ts';
+import { exposeDataDirectory } from '../state/data-directory.ts';
+import type { Programs } from '../driver.ts';
+import { toSingleCommand } from './shell-program.ts';
+
+/** Builds the commands that start and restart a node. Throws a `UserError` if the target defines no `program`. */
+export function buildNodeCommands(
+  target: Target,
+  info: NodeInfo,
+  initialMembers: readonly NodeName[],
+): Programs {
+  if (target.program === undefined) {
+    throw new UserError(
+      `the target ${target.name} does not define program().`,
+      'Use --address to test a running system, or add program() to the target.',
+    );
+  }
+  // Only initial members bootstrap the cluster. Later nodes join the existing one.
+  const bootstrap = initialMembers.includes(info.name);
+  const first = target.program(info, { bootstrap, founders: initialMembers });
+  const node = first.notAsRoot === true ? withoutRoot(info) : info;
+  return {
+    first: toSingleCommand(
+      node === info ? first : target.program(node, { bootstrap, founders: initialMembers }),
+      node,
+    ),
+    again: toSingleCommand(
+      target.program(node, { bootstrap: false, founders: initialMembers }),
+      node,
+    ),
+  };
+}
+
+/**
+ * Replaces the node's paths in root's state directory, which `nobody` cannot enter. Only nodes on this machine have a
+ * socket. The socket is dropped rather than relocated, because root would connect to whatever `nobody` linked in its
+ * place, on behalf of any local client.
+ */
+function withoutRoot(info: NodeInfo): NodeInfo {
+  const { socket, ...rest } = info;
+  if (process.getuid?.() !== 0 || socket === undefined) return info;
+  return { ...rest, dataDir: exposeDataDirectory(info.dataDir) };
+}

@@ -1,0 +1,42 @@
+/**
+ * Reduces a program with set-up commands to one command line: a shell that runs them if the node's directory is new and
+ * then execs the program. Every runtime can then start it like any other command.
+ */
+import { shellQuote } from '../../base/shell-quote.ts';
+import type { NodeInfo } from './node-info.ts';
+import type { Program } from './program.ts';
+import type { Command } from '../driver.ts';
+
+/** This marker file exists once the set-up commands have succeeded. */
+const SETUP_MARKER = '.hermes-made';
+
+/**
+ * Reduces a program to one command line. A program without `files`, `before` and `beside` is run without a shell, which
+ * a container image may lack.
+ */
+export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Command {
+  const { files, before, beside, notAsRoot, ...rest } = program;
+  const argv = [program.command, ...program.args];
+  const baseCommand = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
+  if (files === undefined && before === undefined && beside === undefined) return baseCommand;
+  const steps = [
+    // Remove whatever an interrupted set-up left behind.
+    'rm -rf ./*',
+    ...Object.entries(files ?? {}).map(
+      ([name, text]) => `printf %s ${shellQuote(text)} > ${shellQuote(name)}`,
+    ),
+    ...(before ?? []).map(quoteCommand),
+    `touch ${SETUP_MARKER}`,
+  ];
+  const background = (beside ?? []).map((other) => `${quoteCommand(other)} & `).join('');
+  const script = [
+    `cd ${shellQuote(dataDir)}`,
+    `{ [ -e ${SETUP_MARKER} ] || { ${steps.join(' && ')}; }; }`,
+    `{ ${background}exec ${quoteCommand(argv)}; }`,
+  ].join(' && ');
+  return { ...baseCommand, command: 'sh', args: ['-c', script] };
+}
+
+function quoteCommand(argv: readonly string[]): string {
+  return argv.map(shellQuote).join(' ');
+}

@@ -1,0 +1,106 @@
+/** The data of one run of a SQL workload: it is created in a sandbox, set up any number of times, and dropped. */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { MysqlDatabases } from './sandbox/mysql-databases.ts';
+import { PostgresDatabase } from './sandbox/postgres-database.ts';
+import { PostgresSchema } from './sandbox/postgres-schema.ts';
+import type { Connect, Sandbox, SandboxContext } from './sandbox/sandbox.ts';
+import { findEscape, isSkipped } from './scope.ts';
+import type { Script } from './script.ts';
+import type { SqlAccess, SqlClient } from '../../cluster/target/sql-access.ts';
+import { bindKey } from './statement.ts';
+import { countWrites, listIndirectWrites } from './writes.ts';
+
+const CONNECT_TIMEOUT_MS = 10_000;
+const RETRY_DELAY_MS = 200;
+
+export class Workspace {
+  readonly context: SandboxContext;
+  readonly sandbox: Sandbox;
+  /** The table that has a row for each key that was set up, and the negative number of the current set-up. */
+  readonly keysTable: string;
+  readonly indirectWrites: ReadonlySet<string>;
+  /** Whether the server has the counters that show the changes of those statements. */
+  hasCounters = false;
+  /** The number of times that the set-up has begun. */
+  generation = 0;
+
+  constructor(script: Script, access: SqlAccess<NodeInfo>, node: NodeInfo) {
+    const name = `hermes_sql_${randomBytes(6).toString('hex')}`;
+    this.context = { script, access, node, name };
+    this.sandbox = chooseSandbox(this.context);
+    this.keysTable = `${name}.hermes_keys`;
+    this.indirectWrites = listIndirectWrites(script);
+  }
+
+  /** It cannot be interrupted, because `drop` would then miss what the server creates afterwards. */
+  create(): Promise<void> {
+    return this.withSessions(new AbortController().signal, async (connect) => {
+      await this.sandbox.create(connect);
+      this.hasCounters = await countWrites(await connect(), this.context.script.dialect).then(
+        () => true,
+        () => false,
+      );
+    });
+  }
+
+  /** Replaces all data with that of the set-up. Throws a `WorkloadError` if one of its statements is wrong. */
+  setUp(signal: AbortSignal): Promise<void> {
+    const { script, access, node } = this.context;
+    const statements = script.setup
+      .filter((statement) => !isSkipped(statement, script.dialect))
+      .map((statement) => bindKey(script, statement, 0));
+    const generation = ++this.generation;
+    return this.withSessions(signal, async (connect) => {
+      const client = await this.sandbox.clear(connect);
+      const engine = script.dialect === 'mysql' ? 'ENGINE = InnoDB' : '';
+      await client.query(`CREATE TABLE ${this.keysTable} (id bigint PRIMARY KEY) ${engine}`);
+      await access.checkTable?.(client, this.keysTable, node);
+      await this.sandbox.load(client, statements, connect);
+      await client.query(`INSERT INTO ${this.keysTable} VALUES (${-generation})`);
+      // The set-up may have left a transaction open, or disabled autocommit.
+      await client.query('BEGIN');
+      await client.query('COMMIT');
+    });
+  }
+
+  /** Retries until the signal is aborted, because a failover may still be in progress. */
+  async drop(signal: AbortSignal): Promise<void> {
+    const { access } = this.context;
+    for (;;) {
+      try {
+        return await this.withSessions(signal, (connect) => this.sandbox.drop(connect));
+      } catch (error) {
+        await sleep(RETRY_DELAY_MS);
+        if (signal.aborted || access.classify(error) === 'mistake') throw error;
+      }
+    }
+  }
+
+  /** Closes the sessions that `use` opens when it ends, or when the signal is aborted. */
+  async withSessions<T>(signal: AbortSignal, use: (connect: Connect) => Promise<T>): Promise<T> {
+    const { access, node } = this.context;
+    const clients: SqlClient[] = [];
+    const close = (): void => clients.splice(0).forEach((client) => client.close());
+    signal.addEventListener('abort', close);
+    try {
+      return await use(async (login) => {
+        const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)]);
+        const client = await access.open(node, deadline, login);
+        clients.push(client);
+        signal.throwIfAborted();
+        return client;
+      });
+    } finally {
+      signal.removeEventListener('abort', close);
+      close();
+    }
+  }
+}
+
+function chooseSandbox(context: SandboxContext): Sandbox {
+  if (context.script.dialect === 'mysql') return new MysqlDatabases(context);
+  const escape = findEscape(context.script);
+  return escape === undefined ? new PostgresSchema(context) : new PostgresDatabase(context, escape);
+}

@@ -1,0 +1,252 @@
+/** Takes a suite through one run: the set-up and `first_`, the commands under faults, and one ending. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { duration } from '../../base/format.ts';
+import { random } from '../../base/random.ts';
+import type { Doubt } from '../../checkers/suite/suite-events.ts';
+import { recordInMemory } from '../../history/recorder.ts';
+import { ClientPool } from '../../runner/clients/client-pool.ts';
+import { KeyPool } from '../../runner/clients/key-pool.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type {
+  CommandGenerator,
+  RunningSuite,
+  SuiteControls,
+} from '../../runner/run/running-suite.ts';
+import type { Session, System } from '../../cluster/system.ts';
+import type { Collector } from './collector.ts';
+import type { CommandRunner } from './command-runner.ts';
+import type { Services } from './services.ts';
+import type { SuiteLog } from './suite-log.ts';
+import {
+  COMMAND_CONCURRENCY,
+  COMMANDS_PER_SECOND,
+  createGenerator,
+  SUITE_WORKLOAD,
+  withCommands,
+} from './suite-workload.ts';
+import type { Command, Template } from './template.ts';
+
+/** The parts that exist from the start of the services until the end of the run. */
+export interface SuiteParts {
+  readonly plan: Plan & Required<Pick<Plan, 'suite'>>;
+  readonly system: Pick<System, 'nowNs' | 'at'>;
+  readonly services: Services;
+  readonly collector: Collector;
+  readonly commands: CommandRunner;
+  readonly log: SuiteLog;
+  readonly closed: AbortController;
+}
+
+export interface PreparedSuite {
+  readonly template: Template;
+  readonly servers: readonly string[];
+  readonly clients: readonly string[];
+  /** It is false if the set-up or `first_` did not succeed, so that the run must end at once. */
+  readonly isReady: boolean;
+  readonly warnings: readonly string[];
+}
+
+const POLL_MS = 50;
+const RECOVERY_POLL_MS = 500;
+/** Short commands finish sooner than they can be terminated. */
+const GRACE_NS = 2e9;
+/** How long drivers that report assertions get to complete for the first time. */
+const COMPLETION_NS = 15e9;
+
+export class SuiteRun implements RunningSuite {
+  readonly next: CommandGenerator | undefined;
+  readonly clients: readonly string[];
+  readonly isSelfDriven: boolean;
+  readonly #parts: SuiteParts;
+  readonly #prepared: PreparedSuite;
+  readonly #generator: CommandGenerator;
+  #run: SuiteControls | undefined;
+  #pool: ClientPool | undefined;
+  #stopped: Promise<void> | undefined;
+  /** Whether commands were still running when the time for them was up. */
+  #hasOverrun = false;
+
+  constructor(parts: SuiteParts, prepared: PreparedSuite) {
+    const { plan, commands } = parts;
+    const { template, clients } = prepared;
+    const isAlone = plan.suite.mode === 'commands';
+    this.#parts = parts;
+    this.#prepared = prepared;
+    const source = random(plan.seed).split('commands');
+    this.#generator = createGenerator(template, source, () => commands.running);
+    this.next = isAlone ? this.#generator : undefined;
+    this.clients = clients;
+    this.isSelfDriven = isAlone && template.drivers.length + template.anytime.length === 0;
+  }
+
+  openSession(): Session {
+    return this.#parts.commands.openSession(this.#prepared.template.commands);
+  }
+
+  start(run: SuiteControls): void {
+    const { plan, log, collector } = this.#parts;
+    this.#run = run;
+    for (const warning of this.#prepared.warnings) run.note(warning);
+    collector.stopFaults = (seconds) => this.#stopFaults(run, seconds);
+    log.open(run);
+    if (!this.#prepared.isReady) run.stop();
+    else if (plan.suite.mode === 'combined' && this.#stopped === undefined) this.#startPool();
+  }
+
+  stop(): void {
+    this.#pool?.stop();
+    this.#parts.commands.isStopped = true;
+    this.#stopped ??= this.#endCommands();
+  }
+
+  conclude(done: () => void): void {
+    this.stop();
+    void this.#conclude().then(done);
+  }
+
+  close(): void {
+    this.#pool?.close();
+    this.#parts.closed.abort();
+  }
+
+  /** Beside another workload, the commands have their own clients, whose operations stay out of its history. */
+  #startPool(): void {
+    const { plan, system, log } = this.#parts;
+    this.#pool = new ClientPool({
+      system: {
+        nodes: [''],
+        nowNs: () => system.nowNs(),
+        at: (ns, fn) => system.at(ns, fn),
+        session: () => this.openSession(),
+      },
+      recorder: recordInMemory({ nowNs: () => log.nowNs() }),
+      workload: withCommands(SUITE_WORKLOAD, this.#generator),
+      state: undefined,
+      keys: new KeyPool({ keys: 1, opsPerKey: 0, distribution: 'uniform' }),
+      slots: 1,
+      clients: COMMAND_CONCURRENCY,
+      ops: Infinity,
+      pacing: { opsPerSecond: COMMANDS_PER_SECOND },
+      faults: [],
+      endNs: 0,
+      random: random(plan.seed).split('command clients'),
+      onDone: () => {},
+    });
+    this.#pool.start();
+  }
+
+  async #stopFaults(run: SuiteControls, seconds: number): Promise<void> {
+    const { system } = this.#parts;
+    const resume = run.suspendFaults();
+    await this.#waitUntil(() => !run.isFaulty());
+    system.at(system.nowNs() + seconds * 1e9, resume);
+  }
+
+  /** Lets the commands finish. Before `eventually_`, it suffices that they have made progress since the faults began. */
+  async #endCommands(): Promise<void> {
+    const { commands, collector, system } = this.#parts;
+    const stoppedNs = system.nowNs();
+    const hasProgressed = (progressNs: number, patienceNs: number): boolean =>
+      progressNs > (this.#run?.firstFaultNs() ?? 0) && system.nowNs() >= stoppedNs + patienceNs;
+    const mayTerminate = (): boolean =>
+      this.#run?.isFaulty() === false &&
+      this.#selectEnding()?.kind === 'eventually' &&
+      (hasProgressed(commands.succeededNs, GRACE_NS) ||
+        hasProgressed(collector.activeNs, COMPLETION_NS));
+    this.#hasOverrun = !(await this.#waitUntil(
+      () => commands.running.length === 0 || mayTerminate(),
+    ));
+    if (this.#isHurried()) return commands.abandon();
+    if (!(await commands.terminate()))
+      this.#doubt('suite-incomplete', 'A command was still running after hermes had killed it.');
+  }
+
+  async #conclude(): Promise<void> {
+    const { collector, log } = this.#parts;
+    await this.#stopped;
+    await collector.flush();
+    const { activeNs } = collector;
+    if (this.#prepared.isReady && this.#prepared.template.endings.length > 0) await this.#end();
+    await collector.flush(true);
+    if (collector.withoutLibrary.size > 0)
+      this.#run?.note(
+        `an SDK in ${[...collector.withoutLibrary].join(', ')} did not load the native library, which needs x86-64 and, in Go, cgo; its random numbers are not seeded, and processes that start simultaneously within one command or service may overwrite each other's assertions`,
+      );
+    log.record('end', { activeNs });
+  }
+
+  /** A `finally_` command may assume that all others have run to completion. */
+  #selectEnding(): Command | undefined {
+    const isComplete = this.#parts.commands.interrupted === undefined;
+    return this.#prepared.template.endings.find(({ kind }) => isComplete || kind === 'eventually');
+  }
+
+  async #end(): Promise<void> {
+    const { commands, log, plan } = this.#parts;
+    const limit = duration(plan.suite.timeoutMs);
+    const ending = this.#selectEnding();
+    if (ending !== undefined) await this.#awaitRecovery();
+    if (this.#isHurried())
+      return this.#doubt('suite-incomplete', 'The run was stopped before the ending of the suite.');
+    const { name } = commands.interrupted ?? {};
+    if (ending === undefined && this.#hasOverrun)
+      return this.#doubt(
+        'suite-incomplete',
+        `No finally_ command could run, because the other commands were still running ${limit} after the last fault. If they need longer, raise --suite-timeout.`,
+      );
+    if (ending === undefined)
+      return log.record('weakness', {
+        why: `no finally_ command ran, because a fault interrupted ${name}`,
+      });
+    const result = commands.run(ending, 'ending');
+    const hasEnded = await this.#waitUntil(() => commands.running.length === 0);
+    await commands.abandon();
+    const { outcome, error } = await result;
+    if (outcome !== 'interrupted') return;
+    if (hasEnded || this.#isHurried())
+      this.#doubt('suite-incomplete', `${ending.name} was interrupted: ${error}.`);
+    else
+      this.#doubt(
+        'not-recovered',
+        `${ending.name} did not finish within ${limit}, although all faults were healed. The system may be stuck; commands.log and the services' logs may show why. If the command needs longer, raise --suite-timeout.`,
+      );
+  }
+
+  /** Many endings do not retry, so they would fail merely because a restart or a failover is still in progress. */
+  async #awaitRecovery(): Promise<void> {
+    const { services, plan, system } = this.#parts;
+    if (this.#run?.firstFaultNs() === undefined) return;
+    const hasRecovered = (): Promise<boolean> =>
+      services.haveRecovered(this.#prepared.servers).catch(() => false);
+    await this.#waitUntil(hasRecovered, RECOVERY_POLL_MS);
+    const untilNs = system.nowNs() + plan.suite.recoveryMs * 1e6;
+    await this.#waitUntil(() => system.nowNs() >= untilNs);
+  }
+
+  #waitUntil(isDone: () => boolean | Promise<boolean>, pollMs?: number): Promise<boolean> {
+    return waitUntil(isDone, () => this.#isHurried(), this.#parts.plan.suite.timeoutMs, pollMs);
+  }
+
+  #isHurried(): boolean {
+    return this.#parts.closed.signal.aborted || this.#run?.isHurried() === true;
+  }
+
+  #doubt(reason: Doubt['reason'], why: string): void {
+    this.#parts.log.record('doubt', { reason, why });
+  }
+}
+
+/** Polls a condition, and returns false if the wait was cancelled or timed out. */
+export async function waitUntil(
+  isDone: () => boolean | Promise<boolean>,
+  isCancelled: () => boolean,
+  timeoutMs: number,
+  pollMs: number = POLL_MS,
+): Promise<boolean> {
+  const deadline = performance.now() + timeoutMs;
+  while (!(await isDone())) {
+    if (isCancelled() || performance.now() >= deadline) return false;
+    await sleep(pollMs);
+  }
+  return true;
+}

@@ -1,0 +1,77 @@
+/**
+ * The default faults for an application and its dependencies. They assume nothing about what a dependency keeps on disk,
+ * so only the application's own services are killed.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { cut } from '../../nemesis/draw.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { NodeGroups } from '../../nemesis/groups.ts';
+
+/** A fault without its place in the schedule. `gapMs` is the time that the system gets to recover from it. */
+export type Step = Omit<Fault, 'id' | 'atNs'> & { readonly gapMs?: number };
+
+type Group = readonly NodeName[];
+
+/** A stall of this length lines up the requests that arrive during it, but expires nothing. */
+const STALL_MS = 300;
+const PAUSE_MS = 3000;
+const LONG_PAUSE_MS = 10_000;
+const DOWN_MS = 500;
+/** Only a pause that catches an instance inside its critical section exposes anything, so pauses are repeated. */
+const PAUSE_ROUNDS = 6;
+const MAX_ISOLATED = 3;
+/** A member that returns from a partition has to catch up before another one can take over. */
+const CATCH_UP_MS = 3000;
+
+/** The faults that are most likely to expose a bug come first. */
+export function listApplicationSteps(
+  layout: NodeGroups,
+  { nodes, failoverMs = 0 }: { readonly nodes: Group; readonly failoverMs: number | undefined },
+  random: Random,
+): Step[] {
+  const { application = [], aimed, data = [] } = layout;
+  const groups = layout.groups
+    .map((group) => group.filter((node) => aimed.includes(node)))
+    .filter(({ length }) => length > 0);
+  const isOwn = (group: Group): boolean => group.some((node) => application.includes(node));
+  const own = groups.filter(isOwn).map((group) => random.shuffle(group));
+  const dependencies = groups.filter((group) => !isOwn(group));
+  const pauseMs = Math.max(PAUSE_MS, 1.5 * failoverMs);
+  const inTurn = (among: readonly Group[], turn: number): NodeName[] =>
+    among.map((group) => group[turn % group.length] as NodeName);
+  // A pause shows a stale lease only if another instance can take over in the meantime.
+  const replicated = own.filter(({ length }) => length > 1);
+  const pauseRound = (turn: number): Step[] =>
+    inTurn(turn === 1 ? own : replicated, turn).map((node) => pause(node, pauseMs));
+  const rounds = Array.from({ length: PAUSE_ROUNDS }, (_, turn) => pauseRound(turn));
+  // The isolated member keeps its clients, so that it can acknowledge writes that a failover then discards.
+  const front = nodes.filter((node) => application.includes(node));
+  const isolate = (node: NodeName): Step => {
+    const others = layout.groups.flat().filter((other) => other !== node && !front.includes(other));
+    const step = createStep('partition', node, Math.max(2 * PAUSE_MS, 2 * failoverMs));
+    return { ...step, links: cut([node], others), gapMs: CATCH_UP_MS };
+  };
+  const toIsolate = (group: Group): Group =>
+    group.some((node) => data.includes(node)) ? group.slice(0, MAX_ISOLATED) : [random.pick(group)];
+  return [
+    ...inTurn(dependencies, 0).map((node) => pause(node, STALL_MS)),
+    ...rounds.slice(0, PAUSE_ROUNDS / 2).flat(),
+    ...inTurn(own, 0).map((node) => createStep('kill', node, DOWN_MS)),
+    ...rounds.slice(PAUSE_ROUNDS / 2).flat(),
+    ...dependencies
+      .filter(({ length }) => length > 1)
+      .flatMap(toIsolate)
+      .map(isolate),
+    ...dependencies.map((group) => pause(random.pick(group), pauseMs)),
+    ...inTurn(own, 1).map((node) => pause(node, Math.max(LONG_PAUSE_MS, 2 * pauseMs))),
+  ];
+}
+
+function pause(node: NodeName, ms: number): Step {
+  return createStep('pause', node, ms);
+}
+
+function createStep(kind: Fault['kind'], node: NodeName, ms: number): Step {
+  return { kind, shape: 'one', nodes: [node], links: [], params: {}, forNs: Math.round(ms * 1e6) };
+}

@@ -1,0 +1,169 @@
+/** The HTTP client of a test. It never resends a request, and tells the errors that had no effect from the others. */
+import { once } from 'node:events';
+import { Agent, type IncomingMessage, request } from 'node:http';
+import { isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { describeError, WorkloadError } from '../../base/client-error.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { Definite } from '../../base/operation.ts';
+import type { TlsSettings } from '../../cluster/target/url-target.ts';
+import type { Network } from './network.ts';
+import type { HttpResponse } from './test.ts';
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: URL;
+  readonly body: unknown;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+}
+
+const MAX_RESPONSE_BYTES = 16 * 2 ** 20;
+/** This is below the clients' timeout, so that a host that does not respond causes a definite failure. */
+const DIAL_TIMEOUT_MS = 3000;
+/** After a timeout or a cancellation, the server may still apply the request. */
+const INDETERMINATE_STATUSES: ReadonlySet<number> = new Set([408, 499]);
+
+const ownErrors = new WeakSet<object>();
+
+/** Returns whether `http` threw the error, as opposed to the test's own code. */
+export function isHttpFailure(thrown: unknown): boolean {
+  return thrown instanceof Error && ownErrors.has(thrown);
+}
+
+export class HttpClient {
+  readonly #network: Network;
+  readonly #tls: TlsSettings | undefined;
+  /** The connections stay open, so that simultaneous requests are not spread out by their handshakes. */
+  readonly #agents = new Map<string, Agent>();
+
+  constructor(network: Network, tls: TlsSettings | undefined) {
+    this.#network = network;
+    this.#tls = tls;
+  }
+
+  /** Throws `Definite` if no connection could be opened, and for a 4xx status other than 408 and 499. */
+  async send(call: HttpRequest): Promise<HttpResponse> {
+    try {
+      const response = await this.#exchange(call);
+      const body = await readBody(response);
+      const { statusCode: status = 0, headers } = response;
+      const whole = { status, headers, body };
+      if (status >= 200 && status < 300) return whole;
+      const isRejection = status >= 400 && status < 500 && !INDETERMINATE_STATUSES.has(status);
+      throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
+    } catch (error) {
+      if (error instanceof Error) ownErrors.add(error);
+      throw error;
+    }
+  }
+
+  close(): void {
+    for (const agent of this.#agents.values()) agent.destroy();
+  }
+
+  #exchange({ method, url, body, headers, signal }: HttpRequest): Promise<IncomingMessage> {
+    const { type, bytes } = encodeBody(body, headers);
+    const { host, username, password } = url;
+    const options = {
+      method,
+      signal,
+      path: url.pathname + url.search,
+      agent: getOrCreate(this.#agents, url.origin, () => this.#createAgent(url)),
+      headers: {
+        host,
+        accept: 'application/json, */*;q=0.5',
+        ...(type && { 'content-type': type }),
+        ...(bytes !== undefined && { 'content-length': Buffer.byteLength(bytes) }),
+        ...headers,
+      },
+      ...(username + password !== '' && { auth: decodeURIComponent(`${username}:${password}`) }),
+    };
+    return new Promise((resolve, reject) => {
+      request(options, resolve).on('error', reject).end(bytes);
+    });
+  }
+
+  #createAgent(url: URL): Agent {
+    const agent = new Agent({ keepAlive: true });
+    const createConnection = (_: unknown, done: (error: unknown, socket?: Socket) => void): void =>
+      void this.#open(url).then(
+        (socket) => done(null, socket),
+        (error: unknown) => done(new Definite(describeError(error))),
+      );
+    return Object.assign(agent, { createConnection });
+  }
+
+  async #open({ protocol, hostname, port }: URL): Promise<Socket> {
+    const isTls = protocol === 'https:';
+    const host = hostname.replaceAll(/^\[|\]$/g, '');
+    const signal = AbortSignal.timeout(DIAL_TIMEOUT_MS);
+    const to = { host, port: Number(port) || (isTls ? 443 : 80) };
+    const socket = await this.#network.connect(to, signal);
+    if (!isTls) return socket;
+    const name = isIP(host) === 0 ? { servername: host } : { host };
+    const secure = connectTls({ ...this.#tls, ...name, socket });
+    await once(secure, 'secureConnect', { signal }).catch((error: unknown) => {
+      socket.destroy();
+      throw error;
+    });
+    return secure;
+  }
+}
+
+/** Resolves a path or a full URL. A path continues that of `base`, and gets its credentials and parameters. */
+export function resolveUrl(path: string, base: URL | undefined): URL {
+  if (/^https?:\/\//i.test(path)) return new URL(path);
+  if (base === undefined)
+    throw new WorkloadError(
+      'http needs a full URL, because the address of the test is not an HTTP URL.',
+      "For example: http.get('http://api:8080/orders')",
+    );
+  const url = new URL(`${base.pathname.replace(/\/$/, '')}/${path.replace(/^\/+/, '')}`, base);
+  for (const [name, value] of base.searchParams) url.searchParams.append(name, value);
+  return url;
+}
+
+/** A body is JSON, unless it is a form, bytes, or text whose content type the caller has set. */
+function encodeBody(
+  body: unknown,
+  headers: HttpRequest['headers'],
+): { readonly type?: string; readonly bytes?: string | Uint8Array } {
+  if (body === undefined) return {};
+  if (body instanceof Uint8Array) return { type: 'application/octet-stream', bytes: body };
+  if (body instanceof URLSearchParams)
+    return { type: 'application/x-www-form-urlencoded', bytes: body.toString() };
+  const hasType = Object.keys(headers).some((name) => name.toLowerCase() === 'content-type');
+  if (typeof body === 'string' && hasType) return { bytes: body };
+  return { type: 'application/json', bytes: JSON.stringify(body) };
+}
+
+async function readBody(response: IncomingMessage): Promise<unknown> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > MAX_RESPONSE_BYTES) throw new Error('the response is larger than 16 MiB');
+    chunks.push(chunk);
+  }
+  return parseBody(Buffer.concat(chunks).toString());
+}
+
+/** Many servers send JSON without declaring it, so every body that parses counts as JSON. */
+export function parseBody(text: string): unknown {
+  try {
+    return text === '' ? null : JSON.parse(text, keepLongIntegers);
+  } catch {
+    return text;
+  }
+}
+
+/** A number cannot hold a 64-bit id exactly, so such an integer stays the text that the service sent. */
+function keepLongIntegers(
+  _: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
+  const { source = '' } = context ?? {};
+  return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value;
+}

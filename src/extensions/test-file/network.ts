@@ -1,0 +1,119 @@
+/** Lets a test's code reach the services of the system by their names. */
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { WorkloadError } from '../../base/client-error.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { redactAddresses } from '../../base/secrets.ts';
+import { LOOPBACK } from '../../cluster/ports.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { findDefaultPort, type HostPort } from '../../cluster/target/address.ts';
+import { dial } from '../../cluster/target/dial.ts';
+
+const URL_PARTS = /^((?:([a-z][\w+.:-]*):\/\/)?(?:[^/?]*@)?)([^/?#]+)(.*)$/is;
+const DIAL_TIMEOUT_MS = 5000;
+/** A service that only the test's own client uses may still be starting when the others are ready. */
+const FIRST_DIAL_MS = 8000;
+const RETRY_MS = 100;
+
+export class Network {
+  /** The nodes that a fault has killed. A forwarded port would accept a connection to one, and then reset it. */
+  readonly down = new Set<NodeName>();
+  readonly #nodes: readonly NodeInfo[];
+  readonly #forwarders = new Map<string, Promise<Server>>();
+  readonly #sockets = new Set<Socket>();
+  readonly #closed = new AbortController();
+
+  constructor(nodes: readonly NodeInfo[]) {
+    this.#nodes = nodes;
+  }
+
+  /** Opens a connection. If it rejects, nothing was sent. */
+  async connect(to: HostPort, signal: AbortSignal): Promise<Socket> {
+    this.#closed.signal.throwIfAborted();
+    const [first] = this.#nodes as [NodeInfo];
+    const node = first.service ? undefined : this.#nodes.find(({ name }) => name === to.host);
+    if (node !== undefined && this.down.has(node.name))
+      throw new Error(`connect ECONNREFUSED ${node.name}`);
+    return this.#track(await dial(first, signal, node ? locate(node, to.port) : to));
+  }
+
+  /** Replaces each host of a URL with an address that a client on this machine can connect to. */
+  async translate(url: string): Promise<string> {
+    const shown = redactAddresses(url);
+    const [, start = '', scheme = '', hosts = '', rest = ''] = URL_PARTS.exec(url) ?? [];
+    const translated = hosts.split(',').map(async (text) => {
+      const [, host = '', digits] = /^(.*?)(?::(\d+))?$/.exec(text) ?? [];
+      const node = this.#nodes.find(({ name }) => name === host);
+      const port = digits === undefined ? findDefaultPort(scheme) : Number(digits);
+      if (this.#nodes[0]?.service === undefined)
+        return node === undefined ? text : format(locate(node, port));
+      const known = port ?? node?.service?.port;
+      if (known === undefined)
+        throw new WorkloadError(`url("${shown}") needs a port.`, 'Give the port in the container.');
+      return format(await this.#forward({ host, port: known }));
+    });
+    return `${start}${(await Promise.all(translated)).join(',')}${rest}`;
+  }
+
+  /** Closes every connection, including those of clients that the test left open. */
+  close(): void {
+    this.#closed.abort(new Error('the run has ended'));
+    for (const forwarder of this.#forwarders.values())
+      forwarder.then((server) => server.close(), ignore);
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async #forward(to: HostPort): Promise<HostPort> {
+    const server = await getOrCreate(this.#forwarders, format(to), () => this.#listen(to));
+    return { host: LOOPBACK, port: (server.address() as AddressInfo).port };
+  }
+
+  async #listen(to: HostPort): Promise<Server> {
+    await this.#awaitService(to);
+    this.#closed.signal.throwIfAborted();
+    const server = createServer({ noDelay: true }, (client) => {
+      this.#track(client);
+      this.connect(to, AbortSignal.timeout(DIAL_TIMEOUT_MS)).then(
+        (service) => join(client, service),
+        () => client.resetAndDestroy(),
+      );
+    });
+    await once(server.listen(0, LOOPBACK).unref(), 'listening');
+    return server;
+  }
+
+  async #awaitService(to: HostPort): Promise<void> {
+    const deadline = AbortSignal.timeout(FIRST_DIAL_MS);
+    while (!deadline.aborted && !this.#closed.signal.aborted) {
+      const socket = await this.connect(to, deadline).catch(ignore);
+      if (socket) return void socket.destroy();
+      await sleep(RETRY_MS);
+    }
+  }
+
+  #track(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    return socket.on('error', ignore).once('close', () => this.#sockets.delete(socket));
+  }
+}
+
+/** A target's node has ports of hermes's choosing, so any port that is not one of its own means the client port. */
+function locate({ name, host, port, places }: NodeInfo, requested: number | undefined): HostPort {
+  const own = Object.values(places?.find((place) => place.name === name)?.ports ?? {});
+  return { host, port: own.find((each) => each === requested) ?? port };
+}
+
+function join(a: Socket, b: Socket): void {
+  if (a.destroyed) return void b.destroy();
+  a.pipe(b).pipe(a);
+  a.once('close', () => b.destroySoon());
+  b.once('close', () => a.destroySoon());
+}
+
+function format({ host, port }: HostPort): string {
+  return `${host}:${port}`;
+}
+
+function ignore(): void {}

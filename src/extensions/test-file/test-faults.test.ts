@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import { fromKeys } from '../../base/from-keys.ts';
+import { random } from '../../base/random.ts';
+import { FAULT_KINDS, type Fault } from '../../nemesis/fault.ts';
+import { kill, partition, pause } from './define-test.ts';
+import { planTestFaults, type TestFaultOptions } from './test-faults.ts';
+import type { Test } from './test.ts';
+
+const groups = [['api'], ['worker1', 'worker2'], ['db1', 'db2']];
+const services = {
+  groups,
+  aimed: groups.flat(),
+  spared: ['mailer'],
+  data: ['db1', 'db2'],
+  application: ['api', 'worker1', 'worker2'],
+};
+
+function plan(faults: Test['faults'], overrides: Partial<TestFaultOptions> = {}): readonly Fault[] {
+  const schedule = planTestFaults(
+    { actions: {}, ...(faults && { faults }) },
+    {
+      services,
+      nodes: ['api'],
+      capabilities: fromKeys(FAULT_KINDS, () => true as const),
+      failoverMs: undefined,
+      durationMs: undefined,
+      intervalMs: undefined,
+      random: random(1),
+      draw: () => [],
+      ...overrides,
+    },
+  );
+  return schedule?.faults ?? [];
+}
+
+const nodesOf = (faults: readonly Fault[]): string[] =>
+  [...new Set(faults.flatMap(({ nodes }) => nodes))].toSorted();
+
+test('the default faults never overlap, kill only the application, and outlast the failover time', () => {
+  for (let seed = 1; seed <= 50; seed++) {
+    const faults = plan(undefined, { random: random(seed), failoverMs: 20_000 });
+    for (const [i, { atNs, forNs }] of faults.slice(0, -1).entries())
+      expect(atNs + forNs).toBeLessThan((faults[i + 1] as Fault).atNs);
+    expect(nodesOf(faults)).not.toContain('mailer');
+    const kills = faults.filter(({ kind }) => kind === 'kill');
+    expect(nodesOf(kills).join()).toMatch(/^api,worker\d$/);
+    const long = faults.filter(({ forNs }) => forNs > 20e9);
+    expect(nodesOf(long)).toEqual(groups.flat().toSorted());
+  }
+});
+
+test('a member of a store keeps only the endpoints while it is cut off', () => {
+  const [first] = plan(undefined).filter(({ kind }) => kind === 'partition');
+  const cutOff = first?.links.filter(([from]) => from === 'db1').map(([, to]) => to);
+  expect(cutOff).toEqual(['worker1', 'worker2', 'db2']);
+});
+
+test('short runs draw different parts of the default schedule', () => {
+  const kinds = Array.from({ length: 20 }, (_, seed) =>
+    plan(undefined, { random: random(seed), durationMs: 10_000 }).map(({ kind }) => kind),
+  );
+  expect(new Set(kinds.flat())).toEqual(new Set(['pause', 'kill', 'partition']));
+});
+
+test('only the repetitions of the listed faults have a deadline', () => {
+  const deadlines = plan([kill('db1', '1s'), pause('api')]).map(({ deadlineNs }) => deadlineNs);
+  expect(deadlines.slice(0, 4)).toEqual([undefined, undefined, 30e9, 30e9]);
+});
+
+test('the listed faults run in turn, and a pattern reaches each of its services', () => {
+  const faults = plan([pause('worker*', '2s'), kill('db1'), partition('api', '500ms')]);
+  expect(faults.slice(0, 4).map(({ kind, forNs }) => [kind, forNs])).toEqual([
+    ['pause', 2e9],
+    ['kill', 3e9],
+    ['partition', 5e8],
+    ['pause', 2e9],
+  ]);
+  expect(nodesOf(faults.filter(({ kind }) => kind === 'pause'))).toEqual(['worker1', 'worker2']);
+  expect(plan([])).toEqual([]);
+  expect(() => plan([pause('wroker*')])).toThrow("pause('wroker*')");
+});

@@ -1,0 +1,143 @@
+/** Plans the faults of a test: those that it lists, or else a schedule that is aimed at its application. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import { cut } from '../../nemesis/draw.ts';
+import type { Fault, FaultKind, Schedule } from '../../nemesis/fault.ts';
+import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
+import { requireName } from '../../runner/setup/module-members.ts';
+import { matchNodes } from '../../cluster/roles/scope.ts';
+import type { Capabilities } from '../../cluster/system.ts';
+import { listApplicationSteps, type Step } from './application-faults.ts';
+import { parseDuration } from './define-test.ts';
+import type { BuiltInFault, Test } from './test.ts';
+
+export interface TestFaultOptions {
+  readonly services: NodeGroups | undefined;
+  /** The nodes that clients connect to. */
+  readonly nodes: readonly NodeName[];
+  readonly capabilities: Capabilities;
+  readonly failoverMs: number | undefined;
+  /** The length of the schedule. By default, it is as long as its faults need. */
+  readonly durationMs: number | undefined;
+  readonly intervalMs: number | undefined;
+  readonly random: Random;
+  /** Draws the faults of a `--nemesis` word. */
+  draw(word: string, random: Random): readonly Fault[];
+}
+
+/** The clients race without faults for this long, because many bugs need nothing else. */
+const OPENING_MS = 2500;
+const GAP_MS = 700;
+/** How long the next fault waits for the clients to be served again. */
+const RECOVERY_NS = 15e9;
+const DEFAULT_FAULT_MS = 3000;
+/** A test's own faults are repeated for this long, because a single one rarely hits the moment that matters. */
+const LISTED_FAULTS_MS = 30_000;
+const BUILDER_KINDS = ['pause', 'kill', 'partition'];
+
+/** Returns undefined if the default schedule of the system applies, because it is not an application. */
+export function planTestFaults({ faults }: Test, options: TestFaultOptions): Schedule | undefined {
+  const { services, capabilities, durationMs } = options;
+  if (faults !== undefined) {
+    const listSteps = (turn: number): Step[] =>
+      faults.flatMap((entry, i) =>
+        toSteps(entry, turn, options.random.split(`fault ${i}`), options),
+      );
+    const steps = repeat(listSteps, durationMs ?? LISTED_FAULTS_MS, options);
+    // A slow system delays the faults. Each entry still gets its first turn, but the repetitions end on time.
+    const firstTurn = listSteps(0).length;
+    const deadlineNs = (durationMs ?? LISTED_FAULTS_MS) * 1e6;
+    const limited = steps.map((step, i) => (i < firstTurn ? step : { ...step, deadlineNs }));
+    return { faults: toSequence(limited, options), skipped: [] };
+  }
+  if (services === undefined) return undefined;
+  const listAll = (turn: number): Step[] =>
+    listApplicationSteps(services, options, options.random.split(`turn ${turn}`));
+  const isSupported = ({ kind }: Step): boolean => capabilities[kind] === true;
+  const unsupported = new Set(listAll(0).flatMap((step) => (isSupported(step) ? [] : step.kind)));
+  const all = repeat((turn) => listAll(turn).filter(isSupported), durationMs ?? 0, options);
+  // A short run would never reach the later faults, so each seed gets another selection.
+  const isCut = toSequence(all, options).length < listAll(0).filter(isSupported).length;
+  const steps = isCut ? options.random.split('selection').shuffle(all) : all;
+  return {
+    faults: toSequence(steps, options),
+    skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
+  };
+}
+
+export function openingMs(durationMs = Infinity): number {
+  return Math.min(OPENING_MS, durationMs / 5);
+}
+
+/** Returns whole turns of steps until they fill `minMs`, and at least one. */
+function repeat(
+  listSteps: (turn: number) => readonly Step[],
+  minMs: number,
+  { intervalMs = GAP_MS }: TestFaultOptions,
+): Step[] {
+  const steps: Step[] = [];
+  let totalMs = OPENING_MS;
+  for (let turn = 0; turn === 0 || totalMs < minMs; turn++) {
+    const next = listSteps(turn);
+    if (next.length === 0) break;
+    steps.push(...next);
+    totalMs += next.reduce((sum, { forNs }) => sum + forNs / 1e6 + intervalMs, 0);
+  }
+  return steps;
+}
+
+function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] {
+  const { durationMs = Infinity, intervalMs } = options;
+  let atNs = openingMs(durationMs) * 1e6;
+  const faults = steps.map(({ gapMs = GAP_MS, ...step }, i): Fault => {
+    const fault = { ...step, id: i + 1, atNs, sequence: 0, recoveryNs: RECOVERY_NS };
+    atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;
+    return fault;
+  });
+  return faults.filter((fault) => fault.atNs < durationMs * 1e6);
+}
+
+function toSteps(
+  entry: NonNullable<Test['faults']>[number],
+  turn: number,
+  random: Random,
+  options: TestFaultOptions,
+): Step[] {
+  const source = random.split(`turn ${turn}`);
+  if (typeof entry === 'string') {
+    const byKind = Map.groupBy(options.draw(entry, source), ({ kind }) => kind);
+    return Array.from(byKind.values(), (faults) => source.pick(faults));
+  }
+  const { duration = `${DEFAULT_FAULT_MS}ms` } = entry;
+  const forNs = Math.round(parseDuration(duration, 'duration') * 1e6);
+  if (!('start' in entry)) return [{ ...aim(entry, turn, random, options), forNs }];
+  const params = { seed: source.next() };
+  return [{ kind: 'custom', shape: entry.name, nodes: [], links: [], params, forNs }];
+}
+
+/** The services that match take turns, in an order that the seed chooses. */
+function aim(
+  { kind: name, services: pattern }: BuiltInFault,
+  turn: number,
+  random: Random,
+  { services, nodes, capabilities }: TestFaultOptions,
+): Omit<Step, 'forNs'> {
+  const call = `${name}('${pattern}')`;
+  requireName('kind of fault', name, BUILDER_KINDS, call);
+  const kind = name as FaultKind;
+  if (capabilities[kind] !== true)
+    throw new UserError(
+      `${call} is not supported here: ${capabilities[kind]}.`,
+      'Remove it from "faults", or let hermes start the system.',
+    );
+  const all = services === undefined ? nodes : listNodes(services);
+  const common = { kind, links: [], params: {} };
+  if (pattern === 'leader' && !all.includes(pattern))
+    return { ...common, shape: 'leader', nodes: 'leader' };
+  const matches = random.split('order').shuffle(matchNodes(call, pattern, all));
+  const node = matches[turn % matches.length] as NodeName;
+  const others = (services?.groups.flat() ?? nodes).filter((other) => other !== node);
+  const links = kind === 'partition' ? cut([node], others) : [];
+  return { ...common, shape: 'one', nodes: [node], links };
+}

@@ -1,0 +1,78 @@
+/** Records what a test's verdict depends on besides its calls: the observations, the failed asserts and the recovery. */
+import type { FailedAssert } from '../../checkers/assertions/observations.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { ClientSystem } from '../../runner/clients/adapter.ts';
+import type { ObservedRun, Observer } from '../../runner/run/observer.ts';
+import { parseDuration } from './define-test.ts';
+import { RecoveryCheck } from './recovery.ts';
+import { DEFAULT_SETTLE_MS } from './settling.ts';
+import type { TestClients } from './test-clients.ts';
+import { TestObserver } from './test-observer.ts';
+import { hasAssertions } from './test-workload.ts';
+
+export class TestMonitor implements Observer {
+  readonly conclude: Observer['conclude'];
+  readonly #run: ObservedRun;
+  readonly #clients: TestClients;
+  readonly #observer: TestObserver | undefined;
+  readonly #recovery: RecoveryCheck;
+  /** The latest invocation on each key. */
+  readonly #invocations = new Map<number, HistoryEvent>();
+  /** An `observe` that throws is retried, but each assert is recorded only once for a key. */
+  readonly #failedAsserts = new Set<string>();
+  #isClosed = false;
+
+  constructor(run: ObservedRun, system: ClientSystem, clients: TestClients) {
+    this.#run = run;
+    this.#clients = clients;
+    this.#recovery = new RecoveryCheck(clients);
+    const observer = hasAssertions(clients.test)
+      ? new TestObserver(run, system, clients)
+      : undefined;
+    this.#observer = observer;
+    this.conclude = observer?.conclude.bind(observer);
+    clients.onFailedAssert = (failure, key) => this.#recordAssert(failure, key);
+  }
+
+  take(event: HistoryEvent, invocation: HistoryEvent = event): void {
+    if (event === invocation) this.#invocations.set(event.key as number, event);
+    this.#recovery.take(event, invocation, !this.#hasFaults());
+    this.#observer?.take(event, invocation);
+  }
+
+  checkRecovery(done: () => void): void {
+    const run = this.#run;
+    if (!this.#hasFaults() || run.isHurried()) return done();
+    const { settle } = this.#clients.test;
+    const settleMs = settle === undefined ? DEFAULT_SETTLE_MS : parseDuration(settle, 'settle');
+    const options = {
+      // A short `settle` describes the system's background work, and need not allow for a restart.
+      limitMs: Math.max(settleMs, run.patienceMs()),
+      timeoutMs: run.timeoutMs,
+      isCancelled: () => this.#isClosed || run.isHurried(),
+    };
+    void this.#recovery.run(options).then((recovery) => {
+      if (this.#isClosed) return;
+      run.recorder.observe('recovery', recovery);
+      done();
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#observer?.close();
+  }
+
+  #hasFaults(): boolean {
+    return this.#run.recorder.history.nemesis.length > 0;
+  }
+
+  #recordAssert(failure: FailedAssert, key: number | undefined): void {
+    const name = `${failure.place} ${key}`;
+    if (this.#isClosed || this.#failedAsserts.has(name)) return;
+    this.#failedAsserts.add(name);
+    this.#run.recorder.observe('failed-assert', failure, key);
+    const invocation = key === undefined ? undefined : this.#invocations.get(key);
+    if (invocation !== undefined) this.#run.onViolation(key as number, invocation);
+  }
+}

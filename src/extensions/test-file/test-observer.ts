@@ -1,0 +1,245 @@
+/**
+ * Observes each key once it is retired and no call on it is in flight, a few more times at doubling intervals, and repeatedly after
+ * the last fault. The assertions are evaluated on every observation, and their results go into the history.
+ */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { given } from '../../base/given.ts';
+import type { Json, Outcome } from '../../base/operation.ts';
+import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { ObservedRun } from '../../runner/run/observer.ts';
+import { parseDuration } from './define-test.ts';
+import { type ActionCall, Evaluator } from './evaluator.ts';
+import { ObservationQueue } from './observation-queue.ts';
+import { decideSettlement } from './settling.ts';
+import type { TestClients } from './test-clients.ts';
+import type { ClientSystem } from '../../runner/clients/adapter.ts';
+
+interface KeyState {
+  readonly key: number;
+  readonly calls: Map<number, ActionCall>;
+  inFlight: number;
+  /** The time until the next observation during the run, and when that is due. */
+  intervalNs: number;
+  dueNs: number;
+  /** The latest observation, with its state as text. */
+  latest?: { readonly text: string; readonly calls: number; readonly isPending: boolean };
+  /** When the latest observation began, even if it showed nothing new. */
+  observedNs?: number;
+}
+
+const MS = 1e6;
+const TICK_NS = 100 * MS;
+const FIRST_INTERVAL_NS = 1000 * MS;
+/** Older keys wait for the final observation, so that the work grows only with the number of keys. */
+const LAST_INTERVAL_NS = 8000 * MS;
+const RETRY_NS = 500 * MS;
+const MAX_ROUND_GAP_NS = 3000 * MS;
+
+export class TestObserver {
+  readonly #run: ObservedRun;
+  readonly #system: ClientSystem;
+  readonly #clients: TestClients;
+  readonly #evaluator: Evaluator;
+  readonly #queue: ObservationQueue;
+  readonly #keys = new Map<number, KeyState>();
+  /** The keys that will be observed again before the faults end, except those being observed. */
+  readonly #scheduled = new Set<KeyState>();
+  #phase: 'running' | 'settling' | 'done' = 'running';
+  #observations = 0;
+  #isViolated = false;
+  #lastChange: { readonly timeNs: number; readonly key: number } | undefined;
+  #lastError = 'no client could connect';
+
+  constructor(run: ObservedRun, system: ClientSystem, clients: TestClients) {
+    this.#system = system;
+    this.#run = run;
+    this.#clients = clients;
+    this.#evaluator = new Evaluator(clients.test);
+    this.#queue = new ObservationQueue(system);
+    this.#tick();
+  }
+
+  take(event: HistoryEvent, invocation: HistoryEvent = event): void {
+    const key = event.key as number;
+    const create = (): KeyState => ({
+      key,
+      calls: new Map(),
+      inFlight: 0,
+      intervalNs: FIRST_INTERVAL_NS,
+      dueNs: 0,
+    });
+    const state = getOrCreate(this.#keys, key, create);
+    if (state.calls.size === 0) this.#scheduled.add(state);
+    const completion = event === invocation ? undefined : event;
+    const values = completion && this.#clients.takeValues(invocation.id ?? 0);
+    state.calls.set(invocation.index, { invocation, completion, values });
+    state.inFlight += completion === undefined ? 1 : -1;
+    if (this.#clients.isAbandoned(key)) this.#run.keys.retire(key);
+  }
+
+  conclude(done: () => void): void {
+    this.#phase = 'settling';
+    this.#queue.clear();
+    this.#lastChange = undefined;
+    // The clients have been closed, so a call that is still in flight will never complete.
+    for (const state of this.#keys.values()) state.inFlight = 0;
+    void this.#settle().then((settlement) => {
+      if (this.#phase === 'done') return;
+      this.#run.recorder.observe('settle', settlement);
+      done();
+    });
+  }
+
+  close(): void {
+    this.#phase = 'done';
+    this.#queue.close();
+  }
+
+  #tick(): void {
+    if (this.#phase !== 'running') return;
+    const nowNs = this.#run.nowNs();
+    for (const state of this.#scheduled)
+      if (state.dueNs <= nowNs && this.#isAtRest(state) && this.#run.isRetired(state.key)) {
+        this.#scheduled.delete(state);
+        void this.#observe(state).then((isObserved) => this.#reschedule(state, isObserved));
+      }
+    this.#after(TICK_NS, () => this.#tick());
+  }
+
+  #reschedule(state: KeyState, isObserved: boolean): void {
+    // Without `observe`, a second evaluation could not have another result.
+    if (isObserved && this.#clients.test.observe === undefined) return;
+    if (isObserved && state.intervalNs > LAST_INTERVAL_NS) return;
+    this.#scheduled.add(state);
+    state.dueNs = this.#run.nowNs() + (isObserved ? state.intervalNs : RETRY_NS);
+    if (isObserved) state.intervalNs *= 2;
+  }
+
+  #isAtRest({ key, inFlight }: KeyState): boolean {
+    return inFlight === 0 && this.#clients.isPrepared(key);
+  }
+
+  /** Resolves with whether the key was observed, and no action on it overlapped with that. */
+  #observe(state: KeyState): Promise<boolean> {
+    return new Promise((resolve) => {
+      const calls = state.calls.size;
+      const isUndisturbed = (): boolean => this.#phase !== 'done' && state.calls.size === calls;
+      let startNs = 0;
+      const begin = (): boolean => {
+        startNs = this.#run.nowNs();
+        if (!isUndisturbed()) resolve(false);
+        return isUndisturbed();
+      };
+      const end = (outcome: Outcome): void => {
+        if (outcome.type !== 'ok') this.#lastError = outcome.error;
+        else if (isUndisturbed()) this.#evaluate(state, outcome.value as Json, startNs);
+        resolve(outcome.type === 'ok' && isUndisturbed());
+      };
+      if (this.#clients.test.observe !== undefined)
+        this.#queue.push({ key: state.key, begin, end });
+      else if (begin()) end({ type: 'ok', value: null });
+    });
+  }
+
+  #evaluate(state: KeyState, observed: Json, startNs: number): void {
+    const { key, calls, latest, observedNs: previousNs } = state;
+    state.observedNs = startNs;
+    const text = JSON.stringify(observed);
+    this.#observations += 1;
+    if (latest?.text === text && latest.calls === calls.size) return;
+    const nowNs = this.#run.nowNs();
+    if (latest !== undefined) this.#lastChange = { timeNs: nowNs, key };
+    try {
+      const evaluation = this.#evaluator.evaluate([...calls.values()], observed, nowNs);
+      const { always = {}, eventually = {} } = this.#clients.test;
+      const unsatisfied = [...evaluation.violated, ...Object.keys(evaluation.errors ?? {})];
+      state.latest = {
+        text,
+        calls: calls.size,
+        isPending: unsatisfied.some((name) => Object.hasOwn(eventually, name)),
+      };
+      const recorded: RecordedObservation = {
+        name: this.#clients.nameKey(key),
+        ...(this.#clients.test.observe && { state: observed }),
+        startNs,
+        operations: calls.size,
+        violated: evaluation.violated,
+        ...given({ previousNs, errors: evaluation.errors, needed: evaluation.needed }),
+      } as RecordedObservation;
+      this.#run.recorder.observe('observe', recorded, key);
+      if (!evaluation.violated.some((name) => Object.hasOwn(always, name))) return;
+      this.#isViolated = true;
+      this.#run.onViolation(key, ([...calls.values()].at(-1) as ActionCall).invocation);
+    } catch (error) {
+      this.#run.onMistake(error as Error);
+    }
+  }
+
+  async #settle(): Promise<Settlement> {
+    const { settle, observe } = this.#clients.test;
+    const declaredMs = settle === undefined ? undefined : parseDuration(settle, 'settle');
+    const fromNs = this.#run.nowNs();
+    const states = [...this.#keys.values()].filter((state) => this.#isAtRest(state));
+    for (let gapNs = RETRY_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
+      const waitedMs = Math.round((this.#run.nowNs() - fromNs) / MS);
+      const missed = await this.#observeAll(states);
+      const round = {
+        waitedMs,
+        changedMs: ((this.#lastChange?.timeNs ?? fromNs) - fromNs) / MS,
+        isPending: states.some(({ latest }) => latest?.isPending),
+      };
+      const isHurried = this.#isViolated || this.#run.isHurried() || missed.length > 0;
+      const waited = isHurried ? 'hurried' : decideSettlement(round, declaredMs);
+      const outcome = observe === undefined ? 'settled' : waited;
+      if (outcome !== undefined) return this.#describe(outcome, waitedMs, missed);
+      const leftNs = fromNs + (declaredMs ?? 0) * MS - this.#run.nowNs();
+      await this.#sleep(leftNs > 0 ? Math.min(gapNs, leftNs + MS) : gapNs);
+    }
+  }
+
+  #describe(outcome: Settlement['outcome'], waitedMs: number, keys: number[]): Settlement {
+    return {
+      waitedMs,
+      outcome,
+      ...(outcome === 'changing' && given({ changing: this.#lastChange?.key })),
+      ...(keys.length > 0 && { unobserved: { keys, error: this.#lastError } }),
+      observations: this.#observations,
+      assertions: this.#evaluator.counts,
+    };
+  }
+
+  /** Observes every key, and retries for as long as some observation succeeds. Returns the keys that are left. */
+  async #observeAll(states: readonly KeyState[]): Promise<number[]> {
+    const left = new Set(states);
+    let progressNs = this.#run.nowNs();
+    const finished = Promise.withResolvers<void>();
+    let isOver = false;
+    const persist = async (state: KeyState): Promise<void> => {
+      while (!(await this.#observe(state))) {
+        await this.#sleep(RETRY_NS);
+        if (isOver) return;
+      }
+      progressNs = this.#run.nowNs();
+      left.delete(state);
+    };
+    const watch = (): void => {
+      if (this.#run.nowNs() - progressNs > this.#run.patienceMs() * MS) finished.resolve();
+      else if (!isOver) this.#after(RETRY_NS, watch);
+    };
+    watch();
+    await Promise.race([Promise.all(states.map(persist)), finished.promise]);
+    isOver = true;
+    this.#queue.clear();
+    return [...left].map(({ key }) => key);
+  }
+
+  #after(ns: number, fn: () => void): void {
+    const system = this.#system;
+    if (this.#phase !== 'done') system.at(system.nowNs() + ns, fn);
+  }
+
+  #sleep(ns: number): Promise<void> {
+    return new Promise((resolve) => this.#after(ns, resolve));
+  }
+}

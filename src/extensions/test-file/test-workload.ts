@@ -1,0 +1,124 @@
+/** Compiles a test's actions, inputs and generator to a workload. */
+import { fromKeys } from '../../base/from-keys.ts';
+import { toUserError } from '../../base/modules/user-exception.ts';
+import { didYouMean } from '../../base/nearest.ts';
+import { WorkloadError } from '../../base/client-error.ts';
+import type { Json, Op, Value } from '../../base/operation.ts';
+import { pickWeighted, type Random } from '../../base/random.ts';
+import { rememberCredentials } from '../../base/secrets.ts';
+import { ASSERTION_KINDS, ASSERTIONS } from '../../checkers/assertions/observations.ts';
+import type { Workload, WorkloadOptions } from '../../runner/clients/workload.ts';
+import { generate } from './define-test.ts';
+import type { Generator, Test } from './test.ts';
+import { toJson } from './to-json.ts';
+
+interface State {
+  readonly mix: WorkloadOptions['mix'];
+  nextId: number;
+  /** The state of a generator that is itself a workload. */
+  readonly inner: unknown;
+}
+
+type Position = Parameters<Workload['next']>[1];
+type Step = ReturnType<Workload['next']>;
+
+/** Returns whether the run needs an observer. A test without any check has one too, whose verdict then says so. */
+export function hasAssertions(test: Test): boolean {
+  return listChecks(test).length === 0 || hasOwnAssertions(test);
+}
+
+export function hasOwnAssertions(test: Test): boolean {
+  return ASSERTION_KINDS.some((kind) => Object.keys(test[kind] ?? {}).length > 0);
+}
+
+function listChecks({ checks, generator, model }: Test): Workload['checks'] {
+  const inner = typeof generator === 'object' ? generator.checks : undefined;
+  return checks ?? inner ?? (model === undefined ? [] : ['linearizable']);
+}
+
+export function compileWorkload(name: string, test: Test): Workload<State> {
+  const { generator, model } = test;
+  const inner = typeof generator === 'object' ? generator : undefined;
+  const actions = Object.keys(test.actions);
+  const checks = listChecks(test);
+  const observes = hasAssertions(test);
+  const identify = (state: State, step: Step): Step => {
+    if (typeof step === 'string') return step;
+    rememberCredentials(step.value);
+    return { ...requireAction(step, actions), id: state.nextId++ };
+  };
+  const next = (state: State, at: Position): Step =>
+    identify(state, inner?.next(state.inner, at) ?? draw(test, state, at));
+  const assertions = fromKeys(ASSERTION_KINDS, (kind) => Object.keys(test[kind] ?? {}));
+  return {
+    ...inner,
+    name,
+    needs: [],
+    checks: observes ? [ASSERTIONS, ...checks] : checks,
+    ...(model !== undefined && { model }),
+    header: { ...inner?.header, [ASSERTIONS]: assertions as Json as Value },
+    mix: inner?.mix ?? fromKeys(actions, () => 1),
+    defaults: { keys: 8, opsPerKey: 10, concurrency: 8, ...inner?.defaults },
+    needsContention: true,
+    // The actions need no translation, but with an adapter the target need not list them as its operations.
+    adapter: () => ({ request: (op) => op, complete: (_, outcome) => outcome }),
+    init: (options) => ({
+      mix: options.mix,
+      nextId: options.firstId ?? 1,
+      inner: inner?.init(options),
+    }),
+    next,
+    race: (state, at) => {
+      const step = inner?.race?.(state.inner, at);
+      return step === undefined ? next(state, at) : identify(state, step);
+    },
+    update: (state, event) => inner?.update?.(state.inner, event),
+    final: (state, keys) =>
+      (observes ? [] : listFinalReads(test, inner?.final?.(state.inner, keys), keys)).map(
+        (op) => identify(state, op) as Op,
+      ),
+  } as Workload<State>;
+}
+
+function draw(test: Test, { mix }: State, at: Position): Op {
+  const { generator } = test;
+  const { thread = 0, threads = 1, timeMs = 0, random } = at;
+  const f =
+    generator === undefined
+      ? (pickWeighted(random, mix, Object.keys(mix)) as string)
+      : attempt('the generator', () =>
+          generate(generator as Generator, { thread, threads, timeMs, random }),
+        );
+  return { f, key: at.key, value: drawInput(test, f, random) };
+}
+
+export function drawInput({ inputs }: Test, action: string, random: Random): Value {
+  const subject = `the input of ${action}`;
+  const input = attempt(subject, () => (inputs as Test['inputs'])?.[action]?.(random));
+  return toJson(input, subject) as Value;
+}
+
+function listFinalReads(
+  { actions, inputs }: Test,
+  own: readonly Op[] | undefined,
+  keys: readonly number[],
+): readonly Op[] {
+  const canRead = 'read' in actions && !('read' in (inputs ?? {}));
+  return own ?? (canRead ? keys.map((key) => ({ f: 'read', key, value: null, final: true })) : []);
+}
+
+function requireAction(op: Op, actions: readonly string[]): Op {
+  if (actions.includes(op.f)) return op;
+  throw new WorkloadError(
+    `the generator chose ${JSON.stringify(op.f)}, which is not an action of the test.`,
+    `${didYouMean(String(op.f), actions)}The actions are: ${actions.join(', ')}.`,
+  );
+}
+
+function attempt<T>(subject: string, call: () => T): T {
+  try {
+    return call();
+  } catch (error) {
+    throw toUserError(subject, error);
+  }
+}

@@ -1,0 +1,164 @@
+/** The types of a test file, which describes a system, the actions of its clients, and what must be true. */
+import type { Random } from '../../base/random.ts';
+import type { Checker, Model, NondeterministicModel } from '../../checkers/checker.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
+import type { OptionInputs } from '../../runner/options/option.ts';
+import type { PLAN_OPTIONS, RUN_OPTIONS } from '../../runner/options/option-table.ts';
+import type { Target } from '../../cluster/target.ts';
+
+/** The responses of a user's service have whatever shape that service gives them. */
+// oxlint-disable-next-line typescript/no-explicit-any
+type Untyped = any;
+type Awaitable<T> = T | Promise<T>;
+
+export type Duration = `${number}ms` | `${number}s` | `${number}m`;
+
+/** Resolves with the body of a 2xx response, parsed if it is JSON. Any other status is an `HttpError`. */
+type Request = <T = Untyped>(
+  path: string,
+  body?: unknown,
+  headers?: Readonly<Record<string, string>>,
+) => Promise<T>;
+
+export interface HttpResponse<T = Untyped> {
+  readonly status: number;
+  /** The names are in lower case. Each value is a string, except for the list in `set-cookie`. */
+  readonly headers: Readonly<Record<string, Untyped>>;
+  readonly body: T;
+}
+
+/** The error for a response whose status is not 2xx. Its message is `HTTP` and the status. */
+export interface HttpError extends Error, HttpResponse {}
+
+interface Http extends Readonly<Record<'get' | 'post' | 'put' | 'patch' | 'delete', Request>> {
+  /** Sends a request with any method, and resolves with the whole response instead of its body. */
+  readonly request: <T = Untyped>(
+    method: string,
+    ...rest: Parameters<Request>
+  ) => Promise<HttpResponse<T>>;
+}
+
+export interface Access {
+  /** Sends JSON to this client's service, or to the service that a full URL names. It never retries. */
+  readonly http: Http;
+  /** Replaces the service and port in a URL with a loopback address that leads to them. */
+  readonly url: (url: string) => Promise<string>;
+  /** The service that this client was assigned to. */
+  readonly service: string;
+  /** It aborts when hermes stops waiting. */
+  readonly signal: AbortSignal;
+}
+
+export interface Context<Client> extends Access {
+  /** What `connect` returned. */
+  readonly client: Client;
+  /** A name that is unique to the run, and consists of letters, digits and hyphens. */
+  readonly key: string;
+}
+
+/** One call of an action. */
+export interface Operation {
+  readonly action: string;
+  readonly id: number;
+  readonly input: Untyped;
+  readonly result?: Untyped;
+  readonly error?: string;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** Everything that is known about one key. Each list is in the order of invocation. */
+export interface Observation<State> {
+  readonly ok: readonly Operation[];
+  readonly failed: readonly Operation[];
+  readonly indeterminate: readonly Operation[];
+  readonly state: State;
+}
+
+export interface FaultContext<Client> extends Omit<Context<Client>, 'key'> {
+  readonly random: Random;
+  /** Kills a service, and restarts it when the fault ends. With `wipe`, it loses its files. */
+  readonly kill: (service: string, options?: { readonly wipe?: boolean }) => Promise<void>;
+  /** Runs a command in a service: a program and its arguments, or a line for `sh`. Resolves with its output if it succeeds. */
+  readonly exec: (service: string, command: string | readonly string[]) => Promise<string>;
+}
+
+export interface CustomFault<Client> {
+  readonly name: string;
+  readonly duration?: Duration;
+  /** Returns JSON that describes what it did, or undefined if it did nothing. */
+  start(context: FaultContext<Client>): Promise<unknown>;
+  /** Receives what `start` returned. It is retried if it throws. */
+  stop?(context: FaultContext<Client>, started: Untyped): Promise<unknown>;
+}
+
+export interface BuiltInFault {
+  readonly kind: string;
+  /** A name, or a pattern such as `worker*`. Each turn of the fault affects one of the services that match. */
+  readonly services: string;
+  readonly duration?: Duration;
+}
+
+/** An action's name, or a function that chooses one. */
+export type Generator =
+  | string
+  | ((at: { thread: number; threads: number; timeMs: number; random: Random }) => string);
+
+export type Assertions<State> = Readonly<
+  Record<string, (observation: Observation<State>) => boolean>
+>;
+
+/** The index signature lets a test without inputs be passed where any test is expected. */
+type InputGenerators<Inputs> = {
+  readonly [Name in keyof Inputs]: (random: Random) => Inputs[Name];
+} & Readonly<Record<string, (random: Random) => unknown>>;
+type InputOf<Inputs, Name> = Name extends keyof Inputs ? Inputs[Name] : null;
+type Options = OptionInputs<typeof PLAN_OPTIONS> & OptionInputs<typeof RUN_OPTIONS>;
+
+/** A test also accepts the options of `fuzz()`. Its paths are relative to its file. */
+export interface Test<
+  Client = Untyped,
+  State = Untyped,
+  Inputs = Untyped,
+  Names extends string = string,
+> extends Omit<Options, 'target' | 'setup' | 'workload' | 'model'> {
+  /** The name of the test in summaries. The default is the name of its file. */
+  readonly name?: string;
+  readonly target?: string | Target;
+  /** How long the system may take, after the last fault, to satisfy `eventually` and to recover. It is always waited out. */
+  readonly settle?: Duration;
+  /** How long an action or an observation may take. The default is 5 s. */
+  readonly timeout?: Duration;
+
+  /** Creates the `client` of each simulated user, and again after an indeterminate outcome. */
+  readonly connect?: (access: Access) => Awaitable<Client>;
+  /** Runs once before the first action. A string is a shell command, as in `--setup`. */
+  readonly setup?: ((context: Omit<Context<Client>, 'key'>) => Awaitable<unknown>) | string;
+  /** Runs once at the end, and receives every key that the run used. */
+  readonly teardown?: (
+    context: Omit<Context<Client>, 'key'> & { readonly keys: readonly string[] },
+  ) => Awaitable<unknown>;
+  /** Runs before the first action on each key. */
+  readonly prepare?: (context: Context<Client>) => Awaitable<unknown>;
+  /** Draws the `input` of the action with the same name. */
+  readonly inputs?: InputGenerators<Inputs>;
+  readonly actions: {
+    readonly [Name in Names]: (
+      context: Context<Client> & { readonly id: number; readonly input: InputOf<Inputs, Name> },
+    ) => Awaitable<unknown>;
+  };
+  /** Returns the state of a key. Without it, the state is null. */
+  readonly observe?: (context: Context<Client>) => Awaitable<State>;
+  /** These must hold for every observation. */
+  readonly always?: Assertions<NoInfer<State>>;
+  /** These must hold for the last observation of each key. */
+  readonly eventually?: Assertions<NoInfer<State>>;
+  /** Each of these must hold for some observation, or else the verdict is unknown. */
+  readonly sometimes?: Assertions<NoInfer<State>>;
+
+  /** Replaces the default faults. The entries run in turn, and a string has the syntax of `--nemesis`. */
+  readonly faults?: readonly (string | BuiltInFault | CustomFault<NoInfer<Client>>)[];
+  readonly generator?: Generator | Workload;
+  readonly checks?: readonly (string | Checker)[];
+  readonly model?: string | Model<Untyped> | NondeterministicModel<Untyped>;
+}

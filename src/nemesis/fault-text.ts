@@ -1,0 +1,102 @@
+/** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
+import type { NodeName } from '../base/operation.ts';
+import { parseDistribution } from './distribution.ts';
+import type { Fault, Schedule } from './fault.ts';
+import type { Link } from './selection.ts';
+
+/** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
+export function formatFault(
+  fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes'>,
+  nodes: readonly NodeName[],
+): string {
+  const types = fault.messageTypes === undefined ? '' : `of ${fault.messageTypes.join(', ')}`;
+  const name = [fault.kind === 'custom' ? '' : fault.kind, fault.shape].join(' ').trim();
+  return [name, formatParams(fault.params), types, formatScope(fault, nodes)]
+    .filter((part) => part !== '')
+    .join(' ');
+}
+
+/** Returns one line per fault and one per skipped kind. */
+export function formatSchedule(schedule: Schedule, nodes: readonly NodeName[]): string[] {
+  const lines = schedule.faults.map((fault) => {
+    const from = (fault.atNs / 1e9).toFixed(3).padStart(8);
+    const to = ((fault.atNs + fault.forNs) / 1e9).toFixed(3).padStart(8);
+    return `${from} s to ${to} s  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
+  });
+  return [...lines, ...schedule.skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`)];
+}
+
+function formatTrigger({ after, onMessage }: Fault): string {
+  if (onMessage !== undefined)
+    return `, moved to the ${onMessage.target} of the next ${onMessage.type}`;
+  return after === undefined ? '' : `, after the next ${after}`;
+}
+
+function formatParams(params: Fault['params']): string {
+  const units: Readonly<Record<string, (x: number) => string>> = {
+    percent: (x) => `${x} %`,
+    delayMs: (x) => `${x} ms`,
+    jitterMs: (x) => (x === 0 ? '' : `± ${x} ms`),
+    burst: (x) => `in bursts of ${x}`,
+    seed: () => '',
+    kbit: (x) => `${x} kbit/s`,
+    distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
+    survivors: () => '',
+    watchMs: () => '',
+    leaderLast: () => '(leader last)',
+    byType: (x) => (x === 1 ? 'by type' : ''),
+    atOnce: (x) => (x === 1 ? 'immediately' : ''),
+    offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,
+    periodMs: (x) => `every ${x} ms`,
+    ratePpm: (x) => `${x > 0 ? '+' : ''}${x} ppm`,
+    onSync: (x) => (x === 1 ? 'on fsync' : 'on write'),
+  };
+  return Object.entries(params)
+    .map(([name, x]) => units[name]?.(x) ?? `${name} ${x}`)
+    .filter((part) => part !== '')
+    .join(' ');
+}
+
+function formatScope(
+  fault: Pick<Fault, 'kind' | 'nodes' | 'links'>,
+  nodes: readonly NodeName[],
+): string {
+  if (fault.nodes === 'leader') return 'the leader';
+  if (fault.links.length === 0) return fault.nodes.length === 0 ? '' : `{${fault.nodes.join(' ')}}`;
+  // In a Compose project, a fault may involve services that no client connects to.
+  const linked = [...new Set(fault.links.flat())];
+  const isAmongNodes = linked.every((node) => nodes.includes(node));
+  if (isAmongNodes && fault.links.length === nodes.length * (nodes.length - 1))
+    return 'on all links';
+  const groups =
+    fault.kind === 'partition'
+      ? formatSides(fault.links, isAmongNodes ? nodes : linked)
+      : undefined;
+  return groups ?? formatLinks(fault.links);
+}
+
+/** Formats the links as `{n1 n2 | n3}` if they are exactly a cut between two groups. */
+function formatSides(links: readonly Link[], nodes: readonly NodeName[]): string | undefined {
+  const linkSet = new Set(links.map(([a, b]) => `${a} ${b}`));
+  const [first] = nodes;
+  if (first === undefined) return undefined;
+  const right = nodes.filter((node) => linkSet.has(`${first} ${node}`));
+  const left = nodes.filter((node) => !right.includes(node));
+  const isCompleteCut = left.every((a) =>
+    right.every((b) => linkSet.has(`${a} ${b}`) && linkSet.has(`${b} ${a}`)),
+  );
+  if (right.length === 0 || !isCompleteCut || links.length !== 2 * left.length * right.length)
+    return undefined;
+  return `{${left.join(' ')} | ${right.join(' ')}}`;
+}
+
+/** Formats links as `n1–n2` for both directions and `n1→n3` for one. */
+function formatLinks(links: readonly Link[]): string {
+  const linkSet = new Set(links.map(([a, b]) => `${a} ${b}`));
+  return links
+    .flatMap(([a, b]) => {
+      if (!linkSet.has(`${b} ${a}`)) return [`${a}→${b}`];
+      return a < b ? [`${a}–${b}`] : [];
+    })
+    .join(' ');
+}

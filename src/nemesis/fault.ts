@@ -1,0 +1,110 @@
+/** Defines faults as plain data. `engine.ts` injects them. */
+import type { NodeName, OpName } from '../base/operation.ts';
+import type { Random } from '../base/random.ts';
+import type { FaultKind } from './kinds.ts';
+import type { Link, FaultFields } from './selection.ts';
+
+export { FAULT_KINDS, type FaultKind } from './kinds.ts';
+export type { Link } from './selection.ts';
+
+/** A fault that is injected at `atNs` and healed `forNs` later. */
+export interface Fault extends FaultFields {
+  readonly kind: FaultKind;
+  /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
+  readonly after?: OpName;
+  /** If set, that operation must succeed on one of the fault's nodes. */
+  readonly afterOnNode?: boolean;
+  /** If false, healing a kill does not wait until the node responds, so that the next fault can interrupt its recovery. */
+  readonly awaitsRestart?: boolean;
+  /** If set, the fault is injected only when such a message is delivered at or after `atNs`. */
+  readonly onMessage?: MessageTrigger;
+  /** How long the fault waits for its trigger before it is injected anyway. The default is `forNs`. */
+  readonly waitNs?: number;
+  /**
+   * Faults with the same sequence number never overlap. If one is healed late, for example because its node restarts
+   * slowly, the later ones are delayed too and keep their gaps.
+   */
+  readonly sequence?: number;
+  /**
+   * If set, the system may recover from the previous fault for up to this long. The planned gap between the two faults
+   * starts when an operation succeeds again, or when this time has passed.
+   */
+  readonly recoveryNs?: number;
+  /** If set, the fault is left out unless it has started by this time. */
+  readonly deadlineNs?: number;
+  /**
+   * If set, the fault becomes due this long after the previous one in its sequence was injected, and heals that one when
+   * it starts. The network then changes from one partition to the next without being whole in between.
+   */
+  readonly preemptsAfterNs?: number;
+  /**
+   * If set, `forNs` is only a limit. The fault is healed `offsetNs` after the system has reacted to it, or after
+   * `unnoticedNs` if it causes no outage. A negative offset heals it before the reaction is expected.
+   */
+  readonly adaptive?: { readonly unnoticedNs: number; readonly offsetNs: number };
+  /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
+  readonly messageTypes?: readonly string[];
+}
+
+/** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */
+export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string {
+  return kind === 'custom' ? shape : kind;
+}
+
+/** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */
+export interface MessageTrigger {
+  /** The type of the message, such as `VOTE`. */
+  readonly type: string;
+  /** Whether the message's sender or its receiver becomes the fault's first node, in place of the planned one. */
+  readonly target: 'sender' | 'receiver';
+  /** The time from the delivery until the fault is injected. The default is 0. */
+  readonly delayNs?: number;
+}
+
+export interface Schedule {
+  readonly faults: readonly Fault[];
+  /** The kinds that were selected but not scheduled, each with the reason. */
+  readonly skipped: readonly { readonly kind: FaultKind; readonly reason: string }[];
+}
+
+/** The measured effect of a fault, reported when it is injected and again when it is healed. */
+export interface FaultReport {
+  readonly id: number;
+  readonly links: readonly Link[];
+  readonly nodes: readonly NodeName[];
+  /** The fault's counters, such as packets dropped, messages lost or milliseconds paused. */
+  readonly counters: Readonly<Record<string, number>>;
+  /** The affected files and offsets, such as `n2: flipped bit 3 at offset 697037 of msgs/1.blk`. */
+  readonly details?: readonly string[];
+  /** Whether the measurements prove that the fault took effect. */
+  readonly bitten: boolean;
+  readonly error?: string;
+  /** This field is set if healing failed. The fault is then still active, and healing can be retried. */
+  readonly left?: true;
+  /** This field is set if nodes that outlive the run have not recovered from the fault, so that no other may follow. */
+  readonly unrecovered?: true;
+}
+
+export interface NemesisOptions {
+  /** The time by which all faults should end, relative to the first operation. */
+  readonly durationNs: number;
+  /** The mean gap between faults, or undefined for the default of 0.3 to 1 s. */
+  readonly intervalNs: number | undefined;
+}
+
+/**
+ * A generator of fault schedules. `schedule` must be pure and take all randomness from `random`, so that a seed
+ * reproduces the run.
+ */
+export interface Nemesis {
+  readonly name: string;
+  schedule(random: Random, nodes: readonly NodeName[], options: NemesisOptions): readonly Fault[];
+}
+
+/** The types of a protocol's messages, except for heartbeats and the others that an idle cluster exchanges. */
+export interface MessageTypes {
+  /** The types that replicate or serve client requests. */
+  readonly requests: readonly string[];
+  /** The types that occur only after a crash or a restart, such as votes and state transfers. */
+  readonly recovery: readonly string[];
+}

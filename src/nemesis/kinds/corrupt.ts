@@ -1,0 +1,71 @@
+/**
+ * Damages a data file on each node of a stopped minority. The damage is permanent, so a node may refuse to start from
+ * then on.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Damage } from '../disk-requests.ts';
+import { GROUPS } from '../draw.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
+import type { FaultKindSpec } from '../kind.ts';
+import { killNodes, requestDisks, requireDisks } from '../node-disks.ts';
+import { all, type Work } from '../work.ts';
+
+/** How long to wait for a damaged node to serve or to exit, and how often to check. */
+const START_TIMEOUT_US = 5e6;
+const POLL_INTERVAL_MS = 100;
+
+export const corrupt: FaultKindSpec = {
+  needs: 'dataFiles',
+  onlyByName: true,
+  exclusive: true,
+  silences: true,
+  usesRandomness: true,
+  weight: 2,
+  requiresShape: true,
+  outlastsRun: () => true,
+  diskAccess: () => 'plain',
+  explainExclusion: ({ name, detectsCorruption }) =>
+    detectsCorruption === true ? undefined : `${name} does not promise to detect damaged files`,
+  exclusionWord: 'disk',
+  colors: ['#862e2e', '#e8a0a0'],
+  costs: () => 'memory',
+  proof: { bytesDamaged: 1 },
+  *begin(active, site, coordinator) {
+    if (active.fault.shape !== 'stale') return yield* damage(active, site, coordinator);
+    // The node keeps running during the fault, so that the copy is out of date when it is restored.
+    yield* requestDisks(active, site, () => ({ op: 'copy', files: dataFiles(site) }));
+    active.undo = function* () {
+      yield* damage(active, site, coordinator);
+      yield* active.undo();
+    };
+  },
+  shapes: {
+    bitflip: { draw: GROUPS.minority },
+    truncate: { draw: GROUPS.minority },
+    stale: { draw: GROUPS.minority, mayBeIneffective: true },
+  },
+};
+
+function* damage(active: ActiveFault, site: FaultSite, coordinator: FaultCoordinator): Work<void> {
+  yield* killNodes(active, site, coordinator);
+  const restart = active.undo;
+  active.undo = function* () {
+    yield* restart();
+    yield* all(active.nodes.map((node) => awaitStart(site, node)));
+  };
+  const request = { damage: active.fault.shape as Damage, files: dataFiles(site) };
+  yield* requestDisks(active, site, (seed) => ({ op: 'damage', ...request, seed }));
+}
+
+/** Waits for a node's reaction to the damage, so that the final reads skip a node that refuses to start. */
+function* awaitStart(site: FaultSite, node: NodeName): Work<void> {
+  const endUs = site.nowUs() + START_TIMEOUT_US;
+  while (site.nowUs() < endUs && !(yield* site.serves(node))) {
+    if (yield* requireDisks(site).isDown(node)) return;
+    yield* site.sleep(POLL_INTERVAL_MS);
+  }
+}
+
+function dataFiles(site: FaultSite): readonly string[] {
+  return requireDisks(site).dataFiles ?? ['**'];
+}

@@ -1,0 +1,136 @@
+/**
+ * Disk faults, which either make a node exit or slow it down. If `atOnce` is 1, the node writes immediately instead of
+ * waiting for its next write. The built-in store injects them itself, and other systems get them from the file system.
+ */
+import type { Random } from '../../base/random.ts';
+import { insidePrograms } from '../begin.ts';
+import type { DiskFailures } from '../disk-requests.ts';
+import { nodeSelection, onRandomNodes } from '../draw.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
+import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
+import { cutPower, killNodes, requestDisks } from '../node-disks.ts';
+import type { Selector, Params } from '../selection.ts';
+import type { Work } from '../work.ts';
+
+/** How long a crash waits for the node's next fsync, and how often it checks. */
+const SYNC_WAIT_US = 500_000;
+const POLL_INTERVAL_MS = 20;
+
+export const disk: FaultKindSpec = {
+  needs: 'faultPoints',
+  silences: true,
+  weight: 4,
+  requiresShape: true,
+  outlastsRun: (shape) => shape !== 'slow',
+  diskAccess: (external) => (external ? 'mounted' : undefined),
+  needsDurability: (shape, external) => external && shape !== 'slow',
+  exclusionWord: 'disk',
+  colors: ['#9c3f74', '#f29bc8'],
+  costs: (shape) => (shape === 'slow' ? 'nothing' : 'memory'),
+  proof: {
+    writesFailed: 1,
+    syncsFailed: 1,
+    syncsDelayed: 1,
+    died: 1,
+    bytesDropped: 1,
+  },
+  begin: (active, site, coordinator) =>
+    (site.disks?.hasFaultPoints === false ? throughFileSystem : insidePrograms)(
+      active,
+      site,
+      coordinator,
+    ),
+  shapes: {
+    full: {
+      mayCrash: true,
+      draw: onOneNode((random) => ({ atOnce: random.below(2), survivors: 1 })),
+      drawExternal: onAnyNode(() => ({})),
+      inside: ({ atOnce }) => ({ disk: 'full', atOnce: atOnce === 1 }),
+    },
+    eio: {
+      mayCrash: true,
+      draw: onOneNode((random) => ({
+        onSync: random.below(2),
+        atOnce: random.below(2),
+        survivors: 1,
+      })),
+      drawExternal: onAnyNode((random) => ({ onSync: random.below(2) })),
+      inside: ({ onSync, atOnce }) => ({
+        disk: 'eio',
+        onSync: onSync === 1,
+        atOnce: atOnce === 1,
+      }),
+    },
+    slow: {
+      mayBeIneffective: true,
+      draw: onRandomNodes((random) => ({
+        delayMs: random.chance(1, 2) ? random.between(5, 50) : random.between(50, 600),
+      })),
+      inside: ({ delayMs = 100 }) => ({ disk: 'slow', delayMs }),
+    },
+    'lose-unsynced': atNextView('lose-unsynced'),
+    torn: atNextView('torn'),
+  },
+};
+
+/**
+ * Returns a disk fault that crashes the node at its next log write. Such a write happens on a view change, so the fault
+ * lasts long enough for one.
+ */
+function atNextView(disk: 'lose-unsynced' | 'torn'): FaultShapeSpec {
+  return {
+    mayCrash: true,
+    mayBeIneffective: true,
+    draw: (random, nodes) => {
+      const selection = onOneNode(() => ({ survivors: 1 }))(random, nodes);
+      return selection && { ...selection, forNs: random.between(1500, 3500) * 1e6 };
+    },
+    drawExternal: onAnyNode((random) => ({ seed: random.next() })),
+    inside: () => ({ disk }),
+  };
+}
+
+/** Selects one random node. It selects none in a single-node cluster, because the fault may crash the node. */
+function onOneNode(params: (random: Random) => Params): Selector {
+  return (random, nodes) => (nodes.length < 2 ? undefined : onAnyNode(params)(random, nodes));
+}
+
+function onAnyNode(params: (random: Random) => Params): Selector {
+  return (random, nodes) => nodeSelection([random.pick(nodes)], params(random));
+}
+
+function* throughFileSystem(
+  active: ActiveFault,
+  site: FaultSite,
+  coordinator: FaultCoordinator,
+): Work<void> {
+  const { fault, counters } = active;
+  const fail = (failures: DiskFailures): Work<void> =>
+    requestDisks(active, site, () => ({ op: 'fail', failures }));
+  if (fault.shape === 'lose-unsynced' || fault.shape === 'torn') {
+    // A node has the most to lose while it waits for an fsync.
+    const endUs = site.nowUs() + SYNC_WAIT_US;
+    while (!counters['syncsStalled'] && site.nowUs() < endUs) {
+      yield* fail({ sync: 'stall' });
+      yield* site.sleep(POLL_INTERVAL_MS);
+    }
+    yield* fail({ sync: 'stall', killPending: true });
+    yield* cutPower(active, site, coordinator, fault.shape === 'torn' ? 'torn' : 'unsynced');
+    return yield* fail({});
+  }
+  yield* fail(listFailures(fault.shape, fault.params));
+  active.undo = function* () {
+    yield* fail({});
+    if (!counters['writesFailed'] && !counters['syncsFailed']) return;
+    // After an I/O error, many servers exit or stop writing until an operator restarts them.
+    yield* killNodes(active, site, coordinator);
+    yield* active.undo();
+  };
+}
+
+function listFailures(shape: string, { onSync, delayMs = 100 }: Params): DiskFailures {
+  if (shape === 'slow') return { syncDelayMs: delayMs };
+  if (shape === 'full') return { write: 'ENOSPC' };
+  if (shape === 'eio') return onSync === 1 ? { sync: 'EIO' } : { write: 'EIO' };
+  throw new Error(`disk has no shape "${shape}"`);
+}

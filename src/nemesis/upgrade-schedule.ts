@@ -1,0 +1,68 @@
+/** Builds the schedules whose faults wait for each other: rolling upgrades, and runs on Kubernetes. */
+import type { NodeName } from '../base/operation.ts';
+import type { Fault } from './fault.ts';
+
+/** The word in `--nemesis` with which the leader may be upgraded before its followers. */
+export const RANDOM_UPGRADE = 'upgrade:random';
+
+/** The old build runs alone for this long, so that it leaves data for the new one to read. */
+const WARM_UP_NS = 2e9;
+const MIN_GAP_NS = 500e6;
+const DOWN_NS = 300e6;
+/** How long a new build must keep running at least. One that cannot read the old data usually exits sooner. */
+const MIN_WATCH_MS = 2_000;
+/** How long a step waits for the clients to be served again after the previous fault. */
+const RECOVERY_NS = 10e9;
+
+/**
+ * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
+ * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the steps, where the cluster
+ * runs both builds. With `leaderLast`, the steps trade nodes during the run, because faults can change the leader.
+ */
+export function addUpgradeSteps(
+  faults: readonly Fault[],
+  nodes: readonly NodeName[],
+  failoverMs = 0,
+  leaderLast = false,
+): Fault[] {
+  const params = {
+    watchMs: Math.max(MIN_WATCH_MS, failoverMs),
+    ...(leaderLast && nodes.length > 1 && { leaderLast: 1 }),
+  };
+  const steps = nodes.map((node): Fault => ({
+    id: 0,
+    kind: 'upgrade',
+    shape: '',
+    atNs: 0,
+    forNs: DOWN_NS,
+    nodes: [node],
+    links: [],
+    params,
+    recoveryNs: RECOVERY_NS,
+  }));
+  // One fault follows the last step, if there are enough.
+  const mixed =
+    nodes.length > 1 && faults.length >= nodes.length ? faults.length - 1 : faults.length;
+  const stepBefore = (i: number): number =>
+    i >= mixed ? nodes.length - 1 : Math.floor((i * (nodes.length - 1)) / mixed);
+  const order = steps.flatMap((step, k) => [step, ...faults.filter((_, i) => stepBefore(i) === k)]);
+  return toSequence(order, faults, MIN_GAP_NS);
+}
+
+/** Lets the clients be served between faults. A Service reaches a new pod only some time after the pod is ready. */
+export function separateFaults(faults: readonly Fault[]): Fault[] {
+  const order = faults.map((fault) => ({ ...fault, recoveryNs: RECOVERY_NS }));
+  return toSequence(order, faults, WARM_UP_NS);
+}
+
+/** Makes each fault wait until the previous one has been healed. Each keeps the gap that it has in `faults`. */
+function toSequence(order: readonly Fault[], faults: readonly Fault[], minGapNs: number): Fault[] {
+  let endNs = WARM_UP_NS - minGapNs;
+  return order.map(({ preemptsAfterNs: _, ...fault }, position) => {
+    const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);
+    const gapNs = previous === undefined ? 0 : fault.atNs - previous.atNs - previous.forNs;
+    const atNs = endNs + Math.max(minGapNs, gapNs);
+    endNs = atNs + fault.forNs;
+    return { ...fault, id: position + 1, atNs, sequence: 0 };
+  });
+}

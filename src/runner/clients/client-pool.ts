@@ -1,0 +1,303 @@
+/**
+ * The pool of clients of a run. It dispatches operations according to the pacing and records invocations and
+ * completions. It uses only the system's clock and timers, so it works on real and simulated systems alike.
+ */
+import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { System } from '../../cluster/system.ts';
+import type { KeyPool } from './key-pool.ts';
+import { type Burst, type Pacing, planBursts } from './pacing.ts';
+import { Races } from './races.ts';
+import { type WorkerPool, Worker } from './worker.ts';
+import type { Workload } from './workload.ts';
+import { withSoloCalls } from './solo-calls.ts';
+import { Surge } from './surge.ts';
+
+export interface ClientPoolOptions<S = unknown> {
+  readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;
+  readonly recorder: Pick<Recorder, 'invoke' | 'complete'>;
+  readonly workload: Workload<S>;
+  readonly state: S;
+  readonly keys: KeyPool;
+  /** The number of keys in use at a time. */
+  readonly slots: number;
+  /** The number of clients. Client w connects to node w mod n and starts as process w. */
+  readonly clients: number;
+  readonly ops: number;
+  readonly pacing: Pacing;
+  /** Whether several clients periodically update one key at the same moment. */
+  readonly races?: boolean | undefined;
+  /**
+   * Whether the load is arranged to make operations collide with each other and with faults. The quota of a key is then
+   * strict, but does not count the failures during a fault, after which a stalled client may still return to the key.
+   */
+  readonly colliding?: boolean | undefined;
+  /** Whether the first operations of each kind get a key of their own. */
+  readonly soloCalls?: boolean | undefined;
+  /** Returns whether a fault is active. */
+  readonly isFaulty?: () => boolean;
+  /** The fault schedule, around which bursts are planned. */
+  readonly faults: readonly Fault[];
+  /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
+  readonly endNs: number;
+  readonly random: Random;
+  /** If `operations` is set, exactly these operations run, in time order, and the workload and pacing are ignored. */
+  readonly operations?: readonly PlannedOperation[] | undefined;
+  /** Called after each event is recorded. A completion is passed together with its invocation. */
+  readonly onEvent?: (event: HistoryEvent, invocation?: HistoryEvent) => void;
+  /** Called once, when the pool has finished or was stopped and no operation is in flight. */
+  readonly onDone: () => void;
+}
+
+/** An operation whose client and time are fixed in advance. */
+export interface PlannedOperation extends Op {
+  /** The client's index. Client w connects to node w mod n. */
+  readonly client: number;
+  /** The time since the start of the run. A busy or disconnected client runs the operation as soon as it can. */
+  readonly atNs: number;
+}
+
+const MS = 1e6;
+
+export class ClientPool<S = unknown> implements WorkerPool {
+  readonly system: ClientPoolOptions['system'];
+  readonly count: number;
+  readonly workers: readonly Worker[];
+  readonly #options: ClientPoolOptions<S>;
+  #startNs = 0;
+  #remaining: number;
+  #inFlight = 0;
+  #hotSlots: readonly number[] = [];
+  #tickets = 0;
+  #stopped = false;
+  #done = false;
+  #nextWorker = 0;
+  #cancels: (() => void)[] = [];
+  /** The planned operations that are due, by client. */
+  readonly #planned: Op[][];
+  readonly #races: Races<S> | undefined;
+  readonly #surge: Surge;
+
+  constructor(options: ClientPoolOptions<S>) {
+    if (options.soloCalls === true)
+      options = { ...options, workload: withSoloCalls(options.workload, options.keys) };
+    this.#options = options;
+    this.system = options.system;
+    this.count = options.clients;
+    this.#remaining = options.ops;
+    this.#planned = Array.from({ length: options.clients }, () => []);
+    const { nodes } = options.system;
+    this.workers = Array.from({ length: options.clients }, (_, w) => {
+      const node = nodes[w % nodes.length] as string;
+      return new Worker(
+        this,
+        w,
+        node,
+        options.system.session(node),
+        options.random.split(`client ${w}`),
+      );
+    });
+    this.#surge = new Surge(options.system, this.workers);
+    if (options.races === true && options.operations === undefined)
+      this.#races = new Races({
+        ...options,
+        workers: this.workers,
+        random: options.random.split('races'),
+        canInvoke: () => !this.#stopped && this.#remaining > 0 && !this.#surge.active,
+        locate: (worker, key) => this.#locate(worker, key),
+      });
+  }
+
+  get suspended(): boolean {
+    return this.#races?.active === true;
+  }
+
+  /** Starts a race now, if the run has races. */
+  race(): void {
+    this.#races?.start();
+  }
+
+  /** Raises the load on these nodes until `stopSurge` is called. */
+  startSurge(nodes: readonly NodeName[]): void {
+    if (this.#stopped || this.#options.operations !== undefined) return;
+    this.#races?.cancel();
+    this.#surge.start(nodes);
+  }
+
+  stopSurge(): void {
+    this.#surge.stop();
+  }
+
+  /** Starts the clients. The system's current time becomes time 0 of the run. */
+  start(): void {
+    const { pacing, faults, endNs, random } = this.#options;
+    this.#startNs = this.system.nowNs();
+    if (this.#options.operations !== undefined) return this.#runPlanned(this.#options.operations);
+    if (pacing === 'max') return this.#closedLoop();
+    if (pacing !== 'bursts') return this.#runAtRate(pacing.opsPerSecond);
+    const bursts = planBursts(random.split('bursts'), faults, endNs, {
+      clients: this.count,
+      nodes: this.system.nodes.length,
+      ops: this.#options.ops,
+      keys: this.#options.slots,
+      pickSlot: this.#options.keys.pickSlot,
+    });
+    for (const burst of bursts) {
+      this.#at(burst.atNs, () => {
+        this.#hotSlots = burst.hotSlots;
+        for (const [w, worker] of this.workers.entries()) this.#assignBurst(worker, burst, w);
+      });
+    }
+    this.#at(endNs, () => {
+      this.#hotSlots = [];
+      this.#closedLoop();
+    });
+  }
+
+  /**
+   * Stops invoking operations. `onDone` is called once all in-flight operations have completed. It is safe to call this
+   * more than once.
+   */
+  stop(): void {
+    this.#stopped = true;
+    this.#surge.stop();
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#checkDone();
+  }
+
+  /** Closes all sessions. Operations still in flight get no completion. */
+  close(): void {
+    this.stop();
+    for (const worker of this.workers) worker.close();
+  }
+
+  next(worker: Worker): Op | 'wait' | 'done' {
+    if (this.#stopped || this.#remaining <= 0) return 'done';
+    if (this.#options.operations !== undefined)
+      return this.#planned[this.workers.indexOf(worker)]?.shift() ?? 'done';
+    const { keys, workload, state } = this.#options;
+    const slot =
+      this.#hotSlots.length > 0 ? worker.random.pick(this.#hotSlots) : keys.pickSlot(worker.random);
+    // An operation that the fault stalls needs a key with enough quota for others to overtake it.
+    if (this.#surge.active) keys.renewIfHalfUsed(slot);
+    return workload.next(state, this.#locate(worker, keys.at(slot)));
+  }
+
+  invoked(worker: Worker, op: Op): HistoryEvent {
+    this.#remaining -= 1;
+    this.#inFlight += 1;
+    this.#options.keys.recordInvocation(op.key);
+    const event = this.#options.recorder.invoke(worker.process, op, worker.node);
+    this.#races?.invoked(event);
+    this.#publish(event);
+    return event;
+  }
+
+  completed(invocation: HistoryEvent, outcome: Outcome): void {
+    const event = this.#options.recorder.complete(invocation, outcome);
+    this.#inFlight -= 1;
+    this.#updateQuota(invocation.key as number, outcome);
+    this.#races?.completed(invocation, outcome);
+    this.#publish(event, invocation);
+    this.#checkDone();
+  }
+
+  ended(): void {
+    this.#checkDone();
+  }
+
+  #locate(worker: Worker, key: number): Parameters<Workload['next']>[1] {
+    const { process, thread, node, random } = worker;
+    const timeMs = (this.system.nowNs() - this.#startNs) / MS;
+    const seen = worker.seen.get(key);
+    return { process, thread, threads: this.count, timeMs, node, key, random, seen };
+  }
+
+  #updateQuota(key: number, { type }: Outcome): void {
+    const { keys, colliding, isFaulty } = this.#options;
+    // The assertions on a permanent key may describe the whole system, so they must see all operations.
+    const isPermanent = colliding === true && keys.remaining(key) === Infinity;
+    if (type === 'info' && !isPermanent) keys.unknown(key);
+    if (type === 'fail' && colliding === true && isFaulty?.() === true) keys.refund(key);
+  }
+
+  #publish(event: HistoryEvent, invocation?: HistoryEvent): void {
+    this.#options.workload.update?.(this.#options.state, event);
+    this.#options.onEvent?.(event, invocation);
+  }
+
+  #runPlanned(operations: readonly PlannedOperation[]): void {
+    for (const { client, atNs, ...op } of operations)
+      this.#at(atNs, () => {
+        this.#planned[client]?.push(op);
+        const worker = this.workers[client];
+        if (worker === undefined) return;
+        worker.due += 1;
+        worker.wake();
+      });
+    if (operations.length === 0) this.stop();
+  }
+
+  #assignBurst(worker: Worker, burst: Burst, w: number): void {
+    const begin = (): void => {
+      worker.due += burst.counts[w] ?? 0;
+      worker.wake();
+    };
+    const delayNs = burst.delaysNs[w] ?? 0;
+    if (delayNs === 0) begin();
+    else this.#at(burst.atNs + delayNs, begin);
+  }
+
+  #closedLoop(): void {
+    for (const worker of this.workers) worker.due = Number.POSITIVE_INFINITY;
+    for (const worker of this.workers) worker.wake();
+  }
+
+  /**
+   * Runs at a constant rate. A ticket entitles a client to one operation. On each tick, the tickets that are due go to
+   * idle clients in round-robin order.
+   */
+  #runAtRate(opsPerSecond: number): void {
+    const stepNs = Math.max(MS, 1e9 / opsPerSecond);
+    let issued = 0;
+    const tick = (): void => {
+      const elapsedNs = this.system.nowNs() - this.#startNs;
+      const due = Math.floor((elapsedNs / 1e9) * opsPerSecond) + 1;
+      // At most one unused ticket per client is carried over, so that no backlog of operations builds up during a
+      // stall.
+      this.#tickets = Math.min(this.count, this.#tickets + due - issued);
+      issued = due;
+      this.#distributeTickets();
+      if (this.#remaining > 0) this.#at(elapsedNs + stepNs, tick);
+    };
+    tick();
+  }
+
+  #distributeTickets(): void {
+    for (let tried = 0; this.#tickets > 0 && tried < this.count; tried++) {
+      const worker = this.workers[this.#nextWorker++ % this.count] as Worker;
+      if (!worker.idle || worker.due > 0) continue;
+      this.#tickets -= 1;
+      worker.due += 1;
+      worker.wake();
+    }
+  }
+
+  #at(sinceStartNs: number, fn: () => void): void {
+    const cancel = this.system.at(this.#startNs + sinceStartNs, () => {
+      if (!this.#stopped) fn();
+    });
+    this.#cancels.push(cancel);
+  }
+
+  #checkDone(): void {
+    const finished =
+      this.#stopped || this.#remaining <= 0 || this.workers.every((worker) => worker.ended);
+    if (!finished || this.#inFlight > 0 || this.#done) return;
+    this.#done = true;
+    this.#options.onDone();
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Performs the final reads of a run: after all faults are healed, new processes read every key on every node. A failed
+ * read is retried until the timeout expires. The timeout is extended while responses arrive, so that a slow node or a
+ * large number of keys does not exhaust it.
+ */
+import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { Session, System } from '../../cluster/system.ts';
+
+export interface FinalReadsOptions {
+  readonly system: Pick<System, 'nowNs' | 'at' | 'session'>;
+  readonly recorder: Pick<Recorder, 'invoke' | 'complete'>;
+  /** The nodes that are expected to respond. */
+  readonly nodes: readonly NodeName[];
+  /** The operations to run on every node, which by default are reads of all keys. */
+  readonly ops: readonly Op[];
+  /** Returns whether an operation that completed with this value must be repeated. */
+  readonly hasMore?: ((value: Value) => boolean) | undefined;
+  /** The number of repetitions after which a node gives up, because a queue may redeliver an element forever. */
+  readonly maxRepeats?: number;
+  /** The first unused process id. */
+  readonly firstProcess: number;
+  readonly timeoutNs: number;
+}
+
+/** A final operation that did not succeed before the timeout. */
+export interface FailedRead {
+  readonly node: NodeName;
+  readonly key: number;
+  readonly error: string;
+}
+
+const RETRY_DELAY_NS = 50e6;
+const WAIT_FOR_SESSION_NS = 100e6;
+
+/**
+ * Runs the operations on all nodes concurrently, and sequentially on each node. Calls `done` with the operations that
+ * did not succeed.
+ */
+export function runFinalReads(
+  options: FinalReadsOptions,
+  done: (failedReads: readonly FailedRead[]) => void,
+): void {
+  const failedReads: FailedRead[] = [];
+  let running = options.nodes.length;
+  if (running === 0) return done([]);
+  options.nodes.forEach((node, i) => {
+    new NodeReads(options, node, options.firstProcess + i, (failures) => {
+      failedReads.push(...failures);
+      running -= 1;
+      if (running === 0) done(failedReads);
+    }).start();
+  });
+}
+
+class NodeReads {
+  readonly #options: FinalReadsOptions;
+  readonly #node: NodeName;
+  readonly #session: Session;
+  readonly #done: (failedReads: readonly FailedRead[]) => void;
+  readonly #failedReads: FailedRead[] = [];
+  #process: number;
+  #deadlineNs: number;
+  #index = 0;
+  #repeats = 0;
+  #up = false;
+  #waiting = false;
+
+  constructor(
+    options: FinalReadsOptions,
+    node: NodeName,
+    process: number,
+    done: (failedReads: readonly FailedRead[]) => void,
+  ) {
+    this.#options = options;
+    this.#node = node;
+    this.#process = process;
+    this.#done = done;
+    this.#deadlineNs = options.system.nowNs() + options.timeoutNs;
+    this.#session = options.system.session(node);
+  }
+
+  start(): void {
+    this.#session.onUp(() => {
+      this.#up = true;
+      if (this.#waiting) this.#step('not connected');
+    });
+    this.#step('not connected');
+  }
+
+  /** Runs the next operation or retries the current one. `error` is the reason for the last failure. */
+  #step(error: string): void {
+    const { system, ops, maxRepeats = Infinity } = this.#options;
+    this.#waiting = false;
+    if (system.nowNs() > this.#deadlineNs || this.#repeats > maxRepeats) {
+      this.#failedReads.push(
+        ...ops.slice(this.#index).map(({ key }) => ({ node: this.#node, key, error })),
+      );
+      return this.#end();
+    }
+    const op = ops[this.#index];
+    if (op === undefined) return this.#end();
+    if (!this.#up) return this.#retryAfter(WAIT_FOR_SESSION_NS, error);
+    const invocation = this.#options.recorder.invoke(this.#process, op, this.#node);
+    this.#session.submit(op, (outcome) => {
+      this.#options.recorder.complete(invocation, outcome);
+      this.#handleOutcome(outcome);
+    });
+  }
+
+  #handleOutcome(outcome: Outcome): void {
+    if (outcome.type === 'info') this.#process += this.#options.nodes.length;
+    if (outcome.type === 'ok' || (outcome.type === 'fail' && outcome.observed !== undefined)) {
+      const { system, timeoutNs, hasMore } = this.#options;
+      const repeats = outcome.type === 'ok' && hasMore?.(outcome.value) === true;
+      if (repeats) this.#repeats += 1;
+      else this.#index += 1;
+      if (this.#deadlineNs - system.nowNs() < timeoutNs / 2)
+        this.#deadlineNs = system.nowNs() + timeoutNs;
+      return this.#step(repeats ? 'the read did not reach the end' : '');
+    }
+    this.#retryAfter(RETRY_DELAY_NS, outcome.error);
+  }
+
+  #retryAfter(ns: number, error: string): void {
+    this.#waiting = true;
+    const { system } = this.#options;
+    system.at(system.nowNs() + ns, () => {
+      if (this.#waiting) this.#step(error);
+    });
+  }
+
+  #end(): void {
+    this.#session.close();
+    this.#done(this.#failedReads);
+  }
+}

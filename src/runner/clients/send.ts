@@ -1,0 +1,45 @@
+/**
+ * Sends single operations that are not part of the history, namely the client check before a run and the final write.
+ */
+import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import { NOT_CONNECTED } from '../../base/outcomes.ts';
+import type { System } from '../../cluster/system.ts';
+
+export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
+
+/** Workloads never use a key at or above this number, which still fits in a 32-bit column. */
+export const FIRST_FRESH_KEY = 1_000_000_000;
+
+const CONNECT_TIMEOUT_NS = 2e9;
+
+/**
+ * Runs `work` with a new session on the node and closes the session afterwards. If the session does not connect in
+ * time, every operation fails with `not connected`.
+ */
+export async function withSession<T>(
+  system: Sender,
+  node: NodeName,
+  work: (send: (op: Op) => Promise<Outcome>) => Promise<T>,
+): Promise<T> {
+  const session = system.session(node);
+  try {
+    const connected = await new Promise<boolean>((resolve) => {
+      const cancel = system.at(system.nowNs() + CONNECT_TIMEOUT_NS, () => resolve(false));
+      session.onUp(() => {
+        cancel();
+        resolve(true);
+      });
+    });
+    return await work((op) =>
+      connected
+        ? new Promise((resolve) => session.submit(op, resolve))
+        : Promise.resolve(NOT_CONNECTED),
+    );
+  } finally {
+    session.close();
+  }
+}
+
+export function sleep(system: Pick<System, 'nowNs' | 'at'>, ns: number): Promise<void> {
+  return new Promise((resolve) => system.at(system.nowNs() + ns, resolve));
+}

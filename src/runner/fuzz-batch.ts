@@ -1,0 +1,89 @@
+/** Runs several seeds in sequence on one setup, stopping at the first run that is not valid. */
+import { randomInt } from 'node:crypto';
+import { UserError } from '../base/user-error.ts';
+import { type Verdict, worst } from '../checkers/verdict.ts';
+import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
+import type { Results } from './run/results.ts';
+import type { TestSetup } from './setup/test-setup.ts';
+
+export interface Batch extends BatchVerdict {
+  /** The results in seed order. Only the last one can be invalid or unknown. */
+  readonly results: readonly Results[];
+  /** Only the last run keeps its history, so that memory does not grow with the number of seeds. */
+  readonly last: FuzzResult | undefined;
+}
+
+/**
+ * Runs the seeds in order until a run is not valid or is interrupted. If `several` is set, each kind of fault must take
+ * effect somewhere in the batch, but not in every run.
+ */
+export async function fuzzBatch(
+  setup: TestSetup,
+  seeds: readonly number[],
+  options: FuzzRunOptions & { readonly several: boolean },
+  observe: () => FuzzObserver,
+  onResult: (result: FuzzResult, isLast: boolean) => void,
+): Promise<Batch> {
+  const results: Results[] = [];
+  let last: FuzzResult | undefined;
+  for (const seed of seeds) {
+    const run = await fuzzRun(setup, seed, options, observe());
+    results.push(run.results);
+    if (results.length === seeds.length || run.verdict.valid !== true || run.results.interrupted)
+      last = run;
+    onResult(run, last !== undefined);
+    if (last !== undefined) break;
+  }
+  const requireFaults = options.several && !options.allowMissingFaults;
+  return { ...combineRuns(results, requireFaults), results, last };
+}
+
+export interface BatchVerdict {
+  /** The worst verdict of all runs. */
+  readonly valid: Verdict['valid'];
+  /** The requested kinds of faults that took effect in none of the runs. */
+  readonly toothless: readonly string[];
+}
+
+/** Combines the verdicts of several runs. With `requireFaults`, each kind of fault must take effect in at least one. */
+export function combineRuns(
+  runs: readonly Pick<Results, 'valid' | 'interrupted' | 'faults'>[],
+  requireFaults: boolean,
+): BatchVerdict {
+  const wasInterrupted = runs.some(({ interrupted }) => interrupted);
+  const faults = requireFaults && !wasInterrupted ? runs.flatMap((run) => run.faults) : [];
+  const effective = new Set(faults.flatMap((fault) => (fault.bitten ? fault.kind : [])));
+  const ineffective = [...new Set(faults.map(({ kind }) => kind))].filter(
+    (kind) => !effective.has(kind),
+  );
+  const valid = worst(runs);
+  return {
+    valid: valid === true && ineffective.length > 0 ? 'unknown' : valid,
+    toothless: ineffective,
+  };
+}
+
+/** Returns a random seed that is short enough to type. */
+export function freshSeed(): number {
+  return randomInt(1, 10_000_000);
+}
+
+const MAX_SEEDS = 1_000_000;
+
+/** Returns the seeds in the range `a..b`, or else `runs` seeds starting at `first`. */
+export function parseSeeds(range: string | undefined, first: number, runs: number): number[] {
+  if (range === undefined) return Array.from({ length: runs }, (_, i) => first + i);
+  const [, from, to] = /^(\d+)\.\.(\d+)$/.exec(range) ?? [];
+  const count = Number(to) - Number(from) + 1;
+  if (
+    from === undefined ||
+    !(count >= 1 && count <= MAX_SEEDS) ||
+    Number(to) > Number.MAX_SAFE_INTEGER
+  ) {
+    throw new UserError(
+      `Invalid --seeds "${range}": expected a range such as 1..20.`,
+      'The smaller number comes first.',
+    );
+  }
+  return Array.from({ length: count }, (_, i) => Number(from) + i);
+}

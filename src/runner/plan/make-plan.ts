@@ -1,0 +1,103 @@
+/**
+ * Builds a frozen plan from flags and a seed, with every default written out. The `plan-*.ts` files each plan one part,
+ * and reject the unknown names and invalid combinations in it.
+ */
+import { given } from '../../base/given.ts';
+import { random } from '../../base/random.ts';
+import { listObjectFlags } from '../options/given-objects.ts';
+import { defaultNodeCount, regionOptions, regionTimeScale } from '../../cluster/regions/regions.ts';
+import { listChecks } from './history-header.ts';
+import { FITTED } from './fitted-faults.ts';
+import type { Plan } from './plan.ts';
+import { planBugs, withBugDefaults } from './plan-bugs.ts';
+import { planCaveat, planExpectations, planPanicPatterns } from './plan-checks.ts';
+import { planClientCount, planClients, planPacing } from './plan-clients.ts';
+import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
+import type { PlanContext } from './plan-context.ts';
+import { planFaults, planOutlast } from './plan-faults.ts';
+import { planOps, planTimeLimit } from './plan-limits.ts';
+import { planFailover } from './plan-nemesis.ts';
+import { requirePositive } from './plan-numbers.ts';
+import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
+import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import { planSuite, withSuiteDefaults } from '../../extensions/suite/plan-suite.ts';
+import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
+
+/** Builds the plan of one run. Throws a `UserError` for an invalid request. */
+export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
+  const { subject, regions, workload, target, build, upgrade, client, exact, hosts, services } =
+    context;
+  const bugs = planBugs(rawRequest.bugs ?? [], subject);
+  const request = withSuiteDefaults(withBugDefaults(withoutSecrets(rawRequest), bugs));
+  const nodes =
+    context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
+  const scale = requirePositive(
+    '--time-scale',
+    rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
+  );
+  const count = planClientCount(request, context, nodes.length);
+  const nemesis = planFaults(request, bugs, context, nodes, count, seed);
+  const { faults } = nemesis;
+  const suite = planSuite(request, planFailover(request, context));
+  const pacing = planPacing(request, context, nemesis);
+  checkNeeds(workload, context);
+  const requestedMix = planMix(request.mix, workload, context);
+  const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);
+  const expectations = planExpectations(request, context);
+  return Object.freeze<Plan>({
+    format: 'hermes-plan/1',
+    version: context.version,
+    commit: context.commit,
+    seed,
+    protocol: subject.protocol ?? '',
+    ...given({ revision: subject.revision }),
+    ...expectations,
+    ...(request.objects && { objects: listObjectFlags(request.objects) }),
+    checks: listChecks({ ...expectations, suite }, workload),
+    ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
+    bugs: bugs.map(({ name }) => name),
+    system: context.system,
+    ...given({ target, build, upgrade, args: request.args, client }),
+    runtime: context.runtime,
+    ...given({ exact, hosts, flags: planFlags(request), suite, services }),
+    nodes,
+    ...given({ regions }),
+    options: {
+      ...regionOptions(regions, nodes.length, subject.options ?? []),
+      ...planOptions(request.options ?? [], bugs, subject.options ?? []),
+    },
+    timing: { scale },
+    workload: planWorkload(request, context, mix),
+    clients: planClients(request, context, { count, pacing }, scale, faults.length > 0),
+    ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
+    timeLimitMs: planTimeLimit(request, context, nemesis),
+    ...(nemesis.untilHealed && { untilHealed: true }),
+    ...planMaxOutage(request),
+    ...planOutlast(request, context),
+    nemesis: nemesis.words,
+    faults,
+    ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
+    skipped: nemesis.skipped,
+    ...planSimulation(context, seed, nodes.length, nemesis.words),
+    ...storeWide,
+    ...planPanicPatterns(request.panicPatterns),
+    ...planInitialCheck(request, context, mix, scale),
+    final: planFinalPhases(request, context, scale),
+  });
+}
+
+function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {
+  if (maxOutageS === undefined) return {};
+  return { maxOutageMs: requirePositive('--max-outage', maxOutageS) * 1000 };
+}
+
+function planSimulation(
+  { runtime, subject: { simulator } }: PlanContext,
+  seed: number,
+  nodes: number,
+  nemesis: Plan['nemesis'],
+): Pick<Plan, 'sim'> {
+  if (runtime !== 'sim' || simulator === undefined) return {};
+  const isFitted = nemesis.includes(FITTED);
+  return { sim: simulator.drawConditions(random(seed).split('sim'), nodes, isFitted) };
+}

@@ -1,0 +1,37 @@
+/** Plans the bugs of `--bug`, and the settings that they need in order to appear. */
+import { UserError } from '../../base/user-error.ts';
+import type { InjectableBug, Subject } from './subject.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+/** Resolves bugs by name or number, in the given order. */
+export function planBugs(names: readonly string[], subject: Subject): readonly InjectableBug[] {
+  return names.map((name) => {
+    if (subject.findBug !== undefined) return subject.findBug(name);
+    throw new UserError(
+      '--bug injects bugs only into the built-in store.',
+      'Remove either --bug or --target.',
+    );
+  });
+}
+
+/** Fills unset fields of the request with the settings that the injected bugs need. */
+export function withBugDefaults(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRequest {
+  const needs = bugs.flatMap(({ run }) => (run === undefined ? [] : [run]));
+  type Need = (typeof needs)[number];
+  const first = <K extends keyof Need>(name: K): Need[K] | undefined =>
+    needs.find((run) => run[name] !== undefined)?.[name];
+  const mix = needs.find(
+    (run) => run.mix !== undefined && run.workload === needs[0]?.workload,
+  )?.mix;
+  return {
+    ...request,
+    nodes: request.nodes ?? first('nodes'),
+    keys: request.keys ?? first('keys'),
+    opsPerKey: request.opsPerKey ?? first('opsPerKey'),
+    concurrency: request.concurrency ?? first('concurrency'),
+    ops: request.ops ?? first('ops'),
+    timeLimitS: request.timeLimitS ?? first('timeLimitS'),
+    timeScale: request.timeScale ?? first('timeScale'),
+    mix: request.mix ?? (request.workload === undefined ? mix : undefined),
+  };
+}

@@ -1,0 +1,104 @@
+/** Plans what a run is checked for, and notes where that is more than the system promises. */
+import { given } from '../../base/given.ts';
+import { findFaultCaveat } from '../../nemesis/kinds.ts';
+import { didYouMean } from '../../base/nearest.ts';
+import { UserError } from '../../base/user-error.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
+import { CHECKER_NAMES, LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
+import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
+import type { Plan } from './plan.ts';
+import { findMode, type PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
+import { planCheckFlags } from '../setup/workload-checks.ts';
+
+/** Resolves `--mode`, `--expect`, `--checker` and `--model`. */
+export function planExpectations(
+  request: PlanRequest,
+  context: PlanContext,
+): Pick<Plan, 'mode' | 'expect' | 'checkFlags'> {
+  return {
+    ...planMode(request.mode ?? context.mode, context),
+    ...planExpect(request.expect),
+    ...planCheckFlags(request),
+  };
+}
+
+/** Resolves the mode. The plan omits it if it is the default and promises only linearizability. */
+export function planMode(
+  name: string | undefined,
+  { modes, system }: Pick<PlanContext, 'modes' | 'system'>,
+): Pick<Plan, 'mode'> {
+  const mode = name === undefined ? modes[0] : modes.find((candidate) => candidate.name === name);
+  if (mode === undefined && name !== undefined)
+    throw new UserError(
+      `--mode ${name}: ${system} has no such mode.`,
+      modes.length === 0
+        ? 'Remove the flag.'
+        : `Available modes: ${modes.map((candidate) => `${candidate.name} (${candidate.about})`).join('; ')}.`,
+    );
+  const isDefaultLinearizable =
+    mode === modes[0] && mode?.promises.every((name) => name === 'linearizable') === true;
+  if (mode === undefined || isDefaultLinearizable) return {};
+  return {
+    mode: {
+      name: mode.name,
+      promises: mode.promises,
+      ...given({ unconditional: mode.unconditional }),
+    },
+  };
+}
+
+/** Validates the names in `--expect`. Throws a `UserError` for an unknown checker or consistency model. */
+function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> {
+  if (names === undefined || names.length === 0) return {};
+  const unknownName = names.find(
+    (name) => !CHECKER_NAMES.includes(name) && !isConsistencyModel(name),
+  );
+  if (unknownName === undefined) return { expect: names };
+  const validNames = [...CHECKER_NAMES, ...MODEL_NAMES];
+  throw new UserError(
+    `--expect ${unknownName}: unknown checker or consistency model.`,
+    `${didYouMean(unknownName, validNames)}Choose a checker such as linearizable, or a consistency model; docs/reference/checkers.md lists them.`,
+  );
+}
+
+/**
+ * Returns a caveat if the check demands more than the system promises, so that documented behaviour is not mistaken for
+ * a bug.
+ */
+export function planCaveat(
+  request: PlanRequest,
+  context: PlanContext,
+  faults: Plan['faults'],
+): string | undefined {
+  const mode = findMode(request.mode, context);
+  if (mode === undefined) return undefined;
+  const { promises } = mode;
+  const implied = promises.includes('linearizable')
+    ? [...promises, LINEARIZABLE_UPDATES]
+    : promises;
+  const extraChecks = request.expect?.filter((check) => !implied.includes(check)) ?? [];
+  const expectCaveat =
+    extraChecks.length > 0 &&
+    `--expect asks for ${extraChecks.join(', ')}; in ${mode.name} mode, ${context.system} is expected to provide only ${promises.join(', ')}.`;
+  const checkerCaveat =
+    request.checkers?.includes('linearizable') === true &&
+    !promises.includes('linearizable') &&
+    `--checker asks for linearizable, which ${context.system} does not promise in ${mode.name} mode.`;
+  const sentences = new Set([
+    expectCaveat,
+    checkerCaveat,
+    mode.caveat,
+    mode.workloadCaveats?.[context.workload.name],
+    ...faults.map((fault) => findFaultCaveat(mode, fault)),
+  ]);
+  return [...sentences].filter(Boolean).join(' ') || undefined;
+}
+
+export function planPanicPatterns(
+  texts: readonly string[] | undefined,
+): Pick<Plan, 'panicPatterns'> {
+  if (texts === undefined) return {};
+  compilePatterns(texts, '--panic-pattern');
+  return { panicPatterns: texts.filter((text) => text !== 'none') };
+}

@@ -1,0 +1,95 @@
+/** Plans the clients: their number, their timeout and their rate. */
+import { UserError } from '../../base/user-error.ts';
+import type { Pacing } from '../clients/pacing.ts';
+import { isUrl } from '../../cluster/target/address.ts';
+import { parseDuration } from '../../extensions/test-file/define-test.ts';
+import type { Plan } from './plan.ts';
+import type { PlanContext } from './plan-context.ts';
+import type { PlannedFaults } from './plan-faults.ts';
+import { planFailover } from './plan-nemesis.ts';
+import { requireInteger } from './plan-numbers.ts';
+import type { PlanRequest } from './plan-request.ts';
+import {
+  FAULTLESS_TEST_OPS_PER_SECOND,
+  needsSoloCalls,
+  TEST_OPS_PER_SECOND,
+} from '../../extensions/test-file/plan-test.ts';
+
+const DEFAULT_CLIENTS = 5;
+const CLIENT_TIMEOUT_MS = 1500;
+const MAX_CLIENT_TIMEOUT_MS = 5000;
+/** The operation rate of a long run with faults, at which every fault overlaps some operations. */
+export const OPS_PER_SECOND = 100;
+
+export function planClients(
+  request: PlanRequest,
+  context: PlanContext,
+  { count, pacing }: Pick<Plan['clients'], 'count' | 'pacing'>,
+  scale: number,
+  hasFaults: boolean,
+): Plan['clients'] {
+  const isTest = context.test !== undefined;
+  return {
+    count,
+    timeoutMs: Math.round(planClientTimeout(request, context) * scale),
+    pacing,
+    ...((request.races ?? isTest) && { races: true }),
+    ...(isTest && { colliding: true }),
+    ...(hasFaults && needsSoloCalls(request, context) && { soloCalls: true }),
+  };
+}
+
+export function planClientCount(
+  { concurrency }: PlanRequest,
+  { workload, subject }: PlanContext,
+  nodes: number,
+): number {
+  const defaults = { ...subject.target.defaults, ...workload.defaults };
+  const text = concurrency ?? String(defaults.concurrency ?? DEFAULT_CLIENTS);
+  const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
+  if (number === undefined)
+    throw new UserError(
+      `Invalid --concurrency "${text}": expected a number of clients.`,
+      'For example: 5, or 2n for two per node.',
+    );
+  return requireInteger('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
+}
+
+export function planPacing(
+  { rate }: PlanRequest,
+  { test, upgrade }: PlanContext,
+  { faults, untilHealed }: PlannedFaults,
+): Pacing {
+  if (rate !== undefined) return parseRate(rate);
+  const hasFaults = faults.length > 0;
+  if (test !== undefined)
+    return { opsPerSecond: hasFaults ? TEST_OPS_PER_SECOND : FAULTLESS_TEST_OPS_PER_SECOND };
+  // Bursts of operations are timed to coincide with faults. When each fault waits for the previous one to be healed,
+  // those times are not known in advance, so the rate is steady.
+  if (upgrade !== undefined || untilHealed) return { opsPerSecond: OPS_PER_SECOND };
+  return hasFaults ? 'bursts' : 'max';
+}
+
+function parseRate(rate: string): Pacing {
+  if (rate === 'max') return 'max';
+  const opsPerSecond = Number(rate);
+  if (Number.isFinite(opsPerSecond) && opsPerSecond > 0) return { opsPerSecond };
+  throw new UserError(
+    `Invalid --rate "${rate}": expected operations per second, or max.`,
+    'For example: --rate 200',
+  );
+}
+
+/**
+ * Returns how long a client waits, which is long enough for a request to survive a failover. The failover of a user's
+ * cluster can take so long that waiting clients would send nothing during a fault, so it is capped there.
+ */
+function planClientTimeout(request: PlanRequest, context: PlanContext): number {
+  if (context.test !== undefined)
+    return parseDuration(context.test.value.timeout ?? `${MAX_CLIENT_TIMEOUT_MS}ms`, 'timeout');
+  const limit =
+    context.services !== undefined || (isUrl(request.address) && context.target === undefined)
+      ? MAX_CLIENT_TIMEOUT_MS
+      : Infinity;
+  return Math.max(CLIENT_TIMEOUT_MS, Math.min(planFailover(request, context) ?? 0, limit));
+}

@@ -1,0 +1,67 @@
+import type { Mode } from '../../base/mode.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import type { Build, Upgrade } from '../../cluster/runtime.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Nemesis } from '../../nemesis/fault.ts';
+import type { Regions } from '../../cluster/regions/regions.ts';
+import type { Capabilities } from '../../cluster/system.ts';
+import type { Plan } from './plan.ts';
+import type { Subject } from './subject.ts';
+import type { LoadedTest } from '../../extensions/test-file/load-test.ts';
+
+/** The facts about the system, the machine and the user's files that planning needs besides the request. */
+export interface PlanContext {
+  readonly version: string;
+  readonly commit: string;
+  readonly runtime: string;
+  readonly exact?: NonNullable<Plan['exact']>;
+  /** The remote hosts on which the nodes run. */
+  readonly hosts?: readonly string[];
+  /** The name of the system under test. */
+  readonly system: string;
+  /** The file that defines a user's target. */
+  readonly target?: { readonly path: string; readonly sha256: string };
+  /** The server executable of a third-party system. */
+  readonly build?: Build;
+  readonly upgrade?: Upgrade;
+  /** The path of the `--client` program. */
+  readonly client?: string;
+  readonly operations: readonly OpName[];
+  /** The operations that could affect data outside the run. They are listed only if hermes did not start the nodes. */
+  readonly storeWide?: readonly OpName[];
+  /** The target's own patterns for panics in its logs. */
+  readonly panicPatterns?: readonly RegExp[];
+  /** The supported consistency modes, with the default first. A system without modes must be linearizable. */
+  readonly modes: readonly Mode[];
+  /** The mode that was chosen when a running cluster was started. */
+  readonly mode?: string | undefined;
+  /** A sentence for each member of the user's files that seems to be misspelled. */
+  readonly warnings?: readonly string[];
+  /** The default number of nodes, if it is not 5. */
+  readonly usualNodes?: number;
+  /** The time needed to replace a failed leader. If it is omitted, every fault is assumed to outlast a failover. */
+  readonly failoverMs?: number;
+  readonly subject: Subject;
+  readonly capabilities: Capabilities;
+  readonly workload: Workload;
+  /** The test from which the workload is compiled. */
+  readonly test?: LoadedTest;
+  /** The file that defines a user's workload. */
+  readonly module?: { readonly path: string; readonly sha256: string };
+  readonly checkFiles?: NonNullable<Plan['checkFiles']>;
+  /** The user's nemeses, keyed by their `--nemesis` argument. */
+  readonly nemeses: ReadonlyMap<string, Nemesis>;
+  /** The services of a Compose project. */
+  readonly services?: NonNullable<Plan['services']>;
+  /** The nodes of an existing cluster. */
+  readonly nodes?: readonly NodeName[];
+  readonly regions?: Regions;
+}
+
+/** Returns the requested mode, or else the default one. It is undefined for a system without modes. */
+export function findMode(
+  requested: string | undefined,
+  { modes, mode }: PlanContext,
+): Mode | undefined {
+  return modes.find(({ name }) => name === (requested ?? mode)) ?? modes[0];
+}

@@ -1,0 +1,57 @@
+/** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
+import type { Pacing } from '../clients/pacing.ts';
+import { scheduleEndNs } from '../../nemesis/fault-schedule.ts';
+import { regionTimeScale } from '../../cluster/regions/regions.ts';
+import { OPS_PER_SECOND } from './plan-clients.ts';
+import type { PlanContext } from './plan-context.ts';
+import type { PlannedFaults } from './plan-faults.ts';
+import { requireInteger, requirePositive } from './plan-numbers.ts';
+import type { PlanRequest } from './plan-request.ts';
+import { findSuiteMode } from '../../extensions/suite/plan-suite.ts';
+
+const DEFAULT_OPS = 2000;
+/** The operation count of a run that its time limit or its last fault ends first. */
+export const UNLIMITED_OPS = 1_000_000;
+/** The time allowed for the operations that remain after the last fault. */
+const DEFAULT_LIMIT_MS = 60_000;
+/** The time allowed for a node to recover from a fault that the run waits for, such as a step of a rolling upgrade. */
+const NODE_RECOVERY_MS = 60_000;
+
+/** Returns the number of operations. `userLimitS` is the user's own time limit, as opposed to a bug's or a suite's default. */
+export function planOps(
+  request: PlanRequest,
+  context: PlanContext,
+  { faults, untilHealed }: PlannedFaults,
+  pacing: Pacing,
+  userLimitS = 0,
+): number {
+  const { ops, timeLimitS } = request;
+  if (ops !== undefined) return requireInteger('--ops', ops, 1, 90_000_000);
+  const endsWithFaults = context.upgrade !== undefined || untilHealed;
+  const runsUserCode = context.test !== undefined || findSuiteMode(request) === 'commands';
+  if (endsWithFaults || (runsUserCode && timeLimitS !== undefined)) return UNLIMITED_OPS;
+  if (typeof pacing === 'object') {
+    const seconds = timeLimitS ?? Math.max(10, scheduleEndNs(faults) / 1e9);
+    return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));
+  }
+  // Operations take longer across regions, and would otherwise continue long after the last fault.
+  const slowdown = regionTimeScale(context.regions);
+  if (faults.length > 0)
+    return Math.ceil(Math.max(DEFAULT_OPS, OPS_PER_SECOND * userLimitS) / slowdown);
+  return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
+}
+
+/** Returns the time limit in milliseconds. `--time-limit` does not apply to a rolling upgrade, which must finish. */
+export function planTimeLimit(
+  { timeLimitS }: PlanRequest,
+  { upgrade }: PlanContext,
+  { faults, untilHealed }: PlannedFaults,
+): number {
+  const awaited = faults.filter(({ kind }) => kind === 'upgrade' || untilHealed);
+  const recoveryMs = NODE_RECOVERY_MS * awaited.flatMap((fault) => fault.nodes).length;
+  if (timeLimitS !== undefined && upgrade === undefined)
+    return recoveryMs + Math.round(requirePositive('--time-limit', timeLimitS) * 1000);
+  const endNs = scheduleEndNs(faults);
+  const remainderMs = endNs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
+  return recoveryMs + Math.ceil(endNs / 1e6) + remainderMs;
+}

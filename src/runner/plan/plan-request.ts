@@ -1,0 +1,109 @@
+/**
+ * The flags of a run as the user gave them; omitted flags are undefined. Together with a seed, they determine the
+ * command that repeats the run.
+ */
+import type { GivenObjects } from '../../base/modules/user-module.ts';
+import { redact, redactAddresses, redactArguments } from '../../base/secrets.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { formatOptions } from '../options/format-options.ts';
+import { describeObjects, listObjectFlags } from '../options/given-objects.ts';
+import type { OptionValues } from '../options/option.ts';
+import { PLAN_OPTIONS, RUN_OPTIONS } from '../options/option-table.ts';
+import type { LoadedTest } from '../../extensions/test-file/load-test.ts';
+
+export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
+  /** The objects that `fuzz()` was given. A request that has them cannot be serialized. */
+  readonly objects?: GivenObjects | undefined;
+  /** The path of a test file. Its own options must already be part of the request. */
+  readonly test?: string | undefined;
+  /** The test, if a program has passed it. */
+  readonly loadedTest?: LoadedTest | undefined;
+}
+
+export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {
+  return (
+    kubernetes !== undefined ||
+    context !== undefined ||
+    namespace !== undefined ||
+    selector !== undefined
+  );
+}
+
+/** Returns whether the system exists before the run and outlives it. */
+export function isAlreadyRunning({ address, cluster, compose, kubernetes }: PlanRequest): boolean {
+  return (
+    (address !== undefined || cluster !== undefined) &&
+    compose === undefined &&
+    kubernetes === undefined
+  );
+}
+
+/** Masks the secrets in a request, and registers them so that `redact` also masks them in free text. */
+export function withoutSecrets(request: PlanRequest): PlanRequest {
+  const { address, args, dockerHost, setup } = request;
+  return {
+    ...request,
+    address: address && redactAddresses(address),
+    dockerHost: dockerHost && redactAddresses(dockerHost),
+    args: args && redactArguments(args),
+    setup: setup && redact(redactArguments(setup.split(' ')).join(' ')),
+  };
+}
+
+/** The flags that affect a run but are not part of its plan. */
+export interface RunSettings {
+  readonly allowMissingFaults?: boolean | undefined;
+  readonly stopOnViolation?: boolean | undefined;
+  /** Regular expressions that no line of the nodes' logs may match. */
+  readonly logPatterns?: readonly string[] | undefined;
+  readonly check?: {
+    readonly timeLimitS: number | undefined;
+    readonly memoryMb: number | undefined;
+  };
+}
+
+/** Builds the command that repeats a run or a batch (`1..20`), or else a sentence on why there is none. */
+export function formatRepeatCommand(
+  request: PlanRequest,
+  seed: number | string,
+  settings: RunSettings = {},
+  implied: object = {},
+): string {
+  if (request.objects !== undefined)
+    return `This run cannot be replayed, because ${describeObjects(listObjectFlags(request.objects))}. Call it again with the seed ${seed}.`;
+  const seedFlag = typeof seed === 'number' ? '--seed' : '--seeds';
+  return [
+    'hermes fuzz',
+    ...formatFlags(request, settings, implied),
+    seedFlag,
+    shellQuote(String(seed)),
+  ].join(' ');
+}
+
+/**
+ * Returns the flags as words for a shell. Paths are kept as given, secrets are masked, and the values that the test file
+ * sets (`implied`) are left out.
+ */
+export function formatFlags(
+  request: PlanRequest,
+  settings: RunSettings,
+  implied: object = {},
+): string[] {
+  const { allowMissingFaults, stopOnViolation, logPatterns, check } = settings;
+  const limits = { checkTimeLimitS: check?.timeLimitS, checkMemoryMb: check?.memoryMb };
+  const runOptions = { ...limits, allowMissingFaults, logPatterns, stopOnViolation };
+  return [
+    ...(request.test === undefined ? [] : [shellQuote(request.test)]),
+    // The user who runs the printed command must confirm it again.
+    ...formatOptions(PLAN_OPTIONS, { ...withoutSecrets(omit(request, implied)), yes: undefined }),
+    ...formatOptions(RUN_OPTIONS, omit(runOptions, implied)),
+  ];
+}
+
+function omit<T extends object>(values: T, implied: object): Partial<T> {
+  const isImplied = ([field, value]: [string, unknown]): boolean =>
+    JSON.stringify(Reflect.get(implied, field)) === JSON.stringify(value);
+  return Object.fromEntries(
+    Object.entries(values).filter((entry) => !isImplied(entry)),
+  ) as Partial<T>;
+}

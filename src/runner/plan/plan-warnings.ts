@@ -1,0 +1,75 @@
+import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
+import type { Subject } from './subject.ts';
+import { UNLIMITED_OPS } from './plan-limits.ts';
+import type { Plan } from './plan.ts';
+
+/** Returns the limitations of a run. They are printed before it starts and again with its verdict. */
+export function listWarnings(plan: Plan, subject: Subject): string[] {
+  const { faults, services } = plan;
+  const unfaulted =
+    services === undefined || faults.length === 0 ? [] : listUnfaulted(faults, services);
+  return [
+    ...(services?.warnings ?? []),
+    ...warnOfRestarts(plan, subject),
+    ...(unfaulted.length > 0
+      ? [
+          `no fault of this run is aimed at ${unfaulted.join(', ')}; use --aim, --spare or a longer --time-limit`,
+        ]
+      : []),
+    ...(services === undefined || faults.length === 0 ? [] : warnOfRoles(plan.nemesis, services)),
+    ...new Set(faults.flatMap(({ kind }) => KINDS[kind].warning?.(subject.target) ?? [])),
+    ...(plan.upgrade !== undefined && plan.ops < UNLIMITED_OPS
+      ? ['with --ops, the load may end before the upgrade does']
+      : []),
+    ...(faults.filter(({ kind, params }) => kind === 'upgrade' && !params['leaderLast']).length > 1
+      ? [
+          'the nodes are upgraded in a random order, although systems such as Redis and MySQL require the primary to be last',
+        ]
+      : []),
+    ...(subject.warnings?.(plan) ?? []),
+    ...(plan.client !== undefined &&
+    (plan.runtime.startsWith('address ') || services?.kubernetes?.existing)
+      ? ['hermes cannot remove the keys that the --client program writes']
+      : []),
+    ...(plan.withheld ?? []).map(
+      (f) => `${f} is left out because it affects the whole store; --allow-store-wide permits it`,
+    ),
+  ];
+}
+
+function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string[] {
+  const { existing, volatile = [], withoutVolume = [] } = services?.kubernetes ?? {};
+  const replaces = faults.some(({ kind }) => KINDS[kind].needs === 'controllers');
+  const kills = faults.some(({ kind, shape }) => kind === 'kill' || shape === 'restart');
+  return [
+    ...(replaces && volatile.length > 0
+      ? [`without a persistent volume, a new pod of ${volatile.join(', ')} starts with no data`]
+      : []),
+    ...(kills && withoutVolume.length > 0
+      ? [
+          `without a writable volume, ${withoutVolume.join(', ')} restarts with no data after a kill`,
+        ]
+      : []),
+    ...(existing && (replaces || kills) && target.restartHazard ? [target.restartHazard] : []),
+  ];
+}
+
+function warnOfRoles(nemesis: Plan['nemesis'], { groups, aimed, data = [] }: NodeGroups): string[] {
+  const areAllAlone =
+    groups.length > 1 &&
+    groups.every((group) => group.filter((node) => aimed.includes(node)).length <= 1);
+  const quorumFaults = nemesis.filter((word) => /:.*\b(?:all|majority|halves)\b/.test(word));
+  return [
+    ...(data.length > 0 && !data.some((node) => aimed.includes(node))
+      ? [
+          `--aim or --spare keeps all faults away from ${data.join(', ')}, where the data seems to be`,
+        ]
+      : []),
+    ...(areAllAlone && quorumFaults.length > 0
+      ? [
+          `every group has one service, so ${quorumFaults.join(', ')} affects one service at a time; join replicas with --group NAME=PATTERN`,
+        ]
+      : []),
+  ];
+}

@@ -1,0 +1,167 @@
+/** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
+import type { Mode } from '../../base/mode.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import type { Build, Upgrade } from '../../cluster/runtime.ts';
+import type { PlannedOperation } from '../clients/client-pool.ts';
+import type { KeyPoolOptions } from '../clients/key-pool.ts';
+import type { Pacing } from '../clients/pacing.ts';
+import type { Fault, Schedule } from '../../nemesis/fault.ts';
+import type { NodeGroups } from '../../nemesis/groups.ts';
+import type { Regions } from '../../cluster/regions/regions.ts';
+import type { PlanRequest } from './plan-request.ts';
+import type { SimConditions } from './sim-conditions.ts';
+import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
+
+export interface Plan {
+  readonly format: 'hermes-plan/1';
+  readonly version: string;
+  readonly commit: string;
+  readonly seed: number;
+  readonly protocol: string;
+  /** The protocol's revision, which determines the defaults of its options. Older plans lack it. */
+  readonly revision?: number;
+  /** The consistency mode and its guarantees. If it is omitted, every operation must be linearizable. */
+  readonly mode?: Pick<Mode, 'name' | 'promises' | 'unconditional'>;
+  /** The checkers and consistency models that replace the mode's guarantees. */
+  readonly expect?: readonly string[];
+  /** The checkers and consistency models that apply to this workload. Older plans lack them. */
+  readonly checks?: readonly string[];
+  /** The options for which `fuzz()` was given objects, so that the plan cannot run again. */
+  readonly objects?: readonly string[];
+  /** The arguments of `--checker` and `--model`, with absolute paths. */
+  readonly checkFlags?: Pick<PlanRequest, 'checkers' | 'model'>;
+  /** The files that define custom checkers and models. */
+  readonly checkFiles?: readonly { readonly path: string; readonly sha256: string }[];
+  /** A caveat that explains where the check demands more than the vendor promises. */
+  readonly caveat?: string;
+  readonly bugs: readonly string[];
+  readonly system: string;
+  /** The file that defines a user's target. Older plans may lack it. */
+  readonly target?: { readonly path: string; readonly sha256: string };
+  /** The server executable of a third-party system. */
+  readonly build?: Build;
+  /** The build to which the `upgrade` faults move the nodes. */
+  readonly upgrade?: Upgrade;
+  /** Additional arguments of the server, with secrets masked. */
+  readonly args?: readonly string[];
+  /** The path of the `--client` program. */
+  readonly client?: string;
+  readonly runtime: string;
+  /** If set, the runtime is inside an emulated guest, which has this much memory and these additional files. */
+  readonly exact?: { readonly memoryMb: number; readonly files: readonly string[] };
+  /** The SSH hosts on which the nodes run, if they do not run locally. */
+  readonly hosts?: readonly string[];
+  /** The flags that select the Compose project and the client, with absolute paths and masked secrets. */
+  readonly flags?: Pick<
+    PlanRequest,
+    | 'address'
+    | 'client'
+    | 'ca'
+    | 'cert'
+    | 'key'
+    | 'compose'
+    | 'kubernetes'
+    | 'context'
+    | 'namespace'
+    | 'selector'
+    | 'agentImage'
+    | 'profiles'
+    | 'setup'
+    | 'allowOutbound'
+    | 'aim'
+    | 'spare'
+    | 'dockerHost'
+    | 'suite'
+    | 'template'
+    | 'assertions'
+  >;
+  /** The settings of a test suite. Its ending starts `recoveryMs` after the services have recovered from the faults. */
+  readonly suite?: {
+    readonly mode: SuiteMode;
+    readonly timeoutMs: number;
+    readonly recoveryMs: number;
+  };
+  /** The services of a Compose project, and the host paths that they see a copy of. */
+  readonly services?: NodeGroups & {
+    readonly jobs: readonly string[];
+    readonly copied: readonly string[];
+    readonly warnings?: readonly string[];
+    /** Set if the services have fixed addresses, so that only one copy can run at a time. */
+    readonly hasFixedSubnet?: true;
+    /** The images that the files name. Plans of earlier versions have none. */
+    readonly images?: readonly string[];
+  };
+  /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
+  readonly nodes: readonly NodeName[];
+  /** The round-trip times between the nodes' regions. They apply throughout the run, in addition to any fault. */
+  readonly regions?: Regions;
+  readonly options: Readonly<Record<string, boolean | number>>;
+  readonly timing: { readonly scale: number };
+  readonly workload: KeyPoolOptions & {
+    readonly name: string;
+    readonly module?: string;
+    /** Set if the workload is compiled from a test, whose file `module` then names. */
+    readonly isTest?: true;
+    readonly sha256?: string;
+    readonly mix: Readonly<Record<string, number>>;
+    readonly valueBytes: number;
+    /** If set, written values are 1, 2, 3, …; older plans use long values. */
+    readonly shortValues?: true;
+    /** The maximum number of micro-operations in a transaction, if the run uses transactions. */
+    readonly txnLength?: number;
+    /** The variables that `--define` gives a SQL workload. */
+    readonly variables?: Readonly<Record<string, string>>;
+    /** The version of the workload's generator, if it declares one. */
+    readonly revision?: number;
+  };
+  readonly clients: {
+    readonly count: number;
+    readonly timeoutMs: number;
+    readonly pacing: Pacing;
+    /** If set, several clients periodically update one key at the same moment. */
+    readonly races?: true;
+    /** If set, the load is arranged to make operations collide with each other and with faults. */
+    readonly colliding?: true;
+    /** If set, the first operations of each kind get a key of their own. */
+    readonly soloCalls?: true;
+  };
+  readonly ops: number;
+  readonly timeLimitMs: number;
+  /** If set, the load ends shortly after the last fault has been healed. */
+  readonly untilHealed?: true;
+  /** The run is invalid if no client was served for this long. */
+  readonly maxOutageMs?: number;
+  /** The timeouts and leases of a third-party system are assumed to last this long, so a fault should outlast it. */
+  readonly outlastMs?: number;
+  /** The requested faults, in the syntax of `--nemesis`. */
+  readonly nemesis: readonly string[];
+  readonly faults: readonly Fault[];
+  /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */
+  readonly adaptive?: true;
+  readonly skipped: Schedule['skipped'];
+  /** The network and disk conditions, if the run is simulated. */
+  readonly sim?: SimConditions;
+  /** The explicit operations of a shrunk plan. Otherwise the workload generates them. */
+  readonly operations?: readonly PlannedOperation[];
+  /** Operations of the workload that are left out because they affect data beyond the run's keys. */
+  readonly withheld?: readonly OpName[];
+  /** Whether the user has allowed operations that affect the whole store on nodes that hermes did not start. */
+  readonly allowStoreWide?: true;
+  /** The regular expressions of `--panic-pattern`. If the list is empty, logs are not searched for panics. */
+  readonly panicPatterns?: readonly string[];
+  /**
+   * The operations that run alone before the workload to check the client. Simulated runs and older plans omit this
+   * check.
+   */
+  readonly initialCheck?: { readonly operations: readonly OpName[]; readonly timeoutMs: number };
+  readonly final: {
+    /** How long nodes may take to serve again after everything was healed. */
+    readonly rejoinMs: number;
+    /** How long a node may fail to respond to the final reads. */
+    readonly timeoutMs: number;
+    /** How long the cluster may take to accept the final write. Simulated runs and older plans have no final write. */
+    readonly writeMs?: number;
+    /** Set if the system has no `read` operation, so that only the workload's own final operations run. */
+    readonly skipsReads?: true;
+  };
+}

@@ -1,0 +1,129 @@
+/**
+ * Ends a run with a write, which shows that the cluster has recovered. A replica that shows this write has also
+ * applied the earlier ones, so its copy of the data can be compared with the others.
+ */
+import type { NodeName, Op, Value } from '../../base/operation.ts';
+import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
+import type { System } from '../../cluster/system.ts';
+
+export interface FinalWriteOptions {
+  readonly system: Sender & Pick<System, 'peek'>;
+  readonly nodes: readonly NodeName[];
+  readonly write: WriteTemplate;
+  /** Whether to wait until every node's own copy shows the write. */
+  readonly awaitReplicas: boolean;
+  readonly timeoutNs: number;
+  readonly isCancelled: () => boolean;
+}
+
+export interface FinalWrite {
+  /** The node that accepted the write, or null if none did. */
+  readonly node: NodeName | null;
+  /**
+   * The error of each failing node: why it rejected the write or, if another node accepted it, why its copy lacks the
+   * write.
+   */
+  readonly failures: Readonly<Record<NodeName, string>>;
+}
+
+/** Builds a write for a fresh key. */
+export type WriteTemplate = (key: number) => Op;
+
+/** The first key for final writes. The unused keys below it are reserved for the initial check. */
+const FIRST_KEY = FIRST_FRESH_KEY + 1_000_000;
+const RETRY_NS = 100e6;
+/**
+ * A failover may undo an accepted write, so the write is repeated if it has not reached all replicas after this time.
+ */
+const REPLICATION_NS = 5e9;
+
+const WRITES: ReadonlySet<string> = new Set([
+  'write',
+  'getset',
+  'add',
+  'append',
+  'acquire',
+  'enqueue',
+  'send',
+  'insert',
+]);
+
+/**
+ * Derives the final write from an operation of the workload, because the client is known to implement those. Returns
+ * undefined if the operation is not known to write.
+ */
+export function writeTemplate({ f, value }: Omit<Op, 'key'>): WriteTemplate | undefined {
+  if (WRITES.has(f) || (f === 'put' && typeof value === 'number'))
+    return (key) => ({ f, key, value });
+  if (!Array.isArray(value)) return undefined;
+  const parts = value as readonly Value[];
+  if (f === 'cas') return (key) => ({ f, key, value: [null, parts[1] ?? null] });
+  if (f !== 'txn') return undefined;
+  const micro = parts.find((part) => Array.isArray(part) && ['w', 'append'].includes(part[0]));
+  const [name, , writtenValue] = (micro ?? []) as readonly Value[];
+  if (name === undefined) return undefined;
+  return (key) => ({ f, key, value: [[name, key, writtenValue ?? null]] });
+}
+
+/** Tries the nodes in turn, each at least once, until one accepts the write or the timeout expires. */
+export async function finalWrite(options: FinalWriteOptions): Promise<FinalWrite> {
+  const { system, nodes, isCancelled } = options;
+  const untilNs = system.nowNs() + options.timeoutNs;
+  const rejections: Record<NodeName, string> = {};
+  let accepted: FinalWrite | undefined;
+  for (
+    let attempt = 0;
+    !isCancelled() && (attempt < nodes.length || system.nowNs() < untilNs);
+    attempt++
+  ) {
+    const node = nodes[attempt % nodes.length] as NodeName;
+    const op = options.write(FIRST_KEY + attempt);
+    const outcome = await withSession(system, node, (send) => send(op));
+    if (outcome.type !== 'ok') {
+      rejections[node] = outcome.error;
+      await sleep(system, RETRY_NS);
+      continue;
+    }
+    // Acquiring a lock writes no value that could be read from a replica.
+    const shouldAwaitReplicas = options.awaitReplicas && op.f !== 'acquire';
+    accepted = { node, failures: shouldAwaitReplicas ? await awaitReplicas(options, op.key) : {} };
+    if (Object.keys(accepted.failures).length === 0 || system.nowNs() >= untilNs) break;
+  }
+  return accepted ?? { node: null, failures: rejections };
+}
+
+/**
+ * Waits for the key to reach every replica. Returns the nodes that still lack it at the deadline, each with the reason.
+ */
+async function awaitReplicas(
+  { system, nodes, timeoutNs, isCancelled }: FinalWriteOptions,
+  key: number,
+): Promise<Record<NodeName, string>> {
+  const untilNs = system.nowNs() + Math.min(REPLICATION_NS, timeoutNs);
+  const checkReplica = (node: NodeName): Promise<string | undefined> =>
+    new Promise((resolve) => {
+      if (system.peek === undefined) return resolve(undefined);
+      system.peek(node, key, (copy) =>
+        resolve(
+          'error' in copy ? copy.error : isEmpty(copy.value) ? 'it lacks the key' : undefined,
+        ),
+      );
+    });
+  const failures: Record<NodeName, string> = {};
+  await Promise.all(
+    nodes.map(async (node) => {
+      let reason = await checkReplica(node);
+      while (reason !== undefined && system.nowNs() < untilNs && !isCancelled()) {
+        await sleep(system, RETRY_NS);
+        reason = await checkReplica(node);
+      }
+      if (reason !== undefined) failures[node] = reason;
+    }),
+  );
+  return failures;
+}
+
+/** An absent counter may read as 0, and an absent list as empty. */
+function isEmpty(value: Value): boolean {
+  return value === null || value === 0 || (Array.isArray(value) && value.length === 0);
+}

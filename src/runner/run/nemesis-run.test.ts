@@ -1,0 +1,255 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { NemesisEvent } from '../../history/event.ts';
+import { addUpgradeSteps } from '../../nemesis/upgrade-schedule.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { NemesisRun } from './nemesis-run.ts';
+
+const CUT: Fault = {
+  id: 1,
+  kind: 'partition',
+  shape: 'one',
+  atNs: 1e9,
+  forNs: 1e9,
+  nodes: ['n1'],
+  links: [['n1', 'n2']],
+  params: {},
+};
+const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it is still on: busy' };
+
+/** Builds a system in virtual time whose first `stuck` attempts to heal a fault fail. */
+function createFixture(stuck: number, ...faults: readonly Fault[]) {
+  let now = 0;
+  let timers: { ns: number; fn: () => void }[] = [];
+  const undos: number[] = [];
+  const base: FaultReport = { id: 1, links: [], nodes: [], counters: {}, bitten: true };
+  const system = {
+    nodes: ['n1', 'n2'],
+    nowNs: () => now,
+    at: (ns: number, fn: () => void) => {
+      const timer = { ns, fn };
+      timers = [...timers, timer].toSorted((a, b) => a.ns - b.ns);
+      return () => void (timers = timers.filter((each) => each !== timer));
+    },
+    inject: (_: Fault, done: (report: FaultReport) => void) => done(base),
+    undo: (_: number, done: (report: FaultReport) => void) => {
+      undos.push(now);
+      done(undos.length <= stuck ? { ...base, ...STILL_ON } : base);
+    },
+  };
+  const events: string[] = [];
+  const recorder = {
+    nemesis: (f: string, value: NemesisEvent['value']) => {
+      events.push(f);
+      return { f, value } as unknown as NemesisEvent;
+    },
+  };
+  let over = 0;
+  const run = new NemesisRun({
+    system,
+    recorder,
+    faults: faults.length > 0 ? faults : [CUT],
+    onDone: () => (over = now),
+  });
+  return {
+    run,
+    system,
+    undos,
+    events,
+    untilIdle: () => {
+      for (let next = timers.shift(); next !== undefined; next = timers.shift()) {
+        now = Math.max(now, next.ns);
+        next.fn();
+      }
+      return over;
+    },
+  };
+}
+
+test('retries healing a fault, and reports no error once it succeeds', () => {
+  const { run, undos, events, untilIdle } = createFixture(2);
+  run.start();
+  expect(untilIdle()).toBe(3e9);
+  expect(undos).toEqual([2e9, 2.5e9, 3e9]);
+  expect(events).toEqual(['start partition', 'stop partition']);
+  expect(run.records[0]).toMatchObject({ endNs: 2e9, stopNs: 3e9, bitten: true });
+  expect(run.records[0]?.error).toBeUndefined();
+});
+
+test('reports a fault that cannot be healed, and finishes the run', () => {
+  const { run, undos, untilIdle } = createFixture(100);
+  run.start();
+  expect(untilIdle()).toBe(4e9);
+  expect(undos).toHaveLength(5);
+  expect(run.records[0]?.error).toBe('it is still on: busy');
+});
+
+test('injects a triggered fault right after the next matching operation', () => {
+  const waiting = { ...CUT, after: 'compact' };
+  const injected = (...entries: readonly (readonly [ns: number, f: string])[]) => {
+    const { run, system, untilIdle } = createFixture(0, waiting);
+    run.start();
+    for (const [ns, f] of entries) system.at(ns, () => run.after(f));
+    untilIdle();
+    return [run.records[0]?.startNs, run.records[0]?.endNs];
+  };
+  expect(
+    injected([0.5e9, 'compact'], [1.1e9, 'put'], [1.2e9, 'compact'], [1.3e9, 'compact']),
+  ).toEqual([1.2e9, 2.2e9]);
+  expect(injected([1.1e9, 'put'])).toEqual([2e9, 3e9]);
+});
+
+test('never overlaps triggered faults, whether or not their operation occurs', () => {
+  const waiting = { ...CUT, after: 'compact' };
+  const { run, system, untilIdle } = createFixture(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
+  run.start();
+  for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => run.after('compact'));
+  untilIdle();
+  const times = run.records.map(({ startNs, endNs }) => [startNs, endNs]);
+  expect(times).toEqual([
+    [1.9e9, 2.9e9],
+    [3.2e9, 4.2e9],
+  ]);
+  const late = createFixture(0, waiting, { ...waiting, id: 2, atNs: 1.5e9 });
+  late.run.start();
+  late.untilIdle();
+  expect(late.run.records.map(({ startNs }) => startNs)).toEqual([2e9, 3e9]);
+});
+
+test('neither injects nor heals anything after the system is gone', () => {
+  for (const begun of [false, true]) {
+    const { run, undos, events, untilIdle } = createFixture(0);
+    run.start();
+    if (begun) run.stop();
+    run.abandon();
+    expect(untilIdle()).toBe(0);
+    expect(undos).toEqual([]);
+    expect(events).toEqual([]);
+  }
+});
+
+test('a fault that is healed late delays the rest of its sequence, but no other', () => {
+  const first = { ...CUT, sequence: 1 };
+  const second = { ...first, id: 2, atNs: 2.5e9 };
+  const { run, untilIdle } = createFixture(2, first, second, { ...second, id: 3, sequence: 2 });
+  run.start();
+  untilIdle();
+  expect(run.records.map(({ startNs, stopNs }) => [startNs, stopNs])).toEqual([
+    [1e9, 3e9],
+    [3.5e9, 4.5e9],
+    [2.5e9, 3.5e9],
+  ]);
+});
+
+test('a triggered fault of a sequence may overlap another, and waits no longer than waitNs', () => {
+  const triggered = { ...CUT, id: 2, sequence: 2, after: 'compact', waitNs: 3e9 };
+  const faults = [{ ...CUT, forNs: 9e9 }, triggered, { ...triggered, id: 3, atNs: 2e9 }];
+  const { run, system, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  system.at(1.5e9, () => run.after('compact'));
+  untilIdle();
+  expect(run.records.map(({ startNs }) => startNs)).toEqual([1e9, 1.5e9, 5.5e9]);
+});
+
+test('the gap in a sequence begins at the next success, or when recoveryNs has passed', () => {
+  const faults = [1, 2, 3].map((id) => ({
+    ...CUT,
+    id,
+    atNs: id * 1.5e9,
+    sequence: 1,
+    recoveryNs: 4e9,
+  }));
+  const { run, system, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  system.at(3e9, () => run.after('read'));
+  untilIdle();
+  expect(run.records.map(({ startNs }) => startNs)).toEqual([1.5e9, 3.5e9, 9e9]);
+});
+
+test('a fault can wait for an operation on its own node', () => {
+  const { run, system, untilIdle } = createFixture(0, {
+    ...CUT,
+    after: 'write',
+    afterOnNode: true,
+  });
+  run.start();
+  system.at(1.2e9, () => run.after('write', 'n2'));
+  system.at(1.4e9, () => run.after('write', 'n1'));
+  untilIdle();
+  expect(run.records[0]?.startNs).toBe(1.4e9);
+});
+
+test.each([
+  [{ recoveryNs: 1e9 }, 1.2e9],
+  [{}, 2e9],
+])('a fault with %j of a node behind a proxy starts after %d ns', (more, startNs) => {
+  const fault = { ...CUT, nodes: ['db1'], after: 'write', afterOnNode: true, ...more };
+  const { run, system, untilIdle } = createFixture(0, fault);
+  run.start();
+  system.at(1.2e9, () => run.after('write', 'n2'));
+  untilIdle();
+  expect(run.records[0]?.startNs).toBe(startNs);
+});
+
+const EFFECTIVE: FaultReport = { id: 1, links: [], nodes: [], counters: {}, bitten: true };
+
+test.each([
+  [{}, [1e9, 7e9]],
+  [{ unrecovered: true } as const, [1e9, undefined]],
+])(
+  'a fault on running pods waits for their recovery from the previous one: %j',
+  (report, starts) => {
+    const { system, untilIdle } = createFixture(0);
+    const run = new NemesisRun({
+      system: {
+        ...system,
+        infos: [{ service: { existing: true } }] as NodeInfo[],
+        undo: (_, done) => system.at(system.nowNs() + 5e9, () => done({ ...EFFECTIVE, ...report })),
+      },
+      recorder: { nemesis: () => {} },
+      faults: [CUT, { ...CUT, id: 2, atNs: 3e9 }],
+      onDone: () => {},
+    });
+    run.start();
+    untilIdle();
+    expect(run.records.map(({ startNs }) => startNs)).toEqual(starts);
+    // A postponed fault keeps its length.
+    expect(run.records[1]?.endNs).toBe(starts[1] && starts[1] + CUT.forNs);
+  },
+);
+
+test.each([
+  ['n1 n1 n1', 'n2 n3 n1'],
+  ['n3 n2 n2', 'n1 n3 n2'],
+  ['n1 n2 n2', 'n2 n1 n3'],
+])('with the leaders %s, a rolling upgrade has the order %s', async (leaders, order) => {
+  const { system, untilIdle } = createFixture(0);
+  const remaining = leaders.split(' ');
+  const run = new NemesisRun({
+    system: { ...system, listLeaders: async () => remaining.splice(0, 1) },
+    recorder: { nemesis: () => {} },
+    faults: addUpgradeSteps([], ['n1', 'n2', 'n3'], 0, true),
+    onDone: () => {},
+  });
+  run.start();
+  for (let step = 0; step <= 3; step++) {
+    untilIdle();
+    await setImmediate();
+  }
+  expect(run.records.flatMap(({ nodes, bitten }) => (bitten ? nodes : [])).join(' ')).toBe(order);
+});
+
+test('a suspension heals the active fault, and the postponed ones then run one at a time', () => {
+  const later = [2, 3].map((id) => ({ ...CUT, id, atNs: id * 1e9 }));
+  const { run, system, untilIdle } = createFixture(0, CUT, ...later);
+  run.start();
+  system.at(1.5e9, () => system.at(5e9, run.suspend()));
+  system.at(1.6e9, () => system.at(4e9, run.suspend()));
+  untilIdle();
+  expect(run.records.map(({ startNs, stopNs }) => [startNs, stopNs])).toEqual([
+    [1e9, 1.5e9],
+    [5e9, 6e9],
+    [6e9, 7e9],
+  ]);
+});

@@ -1,0 +1,465 @@
+/**
+ * Executes a fault schedule. Each fault is recorded before it is injected, checked for its measured effect, and healed,
+ * even if the run is interrupted. A kind of fault that never took effect (because its node happened to be down, for
+ * example) is retried once after all the others.
+ */
+import { given } from '../../base/given.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import { type Fault, type FaultReport, type Link, nameKind } from '../../nemesis/fault.ts';
+import { retarget } from '../../nemesis/retarget.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
+import type { System } from '../../cluster/system.ts';
+import { Reactions } from './reactions.ts';
+
+/** The outcome of one planned fault. */
+export interface FaultRecord {
+  readonly fault: Fault;
+  /** The nodes and links, as resolved at injection. */
+  readonly nodes: readonly NodeName[];
+  readonly links: readonly Link[];
+  /**
+   * The time at which injection started. All times are relative to the start of the run, and undefined for a stage that
+   * was not reached.
+   */
+  readonly startNs: number | undefined;
+  /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
+  readonly endNs: number | undefined;
+  readonly stopNs: number | undefined;
+  readonly counters: Readonly<Record<string, number>>;
+  readonly details?: readonly string[] | undefined;
+  /** Whether the fault demonstrably took effect. */
+  readonly bitten: boolean;
+  readonly error: string | undefined;
+  /** Whether the faults ended here, because nodes that outlive the run did not recover. */
+  readonly unrecovered?: boolean;
+}
+
+type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
+  state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
+  /**
+   * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
+   * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
+   */
+  waits: 'trigger' | 'idle' | undefined;
+  /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
+  postponed: boolean;
+  cutShort: boolean;
+  /** Whether the next fault in the sequence has been scheduled. */
+  continued: boolean;
+};
+
+export interface NemesisRunOptions {
+  readonly system: Pick<
+    System,
+    'nodes' | 'infos' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader' | 'listLeaders'
+  >;
+  /** Replaces the system's `inject`. */
+  readonly inject?: System['inject'] | undefined;
+  readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
+  readonly faults: readonly Fault[];
+  /** Whether ineffective kinds of faults are retried. The default is true. */
+  readonly retries?: boolean;
+  /** Called when an ineffective kind of fault is retried. */
+  readonly onRetry?: (kind: string) => void;
+  /** Called when a fault starts or ends. */
+  readonly onChange?: (record: FaultRecord, phase: 'start' | 'stop') => void;
+  /** Called once, when every injected fault has been healed. */
+  readonly onDone: () => void;
+}
+
+/** A process may exit this long after its disk fault was healed, because of an earlier failed write. */
+const EXIT_GRACE_NS = 2e9;
+/** The number of attempts to heal a fault. */
+const UNDO_TRIES = 5;
+const UNDO_RETRY_NS = 500e6;
+/** The delay before an ineffective kind of fault is retried, which lets the affected nodes recover. */
+const RETRY_DELAY_NS = 3e9;
+
+function initialState(fault: Fault): FaultState {
+  return {
+    fault,
+    nodes: fault.nodes === 'leader' ? [] : fault.nodes,
+    links: fault.links,
+    startNs: undefined,
+    endNs: undefined,
+    stopNs: undefined,
+    counters: {},
+    bitten: false,
+    error: undefined,
+    state: 'planned',
+    waits: undefined,
+    postponed: false,
+    cutShort: false,
+    continued: false,
+  };
+}
+
+function isActive({ state }: FaultState): boolean {
+  return state !== 'planned' && state !== 'off';
+}
+
+export class NemesisRun {
+  readonly #options: NemesisRunOptions;
+  readonly #entries: FaultState[];
+  readonly #reactions: Reactions | undefined;
+  /** Whether the nodes are the user's running pods, which must recover from each fault before the next one. */
+  readonly #outlivesRun: boolean;
+  #startNs = 0;
+  #stopped = false;
+  /** The number of current suspensions. It is undefined until the first one. */
+  #suspensions: number | undefined;
+  #done = false;
+  /** Whether the ineffective kinds have already been retried. */
+  #retried: boolean;
+  /** The functions that resume the sequences which wait for a successful operation. */
+  readonly #recovering = new Set<() => void>();
+  readonly #cancels: (() => void)[] = [];
+
+  constructor(options: NemesisRunOptions) {
+    this.#options = options;
+    this.#entries = options.faults.map(initialState);
+    this.#retried = options.retries === false;
+    this.#outlivesRun = options.system.infos?.[0]?.service?.existing === true;
+    if (options.faults.some(({ adaptive }) => adaptive))
+      this.#reactions = new Reactions(options.system);
+  }
+
+  get records(): readonly FaultRecord[] {
+    return this.#entries;
+  }
+
+  /**
+   * Returns whether an injected disk error may have made the node exit. Kill faults are not considered: the exit of a
+   * killed process is never reported, so a reported exit is that of the restarted process.
+   */
+  explains(node: NodeName): boolean {
+    const graceStartNs = this.#now() - EXIT_GRACE_NS;
+    return this.#entries.some(
+      ({ fault, nodes, state, stopNs }) =>
+        getShapeSpec(fault)?.mayCrash === true &&
+        nodes.includes(node) &&
+        state !== 'planned' &&
+        (state !== 'off' || (stopNs ?? 0) > graceStartNs),
+    );
+  }
+
+  /** Returns whether a file of the node was damaged or is being damaged, so that it may refuse to run. */
+  damaged(node: NodeName): boolean {
+    return this.#entries.some(
+      ({ fault, nodes, state, bitten }) =>
+        fault.kind === 'corrupt' && nodes.includes(node) && (bitten || state === 'stopping'),
+    );
+  }
+
+  /** Starts the schedule, taking the system's current time as time 0. */
+  start(): void {
+    this.#startNs = this.#options.system.nowNs();
+    const started = new Set<number>();
+    for (const entry of this.#entries) {
+      const { atNs, sequence } = entry.fault;
+      if (sequence !== undefined && started.has(sequence)) continue;
+      if (sequence !== undefined) started.add(sequence);
+      this.#scheduleAt(atNs, entry);
+    }
+    for (const entry of this.#entries) {
+      const { deadlineNs } = entry.fault;
+      if (deadlineNs !== undefined) this.#at(deadlineNs, () => this.#expire(entry));
+    }
+    this.#checkDone();
+  }
+
+  /** Receives each event of the workload's clients. */
+  observe(event: HistoryEvent): void {
+    this.#reactions?.observe(event);
+    if (event.type === 'ok') this.after(event.f, event.node);
+  }
+
+  /** Reports a successful operation, which triggers the faults that wait for it. */
+  after(f: OpName, node: NodeName = ''): void {
+    if (this.#stopped) return;
+    for (const resume of this.#recovering) resume();
+    for (const entry of this.#entries) {
+      if (entry.waits === undefined || entry.fault.after !== f) continue;
+      const { afterOnNode, recoveryNs } = entry.fault;
+      // A node behind a proxy serves no client itself, so waiting for it only makes sense while it may be recovering.
+      const isBehindProxy = entry.nodes.some((each) => !this.#options.system.nodes.includes(each));
+      const takesAnyNode = afterOnNode !== true || (isBehindProxy && recoveryNs !== undefined);
+      if (takesAnyNode || entry.nodes.includes(node)) this.#beginIfIdle(entry);
+    }
+  }
+
+  /** Stops injecting faults and heals the active ones. It is idempotent. */
+  stop(): void {
+    this.#stopped = true;
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    for (const entry of this.#entries) {
+      entry.cutShort = true;
+      if (entry.state === 'on') this.#end(entry);
+    }
+    this.#checkDone();
+  }
+
+  /** Heals the active faults, and postpones the others until the returned function is called. */
+  suspend(): () => void {
+    this.#suspensions = (this.#suspensions ?? 0) + 1;
+    for (const entry of this.#entries.filter(isActive)) {
+      entry.cutShort = true;
+      this.#end(entry);
+    }
+    return () => {
+      this.#suspensions = (this.#suspensions ?? 1) - 1;
+      this.#beginWaiting();
+    };
+  }
+
+  /** Stops injecting, healing and reporting, because the system no longer exists. */
+  abandon(): void {
+    this.#stopped = true;
+    this.#done = true;
+    for (const cancel of this.#cancels.splice(0)) cancel();
+  }
+
+  #expire(entry: FaultState): void {
+    if (entry.state !== 'planned') return;
+    entry.state = 'off';
+    entry.waits = undefined;
+    this.#checkDone();
+  }
+
+  #findNext({ sequence }: Fault): FaultState | undefined {
+    if (sequence === undefined) return undefined;
+    return this.#entries.find(
+      ({ fault, state }) => fault.sequence === sequence && state === 'planned',
+    );
+  }
+
+  /** Schedules the next fault in the sequence of one that has just been injected, if it preempts that one. */
+  #schedulePreemption(entry: FaultState): void {
+    const next = this.#findNext(entry.fault);
+    if (next?.fault.preemptsAfterNs === undefined) return;
+    entry.continued = true;
+    this.#scheduleAt(this.#now() + next.fault.preemptsAfterNs, next);
+  }
+
+  /** Schedules the next fault in the sequence of one that has just been healed. */
+  #continueSequence(entry: FaultState): void {
+    const next = entry.continued ? undefined : this.#findNext(entry.fault);
+    if (next === undefined) return;
+    const { atNs, forNs } = entry.fault;
+    const { recoveryNs } = next.fault;
+    const resume = (): void => {
+      if (this.#recovering.delete(resume))
+        this.#scheduleAt(this.#now() + Math.max(0, next.fault.atNs - atNs - forNs), next);
+    };
+    this.#recovering.add(resume);
+    if (recoveryNs === undefined) resume();
+    else this.#at(this.#now() + recoveryNs, resume);
+  }
+
+  /**
+   * From `dueNs` on, waits for the fault's trigger, if it has one. The fault is injected anyway if the trigger does not
+   * occur in time.
+   */
+  #scheduleAt(dueNs: number, entry: FaultState): void {
+    const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
+    this.#at(dueNs, () => {
+      if (entry.fault.params['leaderLast'] === 1) return void this.#upgradeFollower(entry);
+      if (after === undefined && onMessage === undefined) return this.#begin(entry);
+      entry.waits = 'trigger';
+      const cancel =
+        onMessage &&
+        this.#options.system.onMessage?.(onMessage, (target) => {
+          if (this.#stopped || entry.waits === undefined) return;
+          Object.assign(entry, initialState(retarget(entry.fault, target)));
+          this.#at(this.#now() + (onMessage.delayNs ?? 0), () => this.#begin(entry));
+        });
+      this.#at(dueNs + waitNs, () => {
+        cancel?.();
+        if (entry.waits === undefined) return;
+        entry.waits = 'idle';
+        this.#beginIfIdle(entry);
+      });
+    });
+  }
+
+  /** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
+  async #upgradeFollower(entry: FaultState): Promise<void> {
+    const leaders = (await this.#options.system.listLeaders?.().catch(() => undefined)) ?? [];
+    if (this.#stopped) return;
+    const other = this.#entries.find(
+      ({ fault, state, nodes }) =>
+        fault.kind === 'upgrade' &&
+        state === 'planned' &&
+        !nodes.some((node) => leaders.includes(node)),
+    );
+    const { nodes } = entry;
+    if (other !== undefined) {
+      Object.assign(entry, initialState({ ...entry.fault, nodes: other.nodes }));
+      Object.assign(other, initialState({ ...other.fault, nodes }));
+    }
+    this.#begin(entry);
+  }
+
+  /**
+   * Injects a triggered fault if no other fault is active. It starts off schedule, so an overlap could destroy all
+   * data, which the schedule was built to prevent. Sequences are meant to overlap.
+   */
+  #beginIfIdle(entry: FaultState): void {
+    if (!this.#entries.some(isActive) || entry.fault.sequence !== undefined) this.#begin(entry);
+  }
+
+  #beginWaiting(): void {
+    const next = this.#entries.find(({ waits }) => waits === 'idle');
+    if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
+  }
+
+  /** After a suspension the faults are off schedule, so they no longer overlap. */
+  #mustPostpone(): boolean {
+    if (this.#suspensions !== undefined)
+      return this.#suspensions > 0 || this.#entries.some(isActive);
+    return this.#outlivesRun && this.#entries.some(({ state }) => state === 'stopping');
+  }
+
+  #begin(entry: FaultState): void {
+    if (entry.state !== 'planned') return;
+    if (this.#mustPostpone()) {
+      entry.waits = 'idle';
+      entry.postponed = true;
+      return;
+    }
+    if (entry.fault.preemptsAfterNs !== undefined)
+      for (const other of this.#entries)
+        if (other.fault.sequence === entry.fault.sequence) this.#end(other);
+    entry.waits = undefined;
+    entry.state = 'starting';
+    const startNs = this.#now();
+    entry.startNs = startNs;
+    this.#record('start', entry);
+    const { system, inject = system.inject.bind(system) } = this.#options;
+    inject(entry.fault, (report) => {
+      entry.state = 'on';
+      this.#applyReport(entry, report);
+      this.#options.onChange?.(entry, 'start');
+      const { after, sequence, atNs, forNs } = entry.fault;
+      const fromNs =
+        after === undefined && sequence === undefined && !entry.postponed ? atNs : startNs;
+      if (entry.cutShort) this.#end(entry);
+      else this.#at(fromNs + forNs, () => this.#end(entry));
+      this.#reactions?.watch(entry.fault, entry.nodes, (reactionNs) => {
+        if (reactionNs !== undefined && entry.state === 'on')
+          entry.counters = { ...entry.counters, reactionMs: Math.round(reactionNs / 1e6) };
+        this.#end(entry);
+      });
+      this.#schedulePreemption(entry);
+    });
+  }
+
+  #end(entry: FaultState): void {
+    if (entry.state !== 'on') return;
+    entry.state = 'stopping';
+    entry.endNs = this.#now();
+    this.#undo(entry, UNDO_TRIES);
+  }
+
+  /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
+  #undo(entry: FaultState, tries: number): void {
+    const { system } = this.#options;
+    system.undo(entry.fault.id, (report) => {
+      if (report.left === true && tries > 1) {
+        system.at(system.nowNs() + UNDO_RETRY_NS, () => this.#undo(entry, tries - 1));
+        return;
+      }
+      entry.state = 'off';
+      entry.stopNs = this.#now();
+      this.#applyReport(entry, report);
+      this.#record('stop', entry);
+      this.#options.onChange?.(entry, 'stop');
+      if (this.#outlivesRun && (report.unrecovered === true || report.left === true)) {
+        entry.unrecovered = true;
+        return this.stop();
+      }
+      this.#continueSequence(entry);
+      this.#beginWaiting();
+      this.#checkDone();
+    });
+  }
+
+  #applyReport(entry: FaultState, report: FaultReport): void {
+    entry.nodes = report.nodes.length > 0 ? report.nodes : entry.nodes;
+    entry.links = report.links.length > 0 ? report.links : entry.links;
+    entry.counters = { ...entry.counters, ...report.counters };
+    if (report.details !== undefined) entry.details = report.details;
+    entry.bitten ||= report.bitten;
+    entry.error ??= report.error;
+  }
+
+  #record(phase: 'start' | 'stop', entry: FaultState): void {
+    const { id, kind, shape, params } = entry.fault;
+    const { nodes, links, counters, details, bitten, error } = entry;
+    const measurements =
+      phase === 'stop'
+        ? { endedNs: entry.endNs, counters, bitten, ...given({ details, error }) }
+        : {};
+    this.#options.recorder.nemesis(`${phase} ${kind}`, {
+      id,
+      shape,
+      nodes,
+      links,
+      params,
+      ...measurements,
+    });
+  }
+
+  #now(): number {
+    return this.#options.system.nowNs() - this.#startNs;
+  }
+
+  #at(sinceStartNs: number, fn: () => void): void {
+    if (this.#stopped) return;
+    this.#cancels.push(this.#options.system.at(this.#startNs + sinceStartNs, fn));
+  }
+
+  #checkDone(): void {
+    // A fault that spans an adaptive schedule ends with the others.
+    if (
+      this.#reactions &&
+      this.#entries.every(({ state, fault }) => state === 'off' || fault.atNs === 0)
+    )
+      for (const entry of this.#entries) this.#end(entry);
+    const allFinished = this.#entries.every(
+      ({ state }) => state === 'off' || (this.#stopped && state === 'planned'),
+    );
+    if (!allFinished || this.#done) return;
+    if (!this.#stopped && !this.#retried && this.#scheduleRetries()) return;
+    this.#done = true;
+    this.#options.onDone();
+  }
+
+  /** Schedules one retry for each kind that never took effect, and returns whether there is any. */
+  #scheduleRetries(): boolean {
+    this.#retried = true;
+    const ineffective = [
+      ...Map.groupBy(this.#entries, ({ fault }) => nameKind(fault)).values(),
+    ].filter((entries) => !entries.some(({ bitten }) => bitten));
+    let atNs = this.#now() + RETRY_DELAY_NS;
+    let id = Math.max(0, ...this.#entries.map(({ fault }) => fault.id));
+    const retries = ineffective.map((entries) => {
+      const sameKind = entries.map(({ fault }) => fault);
+      // A disk fault takes effect only when its node writes, which may take long without other faults. `atOnce` forces
+      // a write.
+      const fault = sameKind.find(({ params }) => 'atOnce' in params) ?? (sameKind[0] as Fault);
+      const params = 'atOnce' in fault.params ? { ...fault.params, atOnce: 1 } : fault.params;
+      const retry = initialState({ ...fault, params, id: ++id, atNs });
+      atNs += fault.forNs + RETRY_DELAY_NS;
+      return retry;
+    });
+    this.#entries.push(...retries);
+    for (const entry of retries)
+      this.#at(entry.fault.atNs, () => {
+        this.#options.onRetry?.(nameKind(entry.fault));
+        this.#begin(entry);
+      });
+    return retries.length > 0;
+  }
+}

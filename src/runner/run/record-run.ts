@@ -1,0 +1,143 @@
+/** Runs a plan on a started system, and writes its history and its node events. */
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { raceAbort } from '../../base/aborted.ts';
+import { OnlineChecker } from '../../checkers/online/online-checker.ts';
+import { openWriter } from '../../history/batch-writer.ts';
+import type { History } from '../../history/event.ts';
+import { openRecorder, type RecorderOptions } from '../../history/recorder.ts';
+import { redactEvent, redactHistory, rewriteRecording } from '../../history/redact-history.ts';
+import type { RunDirectory } from '../../history/store.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { TestSetup } from '../setup/test-setup.ts';
+import type { System } from '../../cluster/system.ts';
+import { BestEffort } from './best-effort.ts';
+import { buildHeader } from '../plan/history-header.ts';
+import type { LogWatcher } from './log-times.ts';
+import type { LoopDelay } from './results.ts';
+import { RunClock } from './run-clock.ts';
+import type { OnlineViolation, Progress, RunRecord } from './run-record.ts';
+import { Runner, type RunnerOptions } from './runner.ts';
+import type { StopSignals } from './stop-signals.ts';
+
+/** Callbacks that report the progress of a recording. */
+export interface RecordingObserver {
+  /** Called when a set-up step starts. */
+  onPhase?(phase: string): void;
+  /** Called just before the first operation, with a function that returns the current progress. */
+  onRunning?(look: () => Progress): void;
+  /** Called when the online check finds a violation, which makes the run invalid. */
+  onViolation?(seen: OnlineViolation): void;
+}
+
+export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
+  readonly setup: TestSetup;
+  readonly plan: Plan;
+  readonly warnings: readonly string[];
+  readonly directory: RunDirectory;
+  readonly options: StopSignals &
+    Pick<RunnerOptions, 'stopOnViolation'> & {
+      readonly shared?: Pick<RunnerOptions, 'createNemesis'>;
+    };
+  readonly observer: RecordingObserver;
+  readonly logWatcher: LogWatcher | undefined;
+  /** Leaves out the online check and the measurement of delays where possible, because emulation makes them expensive. */
+  readonly isGuest?: boolean;
+}
+
+export interface Recording {
+  readonly runRecord: RunRecord;
+  readonly history: History;
+  /** The history with its secrets, if `history` masks them. It must never be printed or stored. */
+  readonly unmasked?: History;
+  readonly loopDelay: LoopDelay;
+  /** The monotonic time at which the run started, in microseconds. */
+  readonly beganUs: number;
+  /** Whether the whole history reached the disk. */
+  readonly complete: boolean;
+  readonly attempts: BestEffort;
+  /** A hash that is equal for identical runs, if the run is deterministic. */
+  readonly traceHash: string | undefined;
+}
+
+export async function recordRun(system: System, run: RunToRecord): Promise<Recording> {
+  const { plan, directory, options, observer, setup } = run;
+  const clock = new RunClock(system);
+  // The built-in workloads generate all their values, whereas a test records whatever its service returns.
+  const hasUserData = plan.workload.isTest === true;
+  const recorder = await openRecorder({
+    path: directory.history,
+    header: buildHeader(plan, setup.context.workload),
+    nowNs: () => clock.nowNs(),
+    toStored: hasUserData ? redactEvent : undefined,
+    beforeEvent: run.beforeEvent,
+    onError: () => runner.interrupt(),
+  });
+  const events = await openWriter(directory.events);
+  const { workload } = setup.context;
+  const runner = new Runner({
+    plan,
+    system,
+    workload,
+    clock,
+    recorder,
+    follower:
+      run.isGuest && !options.stopOnViolation
+        ? undefined
+        : new OnlineChecker(recorder.history.header),
+    warnings: run.warnings,
+    independentKeys: setup.context.subject.independentKeys,
+    stopOnViolation: options.stopOnViolation,
+    createNemesis: options.shared?.createNemesis,
+    sample: (line) => events.push(line),
+    onProgress: (look) => {
+      run.logWatcher?.begin();
+      observer.onRunning?.(look);
+    },
+    onViolation: (seen) => observer.onViolation?.(seen),
+  });
+  const delay = monitorEventLoopDelay({ resolution: 5 });
+  if (!run.isGuest) delay.enable();
+  if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
+  const attempts = new BestEffort();
+  const removeAbortListener = onAbort(options, runner);
+  try {
+    const runRecord = await raceAbort(runner.run(), options.abort);
+    const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
+    const complete = await attempts.succeeds('writing the history', () => recorder.close());
+    await attempts.try('writing the node events', () => events.close());
+    return {
+      runRecord,
+      history: hasUserData ? redactHistory(recorder.history) : recorder.history,
+      ...(hasUserData && { unmasked: recorder.history }),
+      traceHash: system.traceHash,
+      loopDelay: summarizeDelay(delay),
+      beganUs,
+      complete,
+      attempts,
+    };
+  } finally {
+    removeAbortListener();
+    delay.disable();
+    await Promise.allSettled([recorder.close(), events.close()]);
+    if (hasUserData)
+      await attempts.try('masking secrets in the history', () =>
+        rewriteRecording(directory.history, redactHistory(recorder.history)),
+      );
+  }
+}
+
+function onAbort({ interrupt }: StopSignals, runner: Runner): () => void {
+  const stop = (): void => runner.interrupt();
+  if (interrupt.aborted) stop();
+  interrupt.addEventListener('abort', stop, { once: true });
+  return () => interrupt.removeEventListener('abort', stop);
+}
+
+/**
+ * Summarizes the event loop delay. The monitor samples every 5 ms, so that interval is subtracted from each
+ * measurement.
+ */
+function summarizeDelay(delay: { percentile(p: number): number; readonly max: number }): LoopDelay {
+  const ms = (ns: number): number => Math.max(0, Math.round(ns / 1e4 - 500) / 100);
+  return { p50Ms: ms(delay.percentile(50)), p99Ms: ms(delay.percentile(99)), maxMs: ms(delay.max) };
+}

@@ -1,0 +1,294 @@
+/**
+ * Builds `results.json`, which `hermes fuzz --json` also prints: the verdict and the metrics of one run, as plain data.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
+import { countRaces } from '../clients/count-races.ts';
+import { type Fault, nameKind } from '../../nemesis/fault.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { RunDirectory } from '../../history/store.ts';
+import type { RunRecord } from './run-record.ts';
+import type { FaultRecord } from './nemesis-run.ts';
+import { given } from '../../base/given.ts';
+import { findCaveat } from '../plan/caveat.ts';
+import type { Plan } from '../plan/plan.ts';
+import {
+  type FaultAvailability,
+  type KindAvailability,
+  measureAvailability,
+  availabilityByKind,
+} from './availability.ts';
+import type { OperationMetrics } from './tally.ts';
+import {
+  evidenceOf,
+  type VerdictDocument,
+  verdictPart,
+} from '../../checkers/analyze/verdict-document.ts';
+import type { UpdateCounts } from './count-updates.ts';
+import { measureFaultMs } from './weak-run.ts';
+import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
+
+export interface FaultResult
+  extends
+    Pick<Fault, 'id' | 'kind' | 'shape'>,
+    Pick<FaultRecord, 'nodes' | 'links' | 'bitten' | 'counters' | 'details'> {
+  /** A description such as `partition halves {n1 n2 | n3}`. */
+  readonly text: string;
+  /** The time at which the fault started, relative to the start of the run, or null if it never started. */
+  readonly startMs: number | null;
+  readonly stopMs: number | null;
+  /** The longest outage for clients of running nodes during the fault, or null if it never started. */
+  readonly gapMs: number | null;
+  /** The time from the end of the fault until all nodes served again, or null if that was not observed. */
+  readonly recoveryMs: number | null;
+  readonly error?: string;
+}
+
+/** The delay of the recorder's event loop, which bounds the accuracy of its timestamps. */
+export interface LoopDelay {
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  readonly maxMs: number;
+}
+
+/** The first violation that the online check detected. */
+export interface OnlineViolationResult {
+  /** The time of detection, relative to the start of the run. */
+  readonly atMs: number;
+  /** The operation whose invocation or completion proved the violation. */
+  readonly f: string;
+  readonly key: number | string | null;
+  readonly event: number;
+  /** Whether the run was stopped because of the violation (`--stop-on-violation`). */
+  readonly stopped: boolean;
+  /** Set if an observation of the key violated an assertion. */
+  readonly isAssertion?: true;
+}
+
+type PlanFields =
+  | 'seed'
+  | 'system'
+  | 'build'
+  | 'protocol'
+  | 'bugs'
+  | 'runtime'
+  | 'hosts'
+  | 'services'
+  | 'upgrade'
+  | 'nodes'
+  | 'regions';
+
+export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipped' | 'caveat'> {
+  readonly workload: string;
+  /** Set if the workload is a test file. */
+  readonly isTest?: true;
+  /** How a test suite took part in the run. */
+  readonly suite?: SuiteMode;
+  readonly clients: number;
+  readonly durationMs: number;
+  /** Whether the user stopped the run early. */
+  readonly interrupted: boolean;
+  /** The outcomes of the workload's operations, excluding the final reads. */
+  readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
+  /** The updates of the run, and how many of them contended for a key. Older runs lack it. */
+  readonly updates?: UpdateCounts;
+  /** The duration of the longest effective fault of each kind. Older runs lack it. */
+  readonly longestFaultMs?: Readonly<Record<string, number>>;
+  /** How often the leader changed. It is absent if the system reports no leader. */
+  readonly leaderChanges?: number;
+  /** With `--races`, how often concurrent compare-and-sets expected the same current value. */
+  readonly races?: number;
+  /** The number of final reads, which cover every key on every node after healing. */
+  readonly finalReads: number;
+  /** The final write that tests recovery, if the run performed one. */
+  readonly finalWrite?: RunRecord['finalWrite'];
+  readonly operations: Readonly<Record<string, OperationMetrics>>;
+  /** Client errors, most frequent first. `#` stands for a number that varies. */
+  readonly errors: readonly { readonly error: string; readonly count: number }[];
+  readonly faults: readonly FaultResult[];
+  /** The fault metrics, aggregated by kind. */
+  readonly faultKinds: readonly KindAvailability[];
+  /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
+  readonly untested?: readonly string[];
+  readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
+  /** The first and last view epochs that nodes reported, or null if none did. */
+  readonly epochs: { readonly first: number; readonly last: number } | null;
+  /** The leaders in order, each with its term (`term 3`), if the nodes report them. */
+  readonly leaders?: readonly { readonly node: NodeName; readonly of: string }[];
+  readonly recorder: { readonly loopDelay: LoopDelay };
+  /** For a simulated or exact run, a hash of all its events. Equal plans give equal hashes. */
+  readonly traceHash?: string;
+  /** With `--exact`, whether a replay was identical, or null if there was none, and the first event that differed. */
+  readonly exact?: { readonly verified: boolean | null; readonly differsAt?: number | null };
+  /** The violation that the online check detected, if any. */
+  readonly seen: OnlineViolationResult | null;
+  /** The checks and keys that the online check deferred to the final check, with the reasons. */
+  readonly judgedLate: readonly string[];
+  readonly notes: readonly string[];
+  /** The hosts that became unreachable during the run, with their nodes. */
+  readonly lostHosts?: RunRecord['lostHosts'];
+  /** What Kubernetes did during the run, such as restarting a container or replacing a pod. */
+  readonly reactions?: RunRecord['reactions'];
+  /** The last lines of each node's log, if the cluster did not recover. */
+  readonly logs?: Readonly<Record<NodeName, readonly string[]>>;
+  /** The resources that could not be cleaned up. */
+  readonly left: readonly string[];
+  readonly files: Readonly<Record<string, string>>;
+  /** The command that repeats the run. */
+  readonly again: string;
+}
+
+/** The subset of the results that summaries need. */
+export type RunOutcome = Pick<
+  Results,
+  'seed' | 'system' | 'workload' | 'durationMs' | 'valid' | 'reason' | 'why' | 'anomalies' | 'again'
+>;
+
+export interface ResultParts {
+  readonly plan: Plan;
+  readonly verdict: Verdict;
+  readonly runRecord: RunRecord;
+  readonly events: readonly HistoryEvent[];
+  readonly loopDelay: LoopDelay;
+  readonly traceHash?: string | undefined;
+  readonly directory: RunDirectory;
+  readonly again: string;
+  readonly left: readonly string[];
+  readonly logs?: Results['logs'];
+  readonly untested?: Results['untested'];
+}
+
+export function makeResults(parts: ResultParts): Results {
+  const { plan, verdict, runRecord, events, directory } = parts;
+  const lostNodes = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
+  const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
+    !lostNodes.includes(node);
+  const service = measureAvailability(
+    events.filter(isOnLiveHost),
+    runRecord.faults,
+    runRecord.changes.filter(isOnLiveHost),
+  );
+  const { tally } = runRecord;
+  return {
+    ...verdictPart(verdict),
+    evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
+    ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
+    seed: plan.seed,
+    workload: plan.workload.name,
+    ...given({ isTest: plan.workload.isTest, suite: plan.suite?.mode }),
+    system: plan.system,
+    ...(plan.build !== undefined && { build: plan.build }),
+    protocol: plan.protocol,
+    bugs: plan.bugs,
+    runtime: plan.runtime,
+    ...(plan.hosts !== undefined && { hosts: plan.hosts }),
+    nodes: plan.nodes,
+    ...given({ services: plan.services, upgrade: plan.upgrade }),
+    ...(plan.regions !== undefined && { regions: plan.regions }),
+    clients: plan.clients.count,
+    durationMs: Math.round(runRecord.durationNs / 1e6),
+    interrupted: runRecord.interrupted,
+    outcomes: tally.outcomes,
+    longestFaultMs: measureLongestFaults(runRecord.faults),
+    ...given({ updates: runRecord.updates, leaderChanges: runRecord.leaderChanges }),
+    ...given({ races: plan.clients.races && countRaces(events) }),
+    finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
+    ...given({ finalWrite: runRecord.finalWrite }),
+    operations: tally.metrics(),
+    errors: [...tally.errors]
+      .map(([error, count]) => ({ error, count }))
+      .sort((a, b) => b.count - a.count),
+    faults: runRecord.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
+    faultKinds: availabilityByKind(runRecord.faults, service),
+    skipped: plan.skipped,
+    service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
+    ...listViewChanges(runRecord),
+    recorder: { loopDelay: parts.loopDelay },
+    ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
+    seen: describeViolation(runRecord),
+    judgedLate: runRecord.judgedLate,
+    notes: runRecord.notes,
+    ...(runRecord.lostHosts !== undefined && { lostHosts: runRecord.lostHosts }),
+    ...given({ logs: parts.logs, untested: parts.untested, reactions: runRecord.reactions }),
+    left: parts.left,
+    files: {
+      dir: directory.dir,
+      plan: directory.plan,
+      history: directory.history,
+      results: directory.results,
+      events: directory.events,
+      nodes: directory.nodes,
+    },
+    again: parts.again,
+  };
+}
+
+function measureLongestFaults(faults: readonly FaultRecord[]): Record<string, number> {
+  const longest: Record<string, number> = {};
+  for (const record of faults.filter(({ bitten }) => bitten)) {
+    const kind = nameKind(record.fault);
+    longest[kind] = Math.max(longest[kind] ?? 0, measureFaultMs(record));
+  }
+  return longest;
+}
+
+function describeViolation({
+  violation,
+}: Pick<RunRecord, 'violation'>): OnlineViolationResult | null {
+  if (violation === undefined) return null;
+  const { key = null, invoke, timeNs, stopped, isAssertion } = violation;
+  return {
+    atMs: Math.round(timeNs / 1e6),
+    f: invoke.f,
+    key,
+    event: invoke.index,
+    stopped,
+    ...given({ isAssertion }),
+  };
+}
+
+export function listViewChanges(runRecord: RunRecord): Pick<Results, 'epochs' | 'leaders'> {
+  return { epochs: epochRange(runRecord), ...listLeaders(runRecord) };
+}
+
+function listLeaders({ changes }: RunRecord): Pick<Results, 'leaders'> {
+  const leaders = changes.flatMap((change) =>
+    change.type === 'role' && change.of !== undefined ? [{ node: change.node, of: change.of }] : [],
+  );
+  return leaders.length === 0 ? {} : { leaders };
+}
+
+function epochRange({ changes }: Pick<RunRecord, 'changes'>): Results['epochs'] {
+  const epochs = changes.flatMap((change) =>
+    // Epoch 0 means that the node has not learned a view yet.
+    change.type === 'view' && change.epoch > 0 ? [change.epoch] : [],
+  );
+  return epochs.length === 0 ? null : { first: Math.min(...epochs), last: Math.max(...epochs) };
+}
+
+function faultResult(
+  record: FaultRecord,
+  nodes: readonly NodeName[],
+  service: Readonly<Record<number, FaultAvailability>>,
+): FaultResult {
+  const { fault, startNs, stopNs, bitten, counters, links, error } = record;
+  const ms = (ns: number | undefined): number | null =>
+    ns === undefined ? null : Math.round(ns / 1e4) / 100;
+  return {
+    id: fault.id,
+    kind: fault.kind,
+    shape: fault.shape,
+    text: formatFault({ ...fault, nodes: record.nodes, links }, nodes),
+    nodes: record.nodes,
+    links,
+    startMs: ms(startNs),
+    stopMs: ms(stopNs),
+    bitten,
+    counters,
+    ...given({ details: record.details }),
+    gapMs: service[fault.id]?.gapMs ?? null,
+    recoveryMs: service[fault.id]?.recoveryMs ?? null,
+    ...(error !== undefined && { error }),
+  };
+}

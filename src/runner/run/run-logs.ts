@@ -1,0 +1,118 @@
+/** Reads and cleans the logs of a run's nodes. They are streamed, because a long run can write gigabytes. */
+import { createReadStream, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { NodeName } from '../../base/operation.ts';
+import { MASK, redact } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { lastLines } from '../../cluster/local/node-process.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
+import { findPanic, type Panic } from './panics.ts';
+
+export const NEWLINE = 0x0a;
+/** The output of the `--client` programs is stored beside the nodes' logs. */
+const CLIENT_LOG = 'clients.log';
+const TAIL_LINES = 5;
+const SCANNED_LINES = 200;
+const MAX_LINE_LENGTH = 300;
+
+/** Returns the first panic of each node. `diskErrors` lists the nodes into which a disk error was injected. */
+export async function findPanics(
+  directory: string,
+  patterns: readonly RegExp[],
+  diskErrors: readonly NodeName[],
+): Promise<Panic[]> {
+  if (patterns.length === 0) return [];
+  const panics = await Promise.all(
+    nodeLogs(directory).map(([node, file]) =>
+      findPanic(
+        node,
+        redactedLines(file, (line) => line.replace(/\r$/, '')),
+        patterns,
+        diskErrors.includes(node),
+      ),
+    ),
+  );
+  return panics.filter((panic) => panic !== undefined);
+}
+
+/** Returns the last lines of each node's log. The frames of stack traces and repeated lines would hide its last errors. */
+export function logTails(directory: string): Record<NodeName, string[]> {
+  const tails = nodeLogs(directory).map(([node, file]) => {
+    const all = lastLines(file, SCANNED_LINES).filter((line) => !/^\s*$|^\s+at /.test(line));
+    const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
+    return [node, lines.slice(-TAIL_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH))];
+  });
+  return Object.fromEntries(tails) as Record<NodeName, string[]>;
+}
+
+/** Logs are masked before they are searched, so a pattern that contains a secret would never match. */
+export function rejectMaskedPatterns(patterns: readonly string[] = []): void {
+  const masked = patterns.find((pattern) => redact(pattern) !== pattern);
+  if (masked === undefined) return;
+  throw new UserError(
+    `--log-pattern "${redact(masked)}" contains a secret, which is masked in the logs.`,
+    `Write .+ in place of ${MASK}.`,
+  );
+}
+
+/** Rewrites the logs in which a server or a client program has printed a secret. */
+export async function redactLogs(directory: string): Promise<void> {
+  for (const name of listLogs(directory)) {
+    const file = join(directory, name);
+    if (await hasSecret(file))
+      await writeAtomically(
+        file,
+        redactedLines(file, (line) => `${line}\n`),
+      );
+  }
+}
+
+async function hasSecret(file: string): Promise<boolean> {
+  for await (const line of readLines(file)) if (redact(line) !== line) return true;
+  return false;
+}
+
+async function* redactedLines(
+  file: string,
+  format: (line: string) => string,
+): AsyncGenerator<string> {
+  for await (const line of readLines(file)) yield format(redact(line));
+}
+
+/**
+ * Yields the lines of a file after the first `skip`. Only a newline ends a line. `readline` also splits at a carriage
+ * return, so its line numbers would differ from those in `log-times.jsonl`.
+ */
+export async function* readLines(file: string, skip = 0): AsyncGenerator<string> {
+  let parts: Buffer[] = [];
+  let line = 0;
+  for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>) {
+    let start = 0;
+    for (let end; (end = chunk.indexOf(NEWLINE, start)) >= 0; start = end + 1) {
+      if (line++ < skip) continue;
+      if (parts.length === 0) yield chunk.toString('utf8', start, end);
+      else yield Buffer.concat([...parts, chunk.subarray(start, end)]).toString();
+      parts = [];
+    }
+    if (line >= skip && start < chunk.length) parts.push(chunk.subarray(start));
+  }
+  if (parts.length > 0) yield Buffer.concat(parts).toString();
+}
+
+/** Returns the name and the log file of each node. A node can have any name. */
+export function nodeLogs(directory: string): (readonly [node: NodeName, file: string])[] {
+  return listLogs(directory)
+    .filter((name) => name !== CLIENT_LOG)
+    .map((name) => [basename(name, '.log'), join(directory, name)]);
+}
+
+/** Symbolic links are skipped, because a link in an imported run could put any local file into its report. */
+function listLogs(directory: string): string[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true })
+      .flatMap((entry) => (entry.isFile() && entry.name.endsWith('.log') ? entry.name : []))
+      .toSorted();
+  } catch {
+    return [];
+  }
+}

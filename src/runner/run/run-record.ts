@@ -1,0 +1,96 @@
+/** The state of a run in progress, and the record of a finished one. */
+import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
+import type { FoundViolation } from '../../checkers/online/online-check.ts';
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { FailedRead } from '../clients/final-reads.ts';
+import type { Reaction, SystemEvent } from '../../cluster/system.ts';
+import type { NotRecovered } from './await-serving.ts';
+import type { FinalWrite } from './final-write.ts';
+import type { WrongResponse } from './initial-check.ts';
+import type { LostHost } from './lost-hosts.ts';
+import type { FaultRecord } from './nemesis-run.ts';
+import type { TimedChange } from './node-changes.ts';
+import type { Tally } from './tally.ts';
+import type { UpdateCounts } from './count-updates.ts';
+
+/** The unexpected exit of a replica, with its time. */
+export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
+
+/** The exit of the cluster's supervisor during the run, with its time. */
+export type SupervisorExit = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
+
+/** A violation that a monitor inside the system detected. */
+export type InternalViolation = Extract<SystemEvent, { type: 'broken' }> & {
+  readonly timeNs: number;
+};
+
+/** A violation that the online check detected, with its time. */
+export interface OnlineViolation extends FoundViolation {
+  readonly timeNs: number;
+  /** Set if an assertion was violated, rather than a check of the operations. */
+  readonly isAssertion?: true;
+  /** Whether the run was stopped because of the violation. */
+  readonly stopped: boolean;
+}
+
+export type TimedReaction = Reaction & { readonly timeMs: number };
+
+export type Phase =
+  | 'working'
+  | 'healing'
+  | 'rejoining'
+  | 'reading'
+  | 'observing'
+  | 'writing'
+  | 'comparing'
+  | 'probing'
+  | 'ending'
+  | 'done';
+
+/** A snapshot of a run in progress, which views poll. */
+export interface Progress {
+  readonly phase: Phase;
+  readonly timeNs: number;
+  readonly tally: Tally;
+  readonly faults: readonly FaultRecord[];
+  readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
+  /** The progress of the online check, if the workload has one. */
+  readonly followed?: OnlineProgress | undefined;
+  /** The first violation that the online check found. */
+  readonly violation?: OnlineViolation | undefined;
+}
+
+export interface RunRecord {
+  readonly faults: readonly FaultRecord[];
+  readonly tally: Tally;
+  /** It is absent if the guest that performed the run was lost, or if the operations are the commands of a suite. */
+  readonly updates?: UpdateCounts;
+  /** How often the leader changed. It is absent if the system reports no leader. */
+  readonly leaderChanges?: number | undefined;
+  /** The nodes that did not serve again after all faults were healed. */
+  readonly notRecovered: readonly NotRecovered[];
+  readonly notServed: readonly FailedRead[];
+  /** The outcome of the final write. It is absent if the plan has none, or if the run ended before it. */
+  readonly finalWrite?: FinalWrite | undefined;
+  /** The wrong response that the initial check of the client found, in which case the workload never started. */
+  readonly wrongResponse?: WrongResponse | undefined;
+  readonly crashes: readonly Crash[];
+  /** The hosts that became unreachable, if any. */
+  readonly lostHosts?: readonly LostHost[];
+  readonly reactions?: readonly TimedReaction[];
+  /** The changes in the nodes' states, views and leases. */
+  readonly changes: readonly TimedChange[];
+  /** The exit of the cluster's supervisor, if it occurred. The history then proves nothing. */
+  readonly gone?: SupervisorExit | undefined;
+  /** The violation that a monitor inside the system detected, which ended the run. */
+  readonly broken?: InternalViolation | undefined;
+  /** Whether the user stopped the run early. */
+  readonly interrupted: boolean;
+  /** The violation that the online check found. */
+  readonly violation?: OnlineViolation | undefined;
+  /** Descriptions of what the online check deferred to the final check. */
+  readonly judgedLate: readonly string[];
+  /** The time from the first operation to the end of the replica comparison. */
+  readonly durationNs: number;
+  readonly notes: readonly string[];
+}

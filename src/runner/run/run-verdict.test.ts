@@ -1,0 +1,231 @@
+import { describe, expect, test } from 'vitest';
+import type { Verdict } from '../../checkers/verdict.ts';
+import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import type { Crash, OnlineViolation } from './run-record.ts';
+import { decideRunVerdict } from './run-verdict.ts';
+import type { FaultRecord } from './nemesis-run.ts';
+
+const VALID: Verdict = { valid: true, checker: 'zones', operations: 10, keys: 2, checkMs: 1 };
+const INVALID: Verdict = {
+  valid: false,
+  checker: 'zones',
+  operations: 10,
+  keys: 2,
+  anomalies: [{ type: 'nonlinearizable', key: 1, why: 'no order', operations: [1, 2] }],
+};
+const UNKNOWN: Verdict = {
+  valid: 'unknown',
+  reason: 'budget',
+  why: 'too wide',
+  checker: 'wgl',
+  operations: 10,
+  keys: 2,
+};
+
+const CRASH: Crash = {
+  type: 'exit',
+  node: 'n2',
+  code: 1,
+  signal: null,
+  log: ['a', 'boom'],
+  timeNs: 1.5e9,
+};
+function seen(key: number | undefined, index: number): OnlineViolation {
+  const invoke = { index, process: 0, type: 'invoke', f: 'read', value: null, time: 0 } as const;
+  return { key, invoke, timeNs: 1e9, stopped: false };
+}
+
+const quiet = { crashes: [], notRecovered: [], notServed: [], faults: [], interrupted: false };
+const strict = { allowMissingFaults: false };
+
+function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord {
+  const fault = { id: 1, kind, shape: 'one', atNs: 0, forNs: 1 } as Fault;
+  return {
+    fault,
+    nodes: [],
+    links: [],
+    startNs: begun ? 0 : undefined,
+    endNs: 1,
+    stopNs: 1,
+    counters: {},
+    bitten: tookEffect,
+    error: undefined,
+  };
+}
+
+describe('the verdict of a run', () => {
+  test("keeps the history's verdict when nothing else went wrong", () => {
+    expect(decideRunVerdict(VALID, quiet, strict)).toBe(VALID);
+    expect(decideRunVerdict(UNKNOWN, quiet, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(INVALID, quiet, strict)).toMatchObject({
+      valid: false,
+      anomalies: [{ key: 1 }],
+    });
+  });
+
+  test("uses the online check's violation when the final check is undecided", () => {
+    const violation = seen(3, 70);
+    const found = decideRunVerdict(UNKNOWN, { ...quiet, violation }, strict);
+    expect(found).toMatchObject({ valid: false, anomalies: [{ key: 3, operations: [70] }] });
+    expect(decideRunVerdict(INVALID, { ...quiet, violation }, strict)).toMatchObject({
+      anomalies: INVALID.anomalies,
+    });
+  });
+
+  test('is unknown when the two checks contradict each other', () => {
+    const violation = seen(undefined, 70);
+    expect(decideRunVerdict(VALID, { ...quiet, violation }, strict)).toMatchObject({
+      valid: 'unknown',
+      reason: 'crashed-check',
+      why: expect.stringContaining('event 70'),
+    });
+  });
+
+  test('is unknown if the supervisor exited, whatever the history shows', () => {
+    const gone = {
+      type: 'gone',
+      text: 'the holder of the cluster is gone (SIGKILL)',
+      log: ['first', 'last words'],
+      timeNs: 4.2e9,
+    } as const;
+    for (const checked of [VALID, UNKNOWN, INVALID])
+      for (const crashes of [[], [CRASH]])
+        expect(decideRunVerdict(checked, { ...quiet, crashes, gone }, strict)).toMatchObject({
+          valid: 'unknown',
+          reason: 'holder-gone',
+          why: expect.stringMatching(/gone \(SIGKILL\), 4\.2 s into the run; .*: last words\./),
+          detail: { log: ['first', 'last words'] },
+        });
+  });
+
+  test('is invalid after a crash, and includes the last log line', () => {
+    for (const checked of [VALID, UNKNOWN]) {
+      const verdict = decideRunVerdict(checked, { ...quiet, crashes: [CRASH] }, strict);
+      expect(verdict).toMatchObject({
+        valid: false,
+        anomalies: [{ type: 'crash', detail: { node: 'n2', log: ['a', 'boom'] } }],
+      });
+      expect(verdict.valid === false && verdict.anomalies[0]?.why).toMatch(
+        /n2 exited unexpectedly with code 1.*boom/,
+      );
+    }
+    const both = decideRunVerdict(INVALID, { ...quiet, crashes: [CRASH] }, strict);
+    expect(both.valid === false && both.anomalies.map(({ type }) => type)).toEqual([
+      'nonlinearizable',
+      'crash',
+    ]);
+  });
+
+  test('is unknown after a failed final read, and names the key and node', () => {
+    const runRecord = { ...quiet, notServed: [{ node: 'n3', key: 4, error: 'EXPIRED' }] };
+    expect(decideRunVerdict(VALID, runRecord, strict)).toMatchObject({
+      valid: 'unknown',
+      reason: 'not-served',
+    });
+    expect(decideRunVerdict(VALID, runRecord, strict)).toHaveProperty(
+      'why',
+      expect.stringMatching(/key 4 was not served by n3/),
+    );
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
+  });
+
+  test('is unknown if a node did not recover, and includes its state', () => {
+    const runRecord = {
+      ...quiet,
+      notRecovered: [
+        { node: 'n2', state: 'joining' as const },
+        { node: 'n3', state: 'silent' as const },
+      ],
+    };
+    expect(decideRunVerdict(VALID, runRecord, strict)).toMatchObject({
+      valid: 'unknown',
+      reason: 'not-recovered',
+      why: expect.stringMatching(/^n2 \(joining\) and n3 \(silent\) did not serve again/),
+      detail: {
+        nodes: [
+          ['n2', 'joining'],
+          ['n3', 'silent'],
+        ],
+      },
+    });
+    expect(decideRunVerdict(UNKNOWN, runRecord, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
+  });
+
+  test('reports data loss before other reasons, but never excuses a wrong response with it', () => {
+    const notRecovered = ['n1', 'n2', 'n3'].map((node) => ({ node, state: 'lost' as const }));
+    const runRecord = { ...quiet, notRecovered };
+    for (const checked of [VALID, UNKNOWN])
+      expect(decideRunVerdict(checked, runRecord, strict)).toMatchObject({
+        valid: 'unknown',
+        reason: 'lost',
+        why: expect.stringMatching(/^n1, n2 and n3 report that the data is lost/),
+      });
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
+  });
+
+  test('is unknown unless each kind of fault took effect at least once', () => {
+    const none = { ...quiet, faults: [record('pause', true), record('partition', false)] };
+    expect(decideRunVerdict(VALID, none, strict)).toMatchObject({
+      reason: 'fault-not-applied',
+      detail: { missing: ['partition'] },
+    });
+    expect(decideRunVerdict(VALID, none, { allowMissingFaults: true })).toBe(VALID);
+    const some = { ...quiet, faults: [record('partition', true), record('partition', false)] };
+    expect(decideRunVerdict(VALID, some, strict)).toBe(VALID);
+  });
+
+  test('ignores faults that an interrupted run did not reach', () => {
+    const faults = [record('pause', true), record('partition', false, false)];
+    expect(decideRunVerdict(VALID, { ...quiet, faults, interrupted: true }, strict)).toBe(VALID);
+    expect(decideRunVerdict(VALID, { ...quiet, faults }, strict).valid).toBe('unknown');
+  });
+});
+
+test('failed final reads explain why a checker that needs them is inconclusive', () => {
+  const run = { ...quiet, notServed: [{ node: 'n1', key: 0, error: 'timeout' }] };
+  const inconclusive = { ...UNKNOWN, reason: 'not-applicable' } as Verdict;
+  expect(decideRunVerdict(inconclusive, run, strict)).toMatchObject({ reason: 'not-served' });
+  expect(decideRunVerdict(inconclusive, quiet, strict)).toBe(inconclusive);
+  expect(decideRunVerdict(UNKNOWN, run, strict)).toBe(UNKNOWN);
+});
+
+test('a run whose faults missed the data is unknown, unless the user aimed them elsewhere', () => {
+  const services = {
+    groups: [['db'], ['etcd']],
+    aimed: ['db', 'etcd'],
+    spared: [],
+    data: ['db'],
+    jobs: [],
+    copied: [],
+  };
+  const decide = (nodes: string[], aimed = services.aimed) => {
+    const faults = [
+      { ...record('kill', true), nodes },
+      { ...record('kill', false), nodes: ['db'] },
+    ];
+    return decideRunVerdict(
+      VALID,
+      { ...quiet, faults },
+      { ...strict, services: { ...services, aimed } },
+    );
+  };
+  expect(decide(['etcd'])).toMatchObject({
+    reason: 'fault-not-applied',
+    detail: { unfaulted: ['db'] },
+  });
+  expect(decide(['db'])).toBe(VALID);
+  expect(decide(['etcd'], ['etcd'])).toBe(VALID);
+});
+
+test('a rolling upgrade is unknown unless every step completed, even if missing faults are allowed', () => {
+  const done = record('upgrade', true);
+  const decide = (last: FaultRecord): Verdict =>
+    decideRunVerdict(VALID, { ...quiet, faults: [done, last] }, { allowMissingFaults: true });
+  expect(decide(done)).toBe(VALID);
+  expect(decide(record('upgrade', false, false)).valid).toBe('unknown');
+  expect(decide({ ...done, nodes: ['n2'], error: 'n2 is not responding' })).toMatchObject({
+    valid: 'unknown',
+    why: expect.stringContaining('stopped at n2: n2 is not responding'),
+  });
+});

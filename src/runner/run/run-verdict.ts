@@ -1,0 +1,205 @@
+/**
+ * Combines the verdict on a history with everything else that happened in the run. A node that crashed or panicked
+ * makes the run invalid. An operation that never got a response, a cluster that lost its data or did not recover, or a
+ * kind of fault that never took effect makes it unknown. Invalid outranks unknown, which outranks valid. If the
+ * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
+ */
+import { capitalize } from '../../base/format.ts';
+import { maskNumbers } from '../../checkers/signature.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Span } from '../plan/sim-conditions.ts';
+import { UNSCALED_ROUND_TRIP_MS, longestRoundTripMs } from '../../cluster/regions/regions.ts';
+import type { InternalViolation, Crash } from './run-record.ts';
+import {
+  allLost,
+  checkersDisagree,
+  dataNotFaulted,
+  type RunEvents,
+  supervisorExited,
+  livelock,
+  lostItsPort,
+  noResponse,
+  notApplied,
+  notRecovered,
+  notReplicated,
+  notServed,
+  notUpgraded,
+  notWritable,
+  podsNotRecovered,
+  portTaken,
+  type RecoveryEvents,
+  wrongResponse,
+} from './unknown-reasons.ts';
+import type { Panic } from './panics.ts';
+import { given } from '../../base/given.ts';
+import { qualifyPass, type Requirements } from './weak-run.ts';
+
+export interface RunVerdictOptions extends Requirements {
+  /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
+  readonly allowMissingFaults: boolean;
+  /**
+   * Whether a key that is not served after healing makes the run invalid rather than unknown. It is set for simulated
+   * runs, in which only the replicas themselves can be the cause.
+   */
+  readonly mustServe?: boolean;
+  /** The panics found in the nodes' logs. */
+  readonly panics?: readonly Panic[];
+  /** The anomaly of an outage that exceeds `--max-outage`. */
+  readonly outage?: Anomaly | undefined;
+  readonly services?: Plan['services'];
+}
+
+/**
+ * Returns whether a run must recover after its faults. A simulated one must, unless `--time-scale` has made its timeouts
+ * too short for its latencies, in which case no protocol makes progress.
+ */
+export function mustServe({
+  sim,
+  regions,
+  timing,
+}: Pick<Plan, 'sim' | 'regions' | 'timing'>): boolean {
+  if (sim === undefined) return false;
+  const longestMs = ([from, over]: Span): number => (from + over) / 1000;
+  const localMs = 2 * longestMs(sim.link.us) + longestMs(sim.fsyncUs);
+  const roundTripMs = Math.max(localMs, regions === undefined ? 0 : longestRoundTripMs(regions));
+  return roundTripMs <= UNSCALED_ROUND_TRIP_MS * timing.scale;
+}
+
+export function decideRunVerdict(
+  historyVerdict: Verdict,
+  run: RunEvents,
+  options: RunVerdictOptions,
+): Verdict {
+  const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } =
+    historyVerdict;
+  const optionalFields = given({ checkMs, consistency, properties, onlyProperties });
+  const common = { checker, operations, keys, ...optionalFields };
+  if (run.gone !== undefined) return { ...common, valid: 'unknown', ...supervisorExited(run.gone) };
+  const { panics = [] } = options;
+  const crashes = run.crashes.filter((crash) => !lostItsPort(crash));
+  const anomalies = [
+    ...collectAnomalies(historyVerdict, run),
+    ...crashes.map((crash) => crashAnomaly(crash, panics)),
+    ...panics
+      .filter(({ node }) => !run.crashes.some((crash) => crash.node === node))
+      .map(panicAnomaly),
+    ...(run.broken === undefined || run.broken.kind === 'livelock'
+      ? []
+      : [internalAnomaly(run.broken)]),
+    ...(options.outage === undefined ? [] : [options.outage]),
+  ];
+  // A crash makes the commands of a suite fail too, so it is reported before them.
+  const rank = ({ type }: Anomaly): number => Number(type === 'failed-command');
+  if (anomalies.length > 0)
+    return { ...common, valid: false, anomalies: anomalies.toSorted((a, b) => rank(a) - rank(b)) };
+  if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };
+  const dataLoss = allLost(run);
+  const stuck =
+    dataLoss === undefined && options.mustServe === true ? stuckAnomaly(run) : undefined;
+  if (stuck !== undefined) return { ...common, valid: false, anomalies: [stuck] };
+  if (dataLoss !== undefined) return { ...common, valid: 'unknown', ...dataLoss };
+  // A broken client or a port conflict explains why the checker had nothing to check, so it takes precedence over the
+  // checker's reason.
+  const cause = wrongResponse(run) ?? portTaken(run) ?? noResponse(run);
+  if (cause !== undefined) return { ...common, valid: 'unknown', ...cause };
+  if (historyVerdict.valid === 'unknown') {
+    // A checker that lacks the final reads cannot say why they failed.
+    const outage =
+      historyVerdict.reason === 'not-applicable' && (notRecovered(run) ?? notServed(run));
+    return outage ? { ...common, valid: 'unknown', ...outage } : historyVerdict;
+  }
+  if (run.violation !== undefined) return { ...common, valid: 'unknown', ...checkersDisagree(run) };
+  const reason =
+    notUpgraded(run) ??
+    podsNotRecovered(run) ??
+    notRecovered(run) ??
+    notWritable(run) ??
+    notServed(run) ??
+    notReplicated(run) ??
+    (options.allowMissingFaults
+      ? undefined
+      : (notApplied(run) ?? dataNotFaulted(run, options.services)));
+  if (reason !== undefined) return { ...common, valid: 'unknown', ...reason };
+  return historyVerdict.valid ? qualifyPass(historyVerdict, run, options) : historyVerdict;
+}
+
+/** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
+function collectAnomalies(historyVerdict: Verdict, { violation }: RunEvents): readonly Anomaly[] {
+  if (historyVerdict.valid === false) return historyVerdict.anomalies;
+  if (historyVerdict.valid !== 'unknown' || violation === undefined || violation.isAssertion)
+    return [];
+  const { key, invoke } = violation;
+  return [
+    {
+      type: 'nonlinearizable',
+      ...(key !== undefined && { key }),
+      why: `The online check found no valid order for ${key === undefined ? 'the history' : `key ${key}`} up to the operation of event ${invoke.index}. The final check could not produce smaller evidence: ${historyVerdict.why}`,
+      operations: [invoke.index],
+    },
+  ];
+}
+
+function crashAnomaly(
+  { node, code, signal, log, timeNs }: Crash,
+  panics: readonly Panic[],
+): Anomaly {
+  const exitStatus = signal === null ? `with code ${code}` : `on ${signal}`;
+  const panic = panics.find((each) => each.node === node);
+  const lines = panic?.excerpt ?? log;
+  const last = lines.at(-1) ?? '';
+  const evidence =
+    panic === undefined ? last && ` The last line of its log: ${last}` : ` ${panicText(panic)}`;
+  return {
+    type: 'crash',
+    form: panic === undefined ? `exited ${exitStatus}` : maskNumbers(panic.excerpt[0] ?? ''),
+    why: `${node} exited unexpectedly ${exitStatus}, ${(timeNs / 1e9).toFixed(1)} s into the run.${evidence}`,
+    operations: [],
+    detail: { node, code, signal, log: lines },
+  };
+}
+
+function panicAnomaly(panic: Panic): Anomaly {
+  const { node, line, excerpt } = panic;
+  return {
+    type: 'panic',
+    form: maskNumbers(excerpt[0] ?? ''),
+    why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
+    operations: [],
+    detail: { node, line, log: excerpt },
+  };
+}
+
+function panicText({ node, line, excerpt }: Panic): string {
+  return `Line ${line} of nodes/${node}.log reports a panic: ${excerpt[0]}`;
+}
+
+function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation): Anomaly {
+  if (kind === 'progress')
+    return {
+      type: 'stuck',
+      form: 'request without a response',
+      why: `${text}, although all faults were healed and every node was serving.`,
+      operations: [],
+      detail: { reason: 'no-response' },
+    };
+  const timeText = `${(timeNs / 1e9).toFixed(3)} s into the run`;
+  const consequence = means === undefined ? '' : `${capitalize(means)}. `;
+  return {
+    type: kind === 'invariant' ? 'invariant' : 'crash',
+    form: kind === 'invariant' ? name : maskNumbers(text),
+    why:
+      kind === 'invariant'
+        ? `${consequence}The invariant ${name} does not hold, ${timeText}: ${text}.`
+        : `A replica's state machine threw an error, ${timeText}: ${text}`,
+    operations: [],
+    detail: { name },
+  };
+}
+
+/** Returns an anomaly if a node or a key is still unavailable after all faults were healed. */
+function stuckAnomaly(run: RecoveryEvents): Anomaly | undefined {
+  const reason = notRecovered(run) ?? notServed(run);
+  if (reason === undefined) return undefined;
+  return { type: 'stuck', why: reason.why, operations: [], detail: { reason: reason.reason } };
+}

@@ -1,0 +1,91 @@
+/** Executes one fault schedule for several concurrent runs on a cluster, and records it in the history of each. */
+import type { Fault } from '../../nemesis/fault.ts';
+import type { System } from '../../cluster/system.ts';
+import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
+
+/** The nemesis as a runner uses it. */
+export interface RunNemesis extends Pick<
+  NemesisRun,
+  'records' | 'explains' | 'damaged' | 'start' | 'observe' | 'stop' | 'abandon'
+> {
+  /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
+  ready?(): Promise<void>;
+  /** Only a run that has the cluster to itself can suspend the faults. */
+  suspend?: NemesisRun['suspend'];
+  /** Whether another run observes the cluster on behalf of this one. */
+  readonly isFollower?: boolean;
+}
+
+export class SharedNemesis {
+  readonly #nemesis: NemesisRun;
+  readonly #runs = new Map<number, NemesisRunOptions>();
+  readonly #unready: Set<number>;
+  readonly #ready = Promise.withResolvers<void>();
+  #started = false;
+  #done = false;
+
+  /** The runs are numbered from 0. Only the operations of the first one trigger and end faults. */
+  constructor(system: System, faults: readonly Fault[], runs: number) {
+    this.#unready = new Set(Array(runs).keys());
+    this.#nemesis = new NemesisRun({
+      system,
+      faults,
+      retries: false,
+      recorder: {
+        nemesis: (f, value) => this.#runs.forEach((run) => run.recorder.nemesis(f, value)),
+      },
+      onChange: (record, phase) => this.#runs.forEach((run) => run.onChange?.(record, phase)),
+      onDone: () => {
+        this.#done = true;
+        this.#runs.forEach((run) => run.onDone());
+      },
+    });
+  }
+
+  /** Whether every fault that found a target has been healed without an error. */
+  get isHealed(): boolean {
+    return (
+      this.#done &&
+      this.#nemesis.records.every(
+        ({ error, nodes, links }) => error === undefined || nodes.length + links.length === 0,
+      )
+    );
+  }
+
+  join(run: number, options: NemesisRunOptions): RunNemesis {
+    const nemesis = this.#nemesis;
+    this.#runs.set(run, options);
+    if (this.#done) queueMicrotask(options.onDone);
+    return {
+      records: nemesis.records,
+      isFollower: run > 0,
+      explains: (node) => nemesis.explains(node),
+      damaged: (node) => nemesis.damaged(node),
+      observe: (event) => (run === 0 ? nemesis.observe(event) : undefined),
+      ready: () => this.#arrive(run),
+      start: () => {
+        if (!this.#started) nemesis.start();
+        this.#started = true;
+      },
+      stop: () => this.stop(),
+      abandon: () => this.leave(run),
+    };
+  }
+
+  /** Removes a run that has ended, so that the others do not wait for it. It is idempotent. */
+  leave(run: number): void {
+    this.#runs.delete(run);
+    void this.#arrive(run);
+  }
+
+  /** Stops injecting faults and heals the active ones. */
+  stop(): void {
+    this.#nemesis.stop();
+  }
+
+  #arrive(run: number): Promise<void> {
+    this.#unready.delete(run);
+    if (this.#unready.size === 0) this.#ready.resolve();
+    return this.#ready.promise;
+  }
+}

@@ -1,0 +1,225 @@
+/** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
+import { count, joinList } from '../../base/format.ts';
+import type { Unknown } from '../../checkers/verdict.ts';
+import { reportsPortInUse } from '../../cluster/port-in-use.ts';
+import { nameKind } from '../../nemesis/fault.ts';
+import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
+import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
+
+type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
+
+/** The events of a run, other than its history, that affect the verdict. */
+export type RunEvents = Pick<
+  RunRecord,
+  'broken' | 'crashes' | 'gone' | 'violation' | 'updates' | 'leaderChanges'
+> &
+  ClientEvents &
+  RecoveryEvents &
+  FaultEvents;
+type ClientEvents = Pick<RunRecord, 'wrongResponse' | 'finalWrite'> & {
+  readonly tally?: Pick<RunRecord['tally'], 'unanswered' | 'connectError' | 'invoked'>;
+};
+export type RecoveryEvents = Pick<RunRecord, 'notRecovered' | 'notServed'>;
+type FaultEvents = Pick<RunRecord, 'faults' | 'interrupted'>;
+
+export function checkersDisagree({ violation }: RunEvents): UnknownReason {
+  return {
+    reason: 'crashed-check',
+    why: `The online check found no valid order for the operation of event ${violation?.invoke.index}, but the final check found one. This is a bug in the checker.`,
+  };
+}
+
+/**
+ * Returns whether a node crashed because another program took its port while it was down, which is not a bug in the
+ * system.
+ */
+export function lostItsPort({ log }: Crash): boolean {
+  return log.some(reportsPortInUse);
+}
+
+export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
+  const node = crashes.find(lostItsPort)?.node;
+  if (node === undefined) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${node} could not restart because its port was in use. Another program may have taken the port, or the server does not set SO_REUSEADDR.`,
+    detail: { nodes: [[node, 'down']] },
+  };
+}
+
+export function wrongResponse({ wrongResponse: wrong }: ClientEvents): UnknownReason | undefined {
+  if (wrong === undefined) return undefined;
+  const { node, steps, expected, actual } = wrong;
+  const before = steps.length > 1 ? `, after ${joinList(steps.slice(0, -1))}` : '';
+  return {
+    reason: 'initial-check',
+    why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/reference/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
+    detail: { node, steps, expected, actual },
+  };
+}
+
+export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
+  if (tally?.invoked === 0 && tally.connectError !== undefined)
+    return { reason: 'no-response', why: `No client could connect: ${tally.connectError}` };
+  const neverSucceeded = tally?.unanswered ?? [];
+  if (neverSucceeded.length === 0) return undefined;
+  const descriptions = neverSucceeded.map(
+    ({ operation, attempts, lastError }) =>
+      `${operation} never succeeded in ${count(attempts)} attempts (last error: ${lastError})`,
+  );
+  return {
+    reason: 'no-response',
+    why: `${joinList(descriptions)}. The run says nothing about ${neverSucceeded.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
+    detail: { operations: neverSucceeded.map(({ operation }) => operation) },
+  };
+}
+
+export function notWritable({ finalWrite }: ClientEvents): UnknownReason | undefined {
+  if (finalWrite?.node !== null) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `The cluster did not recover: no node accepted a write after all faults were healed (${byNode(finalWrite.failures)}).`,
+    detail: { nodes: Object.entries(finalWrite.failures) },
+  };
+}
+
+export function notReplicated({ finalWrite }: ClientEvents): UnknownReason | undefined {
+  const { node, failures = {} } = finalWrite ?? {};
+  const lagging = Object.keys(failures);
+  if (lagging.length === 0) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${joinList(lagging)} did not catch up: the final write, which ${node} accepted, never appeared there (${byNode(failures)}). Only the other replicas were compared.`,
+    detail: { nodes: Object.entries(failures) },
+  };
+}
+
+/** Groups nodes with the same error: `n1, n2: timeout; n3: read-only`. */
+function byNode(errors: Readonly<Record<string, string>>): string {
+  const groups = Map.groupBy(Object.keys(errors), (node) => errors[node]);
+  return [...groups].map(([error, nodes]) => `${nodes.join(', ')}: ${error}`).join('; ');
+}
+
+/** A livelock proves no violation: on real nodes, limited bandwidth and processor time may end it. */
+export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
+  return {
+    reason: 'livelock',
+    why: `The simulation was stopped ${(timeNs / 1e9).toFixed(3)} s into the run by a livelock or message storm. ${text}`,
+  };
+}
+
+/** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
+export function supervisorExited({ text, log, timeNs, hint }: SupervisorExit): UnknownReason {
+  const advice =
+    hint ??
+    'Check whether it was killed or the machine ran out of memory, then run the seed again.';
+  const last = log.at(-1);
+  return {
+    reason: 'holder-gone',
+    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. ${advice}`,
+    detail: { log },
+  };
+}
+
+/** Returns the reason for an unknown verdict if the nodes report that all data is lost. */
+export function allLost({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+  const lostNodes = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
+  if (lostNodes.length === 0) return undefined;
+  return {
+    reason: 'lost',
+    why: `${joinList(lostNodes)} ${lostNodes.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    detail: { nodes: lostNodes },
+  };
+}
+
+export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+  if (nodes.length === 0) return undefined;
+  const states = nodes.map(({ node, state }) => `${node} (${state})`);
+  return {
+    reason: 'not-recovered',
+    why: `${joinList(states)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
+    detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
+  };
+}
+
+export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason | undefined {
+  const [first] = missing;
+  if (first === undefined) return undefined;
+  const moreFailures = missing.length === 1 ? '' : `, and ${missing.length - 1} more reads failed`;
+  return {
+    reason: 'not-served',
+    why: `key ${first.key} was not served by ${first.node} after all faults were healed (${first.error})${moreFailures}. The values on these replicas are unknown. The nodes' logs may show why.`,
+    detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
+  };
+}
+
+/**
+ * Returns the kinds of faults that never took effect. Only the faults that started count in an interrupted run, and in a
+ * sequence, whose last faults may be delayed beyond the time limit.
+ */
+function missingKinds({ faults, interrupted }: FaultEvents): string[] {
+  const startedFaults = faults.filter(
+    ({ startNs, fault }) => startNs !== undefined || (!interrupted && fault.sequence === undefined),
+  );
+  const kinds = [...new Set(startedFaults.map(({ fault }) => nameKind(fault)))];
+  return kinds.filter(
+    (kind) => !startedFaults.some(({ fault, bitten }) => nameKind(fault) === kind && bitten),
+  );
+}
+
+export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
+  const missing = missingKinds(runRecord);
+  if (missing.length === 0) return undefined;
+  const error = runRecord.faults.find(
+    (record) => missing.includes(nameKind(record.fault)) && record.error !== undefined,
+  )?.error;
+  return {
+    reason: 'fault-not-applied',
+    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} requested but never took effect${error === undefined ? '' : ` (${error})`}, so the run did not test what it was meant to. Try another seed, a longer --time-limit, or --allow-missing-faults.`,
+    detail: { missing },
+  };
+}
+
+/** Faults on coordinators and routers alone say little about the store. */
+export function dataNotFaulted(
+  { faults, interrupted }: FaultEvents,
+  roles: NodeGroups | undefined,
+): UnknownReason | undefined {
+  // The faults of an application's test are aimed at the application.
+  if (roles === undefined || roles.application !== undefined || faults.length === 0 || interrupted)
+    return undefined;
+  const data = roles.aimed.filter((node) => roles.data?.includes(node));
+  const unfaulted = listUnfaulted(
+    faults.filter(({ bitten }) => bitten),
+    roles,
+  );
+  if (data.length === 0 || !data.every((node) => unfaulted.includes(node))) return undefined;
+  return {
+    reason: 'fault-not-applied',
+    why: `No fault took effect on ${data.join(', ')}, where the data seems to be, so the run did not test what it was meant to. Try --aim, a longer --time-limit, or --allow-missing-faults.`,
+    detail: { missing: [], unfaulted: data },
+  };
+}
+
+/** A rolling upgrade that failed or did not reach every node says nothing about the new build. */
+export function notUpgraded({ faults }: FaultEvents): UnknownReason | undefined {
+  const steps = faults.filter(({ fault }) => fault.kind === 'upgrade');
+  const step = steps.find(({ bitten, error }) => !bitten || error !== undefined);
+  if (step === undefined) return undefined;
+  return {
+    reason: 'fault-not-applied',
+    why: `The rolling upgrade stopped at ${step.nodes.join(', ')}: ${step.error ?? 'the run ended before that step was complete'}. See nodes/${step.nodes[0]}.log.`,
+    detail: { missing: ['upgrade'] },
+  };
+}
+
+/** The final reads may succeed through a Service although a pod stays unready. */
+export function podsNotRecovered({ faults }: FaultEvents): UnknownReason | undefined {
+  const last = faults.find(({ unrecovered }) => unrecovered);
+  if (last === undefined) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `The faults stopped after a ${last.fault.kind} fault: ${last.error}. Repair the pods before the next run.`,
+    detail: { nodes: last.nodes.map((node) => [node, 'unready']) },
+  };
+}

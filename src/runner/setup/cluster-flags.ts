@@ -1,0 +1,25 @@
+/** Recovers the flags that select a running cluster's system. */
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
+import { modeOfSpec, nameOfSpec } from '../../cluster/target/restore-target.ts';
+import { isReplica, type UrlFlags } from '../../cluster/target/target-spec.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import { toTargetArgument } from './user-modules.ts';
+
+/**
+ * The flags that select a cluster's system. None is set if the system was created programmatically, because no flag can
+ * name it.
+ */
+export type ClusterFlags = Pick<PlanRequest, 'system' | 'protocol' | 'mode' | keyof UrlFlags>;
+
+/**
+ * Returns the flags that select the system of a running cluster. Throws a `UserError` if the cluster is not running.
+ */
+export function readClusterFlags(cluster: string): Promise<ClusterFlags> {
+  return withSupervisor(cluster, async (_, { target }) => {
+    if (isReplica(target)) return { protocol: nameOfSpec(target), ...modeOfSpec(target) };
+    if (target.kind === 'url') return { ...target.flags, ...modeOfSpec(target) };
+    return target.kind === 'other'
+      ? {}
+      : { system: toTargetArgument(target), ...modeOfSpec(target) };
+  });
+}

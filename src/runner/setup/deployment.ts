@@ -1,0 +1,244 @@
+/** Decides where a run's nodes are: in a new cluster, in an existing one, or in the simulator. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Workload } from '../clients/workload.ts';
+import { rejectDockerSettings } from '../../cluster/docker/docker-settings.ts';
+import { rejectHosts } from '../../cluster/hosts/host-names.ts';
+import {
+  UNMANAGED_CAPABILITIES,
+  parseAddresses,
+  openUnmanaged,
+} from '../../cluster/open-unmanaged.ts';
+import type { Layout } from '../../cluster/compose/layout.ts';
+import type { DryRun } from '../../cluster/dry-run.ts';
+import type { Survey } from '../../cluster/kubernetes/survey.ts';
+import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
+import { applyScope } from '../../cluster/roles/scope.ts';
+import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
+import { attachCluster, shareCluster } from '../../cluster/open-cluster.ts';
+import { resolveRuntime } from '../../cluster/runtimes.ts';
+import type { Capabilities, System } from '../../cluster/system.ts';
+import type { Runtime, RuntimeOptions } from '../../cluster/runtime.ts';
+import type { Target } from '../../cluster/target.ts';
+import { redactAddresses } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
+import { observeGroups } from './observe-groups.ts';
+import type { Plan } from '../plan/plan.ts';
+import { isOnKubernetes, type PlanRequest } from '../plan/plan-request.ts';
+import type { Subject } from '../plan/subject.ts';
+import { COMMANDS_NODE } from '../../extensions/suite/plan-suite.ts';
+
+export interface OpenOptions {
+  /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
+  readonly run: string;
+  /** The run whose cluster this one uses, instead of starting its own. If it is `run`, the target is not set up again. */
+  readonly sharedWith?: string | undefined;
+  readonly logDir: string;
+  /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot write traces is rejected. */
+  readonly trace: boolean | 'if possible';
+  readonly onPhase: (phase: string) => void;
+  readonly signal: AbortSignal;
+  readonly upgrade?: RuntimeOptions['upgrade'];
+  /** Whether the clients of a shared cluster connect to the nodes' own addresses, to which the caller has a route. */
+  readonly direct?: boolean;
+  /** The disks for the faults of later runs. By default, they are those that the plan needs. */
+  readonly disks?: RuntimeOptions['disks'];
+}
+
+/** Describes where a run's nodes are deployed and which faults can be injected there. */
+export interface Deployment {
+  readonly runtime: string;
+  /** The runtime that starts real nodes for each run, if any. */
+  readonly starter?: Runtime;
+  readonly capabilities: Capabilities;
+  /** The nodes that clients connect to, unless the plan chooses them. */
+  readonly nodes: readonly NodeName[] | undefined;
+  /** The services of a Compose project. */
+  readonly services?: Plan['services'];
+  readonly exact?: Plan['exact'];
+  open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
+  /** Returns other groups than the planned ones if the run's started cluster shows that those are wrong. */
+  readonly observeGroups?: (run: string) => Promise<NodeGroups['groups'] | undefined>;
+}
+
+/** The survey travels with the request, so that the workers of a hunt need neither stdin nor another confirmation. */
+type SurveyedRequest = PlanRequest & DryRun & { readonly survey?: Survey };
+
+/** Adds the survey to a request for Kubernetes. It holds secrets, so such a request must never be stored. */
+export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequest> {
+  if (!isOnKubernetes(request) || request.exact || request.survey !== undefined) return request;
+  const { surveyDeployment } = await import('../../cluster/kubernetes/survey.ts');
+  return { ...request, survey: await surveyDeployment(request) };
+}
+
+/** Returns the deployment that the request selects. Throws a `UserError` if the runtime or cluster is unavailable. */
+export async function resolveDeployment(
+  request: SurveyedRequest,
+  { target: probe, simulator }: Subject,
+  workload: Workload,
+): Promise<Deployment> {
+  if (request.exact === true) {
+    const [runtime, exact] = (
+      await import('../../extensions/exact/exact-runtime.ts')
+    ).createExactRuntime(request);
+    return { ...(await deployOn(runtime, probe)), exact };
+  }
+  if (request.survey !== undefined) {
+    const { kubernetesRuntime } = await import('../../cluster/kubernetes/kubernetes-runtime.ts');
+    return deployLayout(...kubernetesRuntime(request.survey, request), probe);
+  }
+  if (request.compose !== undefined) return composeCluster(request, request.compose, probe);
+  if (request.address !== undefined) return externalCluster(request.address, probe);
+  if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
+  if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
+  return newCluster(request, probe);
+}
+
+/** Returns the runtime that the flag or the environment requests. */
+function requestedRuntime(request: PlanRequest): string {
+  return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
+}
+
+export function isSimulated(request: PlanRequest): boolean {
+  return (
+    !request.exact &&
+    request.cluster === undefined &&
+    request.address === undefined &&
+    requestedRuntime(request) === 'sim'
+  );
+}
+
+function simulatedCluster(
+  request: PlanRequest,
+  workload: Workload,
+  simulator: Subject['simulator'],
+): Deployment {
+  if (simulator === undefined)
+    throw new UserError(
+      `--runtime sim cannot run ${request.system}: it simulates only the built-in store.`,
+      'Remove --target, or choose the runtime process, netns or docker.',
+    );
+  rejectDockerSettings(request, 'sim');
+  rejectHosts(request.hosts, 'sim');
+  return {
+    runtime: 'sim',
+    capabilities: simulator.capabilities,
+    nodes: undefined,
+    open: (plan, _target, options) =>
+      simulator.open(plan, workload, { ...options, trace: options.trace !== false }),
+  };
+}
+
+async function newCluster(request: PlanRequest, target: Target): Promise<Deployment> {
+  const { runtime } = await resolveRuntime(requestedRuntime(request), request);
+  return deployOn(runtime, target);
+}
+
+async function composeCluster(
+  request: PlanRequest,
+  compose: readonly string[],
+  target: Target,
+): Promise<Deployment> {
+  const { composeRuntime } = await import('../../cluster/compose/compose-runtime.ts');
+  const { runtime, layout, evidence, copied } = await composeRuntime({ ...request, compose });
+  return {
+    ...(await deployLayout(runtime, layout, target, copied)),
+    observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),
+  };
+}
+
+async function deployLayout(
+  runtime: Runtime,
+  layout: Layout,
+  target: Target,
+  copied: readonly string[] = [],
+): Promise<Deployment> {
+  const { endpoints, ...services } = layout;
+  return {
+    ...(await deployOn(runtime, target, listNodes(layout))),
+    nodes: endpoints.length === 0 ? [COMMANDS_NODE] : endpoints.map(({ name }) => name),
+    services: { ...services, copied },
+  };
+}
+
+/** Returns the deployment that starts a cluster for each run, with the plan's nodes unless `nodes` is given. */
+async function deployOn(
+  runtime: Runtime,
+  target: Target,
+  nodes?: readonly NodeName[],
+): Promise<Deployment> {
+  return {
+    runtime: runtime.name,
+    starter: runtime,
+    capabilities: await runtime.probe(target),
+    nodes: undefined,
+    open: (
+      plan,
+      runTarget,
+      { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct },
+    ) => {
+      if (sharedWith !== undefined)
+        return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run, direct);
+      const settings = {
+        name: run,
+        nodes: nodes ?? plan.nodes,
+        basePort: undefined,
+        links: 'proxy',
+        regions: plan.regions,
+        seed: plan.seed,
+        logDir,
+        disks: disks ?? neededDisks(plan, runTarget),
+        upgrade,
+        detached: false,
+        clientTimeoutMs: plan.clients.timeoutMs,
+      } as const;
+      return runtime.open(runTarget, settings, onPhase, signal);
+    },
+  };
+}
+
+/** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
+export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
+  const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(target.faults === undefined));
+  return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
+}
+
+async function runningCluster(
+  request: PlanRequest,
+  name: string,
+  target: Target,
+): Promise<Deployment> {
+  const attached = await attachCluster(name, target);
+  const { nodes, capabilities } = attached;
+  await attached.stop();
+  const layout = await withSupervisor(name, async (_, description) => description.layout);
+  return {
+    runtime: `cluster ${name}`,
+    capabilities,
+    nodes,
+    ...(layout !== undefined && {
+      services: {
+        ...applyScope(layout, request, layout.jobs),
+        jobs: layout.jobs,
+        copied: [],
+      },
+    }),
+    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, plan.clients.timeoutMs, run),
+  };
+}
+
+/** Returns the deployment for nodes that hermes did not start (`--address`). */
+function externalCluster(addresses: string, target: Target): Deployment {
+  return {
+    runtime: `address ${redactAddresses(addresses)}`,
+    capabilities: UNMANAGED_CAPABILITIES,
+    nodes: parseAddresses(addresses, '', target).map(({ name }) => name),
+    open: (plan, runTarget, { run, signal }) =>
+      openUnmanaged(
+        parseAddresses(addresses, run, runTarget),
+        runTarget,
+        plan.clients.timeoutMs,
+        signal,
+      ),
+  };
+}

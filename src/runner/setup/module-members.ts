@@ -1,0 +1,84 @@
+/** Lists the members of the modules that users write, for validation while a run is planned. */
+import type { Members } from '../../base/modules/members.ts';
+import { didYouMean } from '../../base/nearest.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Target } from '../../cluster/target.ts';
+
+export const WORKLOAD_MEMBERS: Members<Workload> = {
+  name: 'string',
+  needs: 'strings',
+  checks: 'list',
+  mix: 'numbers',
+  init: 'function',
+  next: 'function',
+  about: 'string?',
+  revision: 'number?',
+  model: 'value?',
+  initial: 'value?',
+  elementBytes: 'number?',
+  numbered: 'boolean?',
+  transactions: 'boolean?',
+  optIn: 'boolean?',
+  header: 'object?',
+  defaults: 'numbers?',
+  race: 'function?',
+  update: 'function?',
+  isUpdate: 'function?',
+  needsContention: 'boolean?',
+  adapter: 'function?',
+  final: 'function?',
+  hasMore: 'function?',
+};
+
+export const TARGET_MEMBERS: Members<Target> = {
+  name: 'string',
+  operations: 'strings',
+  ready: 'function',
+  connect: 'function',
+  needs: 'list?',
+  usualNodes: 'number?',
+  usualWorkload: 'string?',
+  defaults: 'numbers?',
+  warnings: 'function?',
+  modes: 'list?',
+  inMode: 'function?',
+  forOperations: 'function?',
+  program: 'function?',
+  setup: 'function?',
+  teardown: 'function?',
+  storeWide: 'strings?',
+  isolatesRuns: 'boolean?',
+  panicPatterns: 'list?',
+  status: 'function?',
+  leader: 'function?',
+  fixedLeader: 'boolean?',
+  ports: 'strings?',
+  failoverMs: 'number?',
+  settled: 'function?',
+  peek: 'function?',
+  sql: 'object?',
+  members: 'object?',
+  faults: 'object?',
+  dataFiles: 'strings?',
+  detectsCorruption: 'boolean?',
+  monotonicJumps: 'boolean?',
+  frames: 'object?',
+  unable: 'object?',
+  restartHazard: 'string?',
+  survives: 'object?',
+  knobs: 'function?',
+};
+
+export function requireName(
+  what: string,
+  name: string,
+  known: readonly string[],
+  source: string,
+): void {
+  if (known.includes(name)) return;
+  throw new UserError(
+    `${source}: unknown ${what} "${name}".`,
+    `${didYouMean(name, known)}Choose ${known.join(', ')}.`,
+  );
+}

@@ -1,0 +1,125 @@
+/** Cuts a failed run at the first violation of each of its symptoms. It runs nothing. */
+import { given } from '../../base/given.ts';
+import { isPath } from '../../base/modules/user-module.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
+import { scheduleEndNs } from '../../nemesis/fault-schedule.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Target } from '../../cluster/target.ts';
+import { readSteps } from './read-steps.ts';
+import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
+import { getSymptom, isInternal } from './symptom.ts';
+
+export interface FailedRun extends Pick<Recipe, 'knobs'> {
+  readonly plan: Plan;
+  readonly history: History;
+  readonly anomalies: readonly Anomaly[];
+  readonly target: Pick<Target, 'survives'>;
+  readonly logPatterns?: readonly string[] | undefined;
+}
+
+export function cutRun(run: FailedRun): CutRun[] {
+  const { plan, history, target, knobs, logPatterns } = run;
+  const steps = readSteps(plan, history.nemesis);
+  const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));
+  return Array.from(Map.groupBy(run.anomalies, getSymptom), ([symptom, anomalies]): CutRun => {
+    const { anomaly, evidence, endNs } = findFirstViolation(anomalies, history);
+    const earlier = steps.filter(({ atNs }) => atNs <= endNs);
+    const recipe: Recipe = {
+      symptom,
+      plan: toTemplate(plan, history, endNs),
+      steps: earlier,
+      peers: listPeers(plan),
+      // A test file kills only services that it expects to restart.
+      isVolatile: target.survives?.data !== 'disk' && plan.workload.isTest !== true,
+      knobs,
+      uncited: listUncited(plan, evidence),
+      stopsEarly: observed.size === 1 && observed.has(symptom),
+      ...given({ logPatterns }),
+    };
+    return {
+      recipe,
+      suspects: rankSteps(listRepeated(earlier), evidence),
+      later: steps.filter((step) => !earlier.includes(step)),
+      signatures: [...new Set([anomaly, ...anomalies].map(getSignature))],
+    };
+  });
+}
+
+/**
+ * An assertion is violated when it is evaluated, which may be long after the operations that it cites. An anomaly
+ * without any time, such as a crash, is attributed to the end of the run.
+ */
+function findFirstViolation(
+  anomalies: readonly Anomaly[],
+  { events }: History,
+): {
+  readonly anomaly: Anomaly;
+  readonly evidence: readonly HistoryEvent[];
+  readonly endNs: number;
+} {
+  const [first] = sortByTime(anomalies, events);
+  const anomaly = first?.anomaly ?? (anomalies[0] as Anomaly);
+  const { observedNs, reportedNs = observedNs } = anomaly.detail ?? {};
+  const endNs = typeof reportedNs === 'number' ? reportedNs : (first?.endNs ?? Infinity);
+  return { anomaly, evidence: first?.evidence ?? [], endNs };
+}
+
+/** Returns a plan without faults that ends at the violation and sends operations at the run's measured rate. */
+function toTemplate(plan: Plan, history: History, endNs: number): Plan {
+  const { adaptive: _, untilHealed: __, ...rest } = plan;
+  const { pacing } = plan.clients;
+  const invoked = history.events.filter(({ type }) => type === 'invoke').slice(0, plan.ops);
+  const loadNs = Math.max(1e6, invoked.at(-1)?.time ?? 0);
+  const opsPerSecond =
+    typeof pacing === 'object'
+      ? pacing.opsPerSecond
+      : pacing === 'bursts'
+        ? (plan.ops * 1e9) / Math.max(loadNs, scheduleEndNs(plan.faults))
+        : (invoked.length * 1e9) / loadNs;
+  const seconds = Math.max(1, Math.ceil(Math.min(endNs, loadNs) / 1e9));
+  // Another seed would otherwise choose another template of a suite.
+  const template = listSuiteEvents(history, 'template')[0]?.name || undefined;
+  return {
+    ...rest,
+    ...(template !== undefined && { flags: { ...plan.flags, template } }),
+    faults: [],
+    timeLimitMs: seconds * 1000,
+    ops: Math.max(1, Math.ceil(opsPerSecond * seconds)),
+  };
+}
+
+/** A test file or a user's nemesis may avoid some nodes on purpose, so trials fault only the nodes that it faulted. */
+function listPeers({ services, nodes, faults, nemesis, workload }: Plan): NodeName[][] {
+  const isUserDefined = workload.isTest === true || nemesis.some((word) => isPath(word));
+  const allowed = isUserDefined ? faults.flatMap((fault) => fault.nodes) : services?.aimed;
+  return (services?.groups ?? [nodes]).map((group) =>
+    group.filter((node) => allowed?.includes(node) ?? true),
+  );
+}
+
+/** The most frequent operation is never listed, so that a workload remains without the others. */
+function listUncited({ workload }: Plan, evidence: readonly HistoryEvent[]): OpName[] {
+  if (evidence.length === 0 || workload.txnLength !== undefined) return [];
+  const max = Math.max(...Object.values(workload.mix));
+  return Object.entries(workload.mix)
+    .filter(([f, weight]) => weight > 0 && weight < max && !evidence.some((each) => each.f === f))
+    .map(([f]) => f);
+}
+
+/** Sorts the steps by their distance from the nearest event of the evidence. The later step wins a tie. */
+function rankSteps(steps: readonly Step[], evidence: readonly HistoryEvent[]): number[] {
+  const measure = ({ atNs, forNs, healNs }: Step): number =>
+    evidence.reduce(
+      (least, { time }) => Math.min(least, Math.max(0, atNs - time, time - atNs - forNs - healNs)),
+      Number.MAX_VALUE,
+    );
+  return steps
+    .toReversed()
+    .toSorted((a, b) => measure(a) - measure(b))
+    .map(({ id }) => id);
+}

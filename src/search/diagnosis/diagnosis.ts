@@ -1,0 +1,232 @@
+/**
+ * Explains failures of real clusters with recipes. Each symptom has its own search, which takes the failure with the
+ * fewest kinds of faults, reduces it to a recipe, and continues with the failures that no recipe matches.
+ */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { plural } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
+import { quantile } from '../../base/quantile.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { BestEffort } from '../../runner/run/best-effort.ts';
+import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import { listCandidates } from './candidates.ts';
+import type { DiagnosisResult, RecipeReport, Unexplained } from './diagnosis-result.ts';
+import { matchesRecipe } from './match-recipe.ts';
+import type { CutRun, Recipe } from './recipe.ts';
+import { writeExample, writeRecipe } from './recipe-files.ts';
+import { describeRecipe, nameStep } from './recipe-text.ts';
+import {
+  confirm,
+  type Finding,
+  type ReductionOptions,
+  reproduce,
+  weaken,
+} from './reduce-recipe.ts';
+import type { FailedTrial } from './run-trial.ts';
+import { failsMoreOften } from './statistics.ts';
+import type { Sample, TrialRunner } from './trials.ts';
+
+export interface DiagnosisOptions extends Omit<ReductionOptions, 'run'> {
+  /** The directory in which each recipe gets a subdirectory. */
+  readonly dir: string;
+  readonly drawFailure: DrawFailure;
+  /** Is called when a recipe has been found, weakened or confirmed, and can be replayed. */
+  readonly onRecipe: (report: RecipeReport) => void;
+}
+
+interface Failure extends CutRun {
+  readonly run: TrialRunner;
+  readonly dir: string | undefined;
+  /** The number of attempts to reproduce it. One that succeeds uses up the others. */
+  attempts: number;
+}
+
+interface Entry extends Finding {
+  /** The failed trial that the recipe's directory holds. */
+  readonly example: FailedTrial;
+}
+
+/** A symptom may have hundreds of failures that do not reproduce, so the search tries at most this many of them. */
+const MAX_FAILURES_TRIED = 4;
+
+export class Diagnosis {
+  /** The directory for the runs of the trials. */
+  readonly trialStore: string;
+  readonly #attempts = new BestEffort();
+  readonly #options: DiagnosisOptions;
+  readonly #failures: Failure[] = [];
+  /** The recipes by their directories. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #searching = new Set<string>();
+  readonly #work = new Set<Promise<unknown>>();
+  /** The reason for each inconclusive trial. */
+  readonly #inconclusive: string[] = [];
+  #trials = 0;
+  #writes: Promise<unknown> = Promise.resolve();
+
+  constructor(options: DiagnosisOptions) {
+    this.#options = options;
+    this.trialStore = join(options.dir, '.trials');
+  }
+
+  get isActive(): boolean {
+    return this.#work.size > 0;
+  }
+
+  /** Secondary problems, such as files that could not be written. */
+  get notes(): string[] {
+    const { length } = this.#inconclusive;
+    const note = `${length} of ${plural(this.#trials, 'trial')} were inconclusive; the latest: ${this.#inconclusive.at(-1)}`;
+    return [...new Set(this.#attempts.failed), ...(2 * length > this.#trials ? [note] : [])];
+  }
+
+  get result(): DiagnosisResult {
+    const unexplained = Map.groupBy(
+      this.#listUnexplained(),
+      ({ signatures }) => signatures[0] ?? '',
+    );
+    return {
+      failures: this.#failures.length,
+      trials: this.#trials,
+      recipes: Array.from(this.#entries, ([dir, entry]) => this.#report(dir, entry)),
+      unexplained: Array.from(unexplained, ([signature, same]) => this.#summarize(signature, same)),
+    };
+  }
+
+  /** Starts or continues the search for the failure's symptom. `dir` is its run, if that was kept. */
+  add(cut: CutRun, dir: string | undefined, runner: TrialRunner): void {
+    const run: TrialRunner = async (...args) => {
+      const result = await runner(...args);
+      if (result !== null) this.#trials++;
+      if (result?.outcome === 'inconclusive') this.#inconclusive.push(result.why);
+      return result;
+    };
+    this.#failures.push({ ...cut, run, dir, attempts: 0 });
+    const { symptom } = cut.recipe;
+    if (!this.#searching.has(symptom)) this.#start(() => this.#search(symptom));
+  }
+
+  /** Waits for all searches, which end early if the diagnosis is stopped, and removes the trials. */
+  async finish(): Promise<void> {
+    while (this.isActive) await Promise.all(this.#work);
+    await this.#writes;
+    await this.#attempts.try('removing the trials', () =>
+      rm(this.trialStore, { recursive: true, force: true }),
+    );
+  }
+
+  #start(work: () => Promise<void>): void {
+    const promise = this.#attempts
+      .try('the diagnosis', work)
+      .finally(() => this.#work.delete(promise));
+    this.#work.add(promise);
+  }
+
+  async #search(symptom: string): Promise<void> {
+    this.#searching.add(symptom);
+    for (let failure; !this.#options.stop.aborted && (failure = this.#chooseFailure(symptom));) {
+      const options = { ...this.#options, run: failure.run };
+      const candidates = listCandidates(failure, failure.attempts);
+      const first = await reproduce(candidates, options);
+      if (first !== undefined) await this.#refine(first, candidates, options);
+      if (!options.stop.aborted) failure.attempts += first === undefined ? 1 : options.tries;
+    }
+    this.#searching.delete(symptom);
+  }
+
+  /** The confirmation runs in the background, so that the next failure need not wait for it. */
+  async #refine(
+    first: Sample,
+    candidates: readonly Recipe[],
+    options: ReductionOptions,
+  ): Promise<void> {
+    const dir = this.#chooseDirectory();
+    const adopt = (sample: Sample): void =>
+      this.#update(dir, { sample, controls: [], isConfirmed: false });
+    adopt(first);
+    const best = await weaken(first, candidates, options, adopt);
+    this.#start(() => confirm(best, options, (finding) => this.#update(dir, finding)));
+  }
+
+  /** The recipes of an earlier diagnosis keep their directories. */
+  #chooseDirectory(): string {
+    for (let number = 1; ; number++) {
+      const dir = join(this.#options.dir, `recipe-${number}`);
+      if (!this.#entries.has(dir) && !existsSync(dir)) return dir;
+    }
+  }
+
+  #update(dir: string, finding: Finding): void {
+    const { drawFailure, onRecipe } = this.#options;
+    const previous = this.#entries.get(dir)?.example;
+    const entry = { ...finding, example: (finding.sample.failed[0] ?? previous) as FailedTrial };
+    this.#entries.set(dir, entry);
+    const stored = { report: this.#report(dir, entry), recipe: entry.sample.recipe };
+    const write = async (): Promise<void> => {
+      if (entry.example === previous) await writeRecipe(stored);
+      else await writeExample(stored, entry.example.dir, drawFailure, this.#attempts);
+      onRecipe(stored.report);
+    };
+    this.#writes = this.#writes.then(() => this.#attempts.try(`writing ${dir}`, write));
+  }
+
+  #chooseFailure(symptom: string): Failure | undefined {
+    const { tries } = this.#options;
+    const hasSymptom = ({ recipe }: Failure): boolean => recipe.symptom === symptom;
+    const open = this.#listUnexplained().filter(hasSymptom);
+    if (open.reduce((sum, { attempts }) => sum + attempts, 0) >= MAX_FAILURES_TRIED * tries)
+      return undefined;
+    return open
+      .filter(({ attempts }) => attempts < tries)
+      .toSorted((a, b) => a.attempts - b.attempts)[0];
+  }
+
+  /** Returns the failures that no recipe matches, with the fewest kinds of faults first. */
+  #listUnexplained(): Failure[] {
+    const recipes = Array.from(this.#entries.values(), ({ sample }) => sample.recipe);
+    const countKinds = ({ recipe }: Failure): number => new Set(recipe.steps.map(nameStep)).size;
+    return this.#failures
+      .filter((failure) => !recipes.some((recipe) => matchesRecipe(recipe, failure.recipe)))
+      .sort((a, b) => countKinds(a) - countKinds(b));
+  }
+
+  #summarize(signature: string, failures: readonly Failure[]): Unexplained {
+    const { recipe } = failures[0] as Failure;
+    return {
+      signature,
+      count: failures.length,
+      faults: recipe.steps.map(nameStep),
+      exhausted: this.#chooseFailure(recipe.symptom) === undefined,
+      ...given({ dir: failures.find(({ dir }) => dir !== undefined)?.dir }),
+    };
+  }
+
+  #report(dir: string, { sample, controls, isConfirmed, example }: Entry): RecipeReport {
+    const { recipe, failures, tries } = sample;
+    const failed = failures > 0 ? sample.failed : [example];
+    const matched = this.#failures.filter((failure) => matchesRecipe(recipe, failure.recipe));
+    const durationsMs = failed.map(({ durationMs }) => durationMs).sort((a, b) => a - b);
+    return {
+      ...describeRecipe(recipe),
+      symptom: recipe.symptom,
+      shows: [...new Set(failed.flatMap(({ signatures }) => signatures))],
+      failures,
+      tries,
+      medianMs: quantile(durationsMs, 0.5) ?? 0,
+      confirmed: isConfirmed,
+      controls: controls.map(({ name, sample: control }) => ({
+        without: name,
+        failures: control.failures,
+        tries: control.tries,
+        needed: isConfirmed && failsMoreOften(sample, control),
+      })),
+      matches: matched.length,
+      signatures: [...new Set(matched.flatMap(({ signatures }) => signatures))],
+      dir,
+      size: example.size,
+      again: `hermes replay ${shellQuote(dir)}`,
+    };
+  }
+}

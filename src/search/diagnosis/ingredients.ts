@@ -1,0 +1,125 @@
+/** Removes or weakens one ingredient of a recipe at a time: a fault, the uncited operations or a knob. */
+import { joinList } from '../../base/format.ts';
+import { aimAtOneNode } from '../../nemesis/groups.ts';
+import { withSteps } from './plan-trial.ts';
+import { listRepeated, type Recipe, type Step } from './recipe.ts';
+import { nameStep } from './recipe-text.ts';
+
+export interface Variant {
+  /** A name that is unique among the variants of a recipe and of those that are derived from it. */
+  readonly name: string;
+  readonly recipe: Recipe;
+}
+
+/** A recipe with more faults than this is too long to understand. */
+export const MAX_STEPS = 3;
+/** These shapes differ from `one` only in their number of nodes. */
+const GROUP_SHAPES: ReadonlySet<string> = new Set(['minority', 'majority', 'all', 'rolling']);
+
+/** Returns the controls of a recipe. Each lacks the ingredient that it is named after, and is otherwise the same. */
+export function listControls(recipe: Recipe): Variant[] {
+  const { steps, knobs } = recipe;
+  const faults = steps.toReversed().map((step) => {
+    const same = steps.filter((other) => nameStep(other) === nameStep(step));
+    const position = same.length > 1 ? ` (fault ${steps.indexOf(step) + 1})` : '';
+    const others = steps.filter((other) => other !== step);
+    return { name: `${nameStep(step)}${position}`, recipe: { ...recipe, steps: others } };
+  });
+  return [
+    ...faults,
+    ...withoutUncited(recipe),
+    ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
+  ];
+}
+
+/** Returns the weaker recipes in the order in which they are worth trying. */
+export function listWeakenings(recipe: Recipe): Variant[] {
+  const { steps, knobs } = recipe;
+  // A background fault may be needed by either half, so both keep it.
+  const repeated = listRepeated(steps);
+  const half = Math.floor(repeated.length / 2);
+  const isLong = steps.length > MAX_STEPS;
+  const halves = isLong && half > 0 ? [repeated.slice(0, half), repeated.slice(half)] : [];
+  const fewer = [...halves, ...steps.map((step) => [step])].flatMap((removed) => {
+    const rest = steps.filter((step) => !removed.includes(step));
+    // Added faults alone would be a recipe for another failure.
+    if (rest.length > 0 && rest.every(({ isAdded }) => isAdded)) return [];
+    const name = `faults ${removed.map(({ id }) => id).join()}`;
+    return { name, recipe: isLong ? withSteps(recipe, rest) : { ...recipe, steps: rest } };
+  });
+  const milder = steps.flatMap((step, i) =>
+    listMilder(step, recipe).map(([change, other]) => ({
+      name: `${change} ${step.id}`,
+      recipe: { ...recipe, steps: steps.with(i, other) },
+    })),
+  );
+  return [
+    ...fewer,
+    ...withoutUncited(recipe),
+    ...(knobs.length > 1 ? [withoutKnobs(recipe, knobs)] : []),
+    ...milder,
+    ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
+  ];
+}
+
+/** A system that must tolerate a fault must also tolerate these. */
+function listMilder(step: Step, { plan }: Recipe): [change: string, step: Step][] {
+  const { kind, shape, nodes, links } = step;
+  const milder: [string, Step][] = [];
+  const node = links[0]?.[0] ?? nodes[0];
+  const isWide =
+    kind === 'partition' || (GROUP_SHAPES.has(shape) && nodes.length > 1 && links.length === 0);
+  if (isWide && shape !== 'one' && nodes !== 'leader' && node !== undefined) {
+    const groups = plan.services?.groups ?? [plan.nodes];
+    milder.push(['nodes', { ...step, ...aimAtOneNode(step, node, { groups }) }]);
+  }
+  if (kind === 'power')
+    milder.push([
+      'severity',
+      { ...step, kind: 'kill', shape: shape === 'entries' ? 'all' : shape },
+    ]);
+  return milder;
+}
+
+function withoutUncited(recipe: Recipe): Variant[] {
+  const { plan, uncited } = recipe;
+  if (uncited.length === 0) return [];
+  const mix = { ...plan.workload.mix, ...Object.fromEntries(uncited.map((f) => [f, 0])) };
+  const steps = recipe.steps.map(({ after, ...step }) =>
+    after === undefined || uncited.includes(after) ? step : { ...step, after },
+  );
+  const workload = { ...plan.workload, mix };
+  return [
+    {
+      name: joinList(uncited),
+      recipe: { ...recipe, steps, uncited: [], plan: { ...plan, workload } },
+    },
+  ];
+}
+
+function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
+  const { plan } = recipe;
+  const options = Object.entries(plan.options).filter(
+    (entry) => !removed.includes(entry.join('=')),
+  );
+  return {
+    name: removed.join(' '),
+    recipe: {
+      ...recipe,
+      knobs: recipe.knobs.filter((knob) => !removed.includes(knob)),
+      plan: {
+        ...plan,
+        options: Object.fromEntries(options),
+        ...(plan.args && { args: removed.reduce(removeArguments, plan.args) }),
+      },
+    },
+  };
+}
+
+/** A knob may consist of several consecutive arguments. */
+function removeArguments(args: readonly string[], knob: string): readonly string[] {
+  for (let from = 0; from < args.length; from++)
+    for (let to = from + 1; to <= args.length; to++)
+      if (args.slice(from, to).join(' ') === knob) return args.toSpliced(from, to - from);
+  return args;
+}

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { REJOIN_NS } from '../../nemesis/constraints.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { cutRun } from './cut-run.ts';
+import { planTrial, withSteps } from './plan-trial.ts';
+import { createRun, parseFaults, S } from './recipe.case.ts';
+import type { CutRun, Recipe } from './recipe.ts';
+
+const SEEDS = Array.from({ length: 50 }, (_, seed) => seed);
+
+function toRecipe(faults: readonly Fault[], changes: Partial<Recipe> = {}): Recipe {
+  const { recipe } = cutRun(createRun(faults, 99))[0] as CutRun;
+  return withSteps({ ...recipe, ...changes }, recipe.steps);
+}
+
+test('repeats a sequence on every node in turn, and keeps its faults on one node', () => {
+  const recipe = toRecipe(parseFaults('kill:one n2', 'power:one n2'));
+  for (const seed of SEEDS) {
+    const { faults } = planTrial(recipe, seed);
+    const nodes = faults.slice(0, 6).map((fault) => fault.nodes[0]);
+    expect(
+      faults
+        .slice(0, 6)
+        .map(({ kind }) => kind)
+        .join(),
+    ).toBe('kill,power,kill,power,kill,power');
+    expect([nodes[0], nodes[1], nodes[3], nodes[5]]).toEqual(['n2', 'n2', nodes[2], nodes[4]]);
+    expect(new Set(nodes).size).toBe(3);
+  }
+  expect(
+    new Set(SEEDS.map((seed) => planTrial(recipe, seed).faults[1]?.atNs)).size,
+  ).toBeGreaterThan(20);
+});
+
+test('moves the links of a partition with its node', () => {
+  for (const { nodes, links } of planTrial(toRecipe(parseFaults('partition:one n1')), 1).faults)
+    expect(links.filter((link) => link.includes(nodes[0] ?? ''))).toHaveLength(4);
+});
+
+test('never spreads file damage to other nodes', () => {
+  const { faults } = planTrial(toRecipe(parseFaults('corrupt:bitflip n1')), 1);
+  expect(faults.length).toBeGreaterThan(2);
+  expect(new Set(faults.flatMap(({ nodes }) => nodes))).toEqual(new Set(['n1']));
+});
+
+test('gives a node that may have lost its data time to copy it', () => {
+  const recipe = toRecipe(parseFaults('kill:one n1'), { isVolatile: true });
+  for (const seed of SEEDS) {
+    const [first, second] = planTrial(recipe, seed).faults as [Fault, Fault];
+    expect(second.atNs - first.atNs - first.forNs).toBeGreaterThanOrEqual(REJOIN_NS);
+  }
+});
+
+test('keeps the overlap of faults, and a fault that spanned the run', () => {
+  const [slow, partition, kill] = parseFaults(
+    'disk:slow n1',
+    'partition:one n1',
+    'kill:one n2',
+  ) as [Fault, Fault, Fault];
+  const recipe = toRecipe([
+    { ...slow, atNs: 0, forNs: 9 * S },
+    partition,
+    { ...kill, atNs: 3.5 * S },
+  ]);
+  const { faults, timeLimitMs } = planTrial(recipe, 1);
+  expect(faults[0]).toMatchObject({ kind: 'disk', atNs: 0, forNs: timeLimitMs * 1e6 });
+  const offsets = [1, 3].map((i) => (faults[i + 1]?.atNs ?? 0) - (faults[i]?.atNs ?? 0));
+  expect(offsets).toEqual([0.5 * S, 0.5 * S]);
+});

@@ -1,0 +1,45 @@
+/** Reads the faults of a run from its history, because a run that shares its cluster gets the faults of another plan. */
+import { given } from '../../base/given.ts';
+import type { NemesisEvent } from '../../history/event.ts';
+import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { nameStem } from '../../cluster/roles/evidence.ts';
+import type { Step } from './recipe.ts';
+
+/** These shapes are the same as `one` if they affect a single node, as they do in a cluster of three. */
+const SMALL_GROUPS: ReadonlySet<string> = new Set(['minority', 'halves', 'majority']);
+
+/** Returns the faults that started, except for those that demonstrably had no effect. */
+export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
+  return [...Map.groupBy(events, ({ value }) => value.id).values()].flatMap(([start, stop]) =>
+    start?.f.startsWith('start ') === true && stop?.value['bitten'] !== false
+      ? toStep(plan, start, stop)
+      : [],
+  );
+}
+
+function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined): Step {
+  const { id, nodes, links, shape, params } = start.value as NemesisEvent['value'] & Fault;
+  const kind = start.f.slice('start '.length) as FaultKind;
+  const planned = plan.faults.find((each) => each.id === id && each.kind === kind);
+  const endNs = Number(stop?.value['endedNs'] ?? start.time);
+  // The end of the run may have cut the fault short.
+  const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
+  const { after, afterOnNode, awaitsRestart, waitNs, recoveryNs, preemptsAfterNs } = planned ?? {};
+  const target = nodes[0] ?? links[0]?.[0];
+  const hasRoles = (plan.services?.groups.length ?? 0) > 1;
+  return {
+    id,
+    kind,
+    shape: nodes.length === 1 && SMALL_GROUPS.has(shape) ? 'one' : shape,
+    nodes: target === undefined && kind !== 'custom' ? 'leader' : nodes,
+    links,
+    params,
+    atNs: start.time,
+    forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
+    healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
+    ...given({ after, afterOnNode, awaitsRestart, waitNs, recoveryNs, preemptsAfterNs }),
+    ...(hasRoles && target !== undefined && { role: nameStem(target) }),
+    ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),
+  };
+}

@@ -1,0 +1,77 @@
+/** Stores a recipe in a directory, beside one of its failed trials. */
+import { existsSync, globSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { UserError } from '../../base/user-error.ts';
+import { readHistory } from '../../history/read.ts';
+import { replaceDirectory } from '../../history/replace-directory.ts';
+import { runDirectory } from '../../history/store.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
+import type { BestEffort } from '../../runner/run/best-effort.ts';
+import { readDocument } from '../../runner/run/read-run.ts';
+import type { Results } from '../../runner/run/results.ts';
+import { copyRun } from '../shrink/copy-run.ts';
+import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import type { RecipeReport } from './diagnosis-result.ts';
+import type { Recipe } from './recipe.ts';
+import { getSymptom } from './symptom.ts';
+
+const FORMAT = 'hermes-recipe/1';
+export const RECIPE_FILE = 'recipe.json';
+
+export interface StoredRecipe {
+  readonly report: RecipeReport;
+  readonly recipe: Recipe;
+}
+
+export function writeRecipe(
+  { report, recipe }: StoredRecipe,
+  dir: string = report.dir,
+): Promise<void> {
+  const text = JSON.stringify({ format: FORMAT, report, recipe }, null, 2);
+  return writeAtomically(join(dir, RECIPE_FILE), [`${text}\n`]);
+}
+
+/** Replaces the directory's contents with a failed trial, the recipe, and the trial's report and diagram. */
+export async function writeExample(
+  stored: StoredRecipe,
+  trialDir: string,
+  drawFailure: DrawFailure,
+  attempts: BestEffort,
+): Promise<void> {
+  const run = runDirectory(stored.report.dir);
+  await replaceDirectory(run.dir, async (staging) => {
+    await copyRun(runDirectory(trialDir), runDirectory(staging));
+    await writeRecipe(stored, staging);
+  });
+  const { history } = await readHistory(run.history);
+  const { anomalies = [] } = (await readDocument<Results>(run.results)) ?? {};
+  const shown = anomalies.filter((each) => getSymptom(each) === stored.recipe.symptom);
+  await drawFailure(run, history, shown, attempts);
+}
+
+/** Returns the recipes of a hunt or of a run. A directory that only has a similar name is not one. */
+export function listRecipeDirectories(dir: string): string[] {
+  return globSync(`recipe-[0-9]*/${RECIPE_FILE}`, { cwd: dir })
+    .map((file) => join(dir, dirname(file)))
+    .toSorted();
+}
+
+/** Returns undefined unless the path is a recipe's directory or file. Throws a `UserError` if that file is damaged. */
+export async function readRecipe(path: string): Promise<StoredRecipe | undefined> {
+  const dir = basename(path) === RECIPE_FILE ? dirname(path) : path;
+  const file = join(dir, RECIPE_FILE);
+  if (!existsSync(file)) return undefined;
+  const { format, report, recipe } =
+    (await readDocument<Partial<StoredRecipe> & { format?: string }>(file)) ?? {};
+  if (
+    format === FORMAT &&
+    report !== undefined &&
+    Array.isArray(recipe?.steps) &&
+    recipe.plan?.format === 'hermes-plan/1'
+  )
+    return { report: { ...report, dir }, recipe };
+  throw new UserError(
+    `${file} is not a recipe in a supported format.`,
+    'Give a directory that hermes hunt or hermes shrink has written.',
+  );
+}

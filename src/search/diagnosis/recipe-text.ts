@@ -1,0 +1,90 @@
+/** Describes recipes in words. */
+import { basename } from 'node:path';
+import { count, duration, plural } from '../../base/format.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { RecipeReport } from './diagnosis-result.ts';
+import { findCommonNode, listRepeated, overlaps, type Recipe, type Step } from './recipe.ts';
+
+/** Returns a name such as `kill:one`, or `pause:one of db` if the system has several kinds of services. */
+export function nameStep({ kind, shape, role }: Step): string {
+  const name = kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
+  return role === undefined ? name : `${name} of ${role}`;
+}
+
+/** Returns a name that two sequences share if they have the same kinds of faults in the same order. */
+export function nameSequence(steps: readonly Step[]): string {
+  return steps.map(nameStep).join();
+}
+
+export function describeRecipe(
+  recipe: Recipe,
+): Pick<RecipeReport, 'title' | 'faults' | 'workload' | 'settings'> {
+  return {
+    title: formatTitle(recipe),
+    faults: recipe.steps.map(describeStep),
+    workload: describeWorkload(recipe),
+    settings: listSettings(recipe.plan),
+  };
+}
+
+export function listSettings({ mode, args = [], options, bugs }: Plan): string[] {
+  return [
+    ...(mode === undefined ? [] : [`mode ${mode.name}`]),
+    ...args,
+    ...Object.entries(options).map((entry) => entry.join('=')),
+    ...bugs.map((bug) => `bug ${bug}`),
+  ];
+}
+
+function formatTitle({ steps, plan }: Recipe): string {
+  if (steps.length === 0) return `${plan.workload.name}, without faults`;
+  const name = (step: Step): string => `${nameStep(step)}${step.isAdded ? ' (added)' : ''}`;
+  const sequence = listRepeated(steps).map((step, i, all) =>
+    i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,
+  );
+  return [
+    `${sequence.join('')}${findCommonNode(steps) === undefined ? '' : ' on the same node'}`,
+    ...steps.filter(({ isBackground }) => isBackground).map((step) => `${name(step)} throughout`),
+  ]
+    .filter(Boolean)
+    .join(', with ');
+}
+
+function describeStep(step: Step): string {
+  const { nodes, forNs, after, afterOnNode, isBackground, shape } = step;
+  const target = nodes === 'leader' && shape !== 'leader' ? ' on the leader' : '';
+  const length = isBackground ? 'throughout' : `for ${duration(Math.round(forNs / 1e6))}`;
+  const trigger =
+    after === undefined ? '' : `, triggered by ${after}${afterOnNode ? ' on that node' : ''}`;
+  return `${nameStep(step)}${target} ${length}${trigger}`;
+}
+
+function describeWorkload({ plan }: Recipe): string {
+  const { workload, clients, nodes, services, suite, ops, timeLimitMs } = plan;
+  const length = `for up to ${timeLimitMs / 1000} s`;
+  if (suite?.mode === 'commands')
+    return `the suite, ${plural(clients.count, 'command')} at a time, ${length}`;
+  const mix = Object.entries(workload.mix).filter(([, weight]) => weight > 0);
+  return [
+    `${workload.name}${mix.length > 1 ? ` (${mix.map((entry) => entry.join('=')).join(',')})` : ''}`,
+    `${plural(clients.count, 'client')}${services ? '' : ` on ${plural(nodes.length, 'node')}`}`,
+    plural(workload.keys, 'key'),
+    `${count(Math.round((ops * 1000) / timeLimitMs))} operations per second ${length}`,
+  ].join(', ');
+}
+
+/** Returns one line of progress about a recipe. */
+export function summarizeRecipe(report: RecipeReport): string {
+  const { title, symptom, shows, settings, confirmed, failures, tries, dir, again } = report;
+  const name = basename(dir).replace('-', ' ');
+  if (confirmed)
+    return `${name} is confirmed: it failed in ${failures} of ${plural(tries, 'new run')}`;
+  const configuration = settings.length === 0 ? '' : ` (${settings.join(' ')})`;
+  return `${name} for ${symptom === 'consistency' ? 'an inconsistency' : shows[0]}: ${title}${configuration}; ${again}`;
+}
+
+/** Describes the faults that preceded a violation. */
+export function describeCut(faults: readonly string[]): string {
+  if (faults.length === 0) return 'before any fault';
+  return `after ${plural(faults.length, 'fault')} (${[...new Set(faults)].join(', ')})`;
+}

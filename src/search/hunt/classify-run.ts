@@ -1,0 +1,173 @@
+/** Decides how a finished run counts in a hunt, and lists its failures and features. */
+import { given } from '../../base/given.ts';
+import { getSignature, matchesSignature } from '../../checkers/signature.ts';
+import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
+import type { History } from '../../history/event.ts';
+import { countRaces } from '../../runner/clients/count-races.ts';
+import { findCaveat } from '../../runner/plan/caveat.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { FaultResult, Results } from '../../runner/run/results.ts';
+import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
+
+export interface FinishedRun {
+  readonly plan: Plan;
+  readonly verdict: Verdict;
+  readonly history: History;
+  readonly faults: readonly Pick<FaultResult, 'id' | 'kind' | 'shape' | 'bitten'>[];
+  readonly leaderChanges: number | null;
+}
+
+export interface RunFailure {
+  readonly signature: string;
+  readonly status: GroupStatus;
+  readonly why: string;
+  readonly caveat?: string;
+}
+
+/** A run that tested nothing. Runs with the same `cause` are counted together. */
+export interface WastedRun {
+  readonly class: 'wasted';
+  readonly cause: string;
+  readonly why: string;
+}
+
+export interface CountedRun {
+  readonly class: Exclude<RunClass, 'wasted'>;
+  readonly failures: readonly RunFailure[];
+  readonly features: Features;
+  readonly operations: number;
+  readonly faults: { readonly injected: number; readonly effective: number };
+  /** The number of effective faults during which the run's check could have failed. */
+  readonly exposures: number;
+  readonly races: number;
+  readonly leaderChanges: number | null;
+  readonly reached?: Coverage['reached'];
+}
+
+export type ClassifiedRun = WastedRun | CountedRun;
+
+export const NO_PROGRESS = 'almost no operation succeeded';
+
+/** A run with fewer successful operations than this, from its first fault on, made no progress. */
+const MIN_SUCCESSES = 10;
+
+export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
+  'not-recovered',
+  'not-served',
+  'livelock',
+]);
+
+/** No caveat about consistency excuses these anomalies. */
+const CRASHES: ReadonlySet<string> = new Set(['crash', 'panic']);
+
+/** `knobs` lists the settings that the hunt drew for the run, and `known` the signatures that the user accepts. */
+export function classifyRun(
+  run: FinishedRun,
+  { knobs, known }: Readonly<Record<'knobs' | 'known', readonly string[]>>,
+): ClassifiedRun {
+  const { plan, verdict, history, faults, leaderChanges } = run;
+  if (verdict.valid === 'unknown' && !SUSPECT_REASONS.has(verdict.reason))
+    return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
+  const successes = history.events.filter(
+    ({ type, error }) => type === 'ok' || error === 'mismatch',
+  );
+  const fromNs = history.nemesis[0]?.time ?? 0;
+  const toNs = history.nemesis.at(-1)?.time ?? Infinity;
+  const lateSuccesses = successes.filter(({ time }) => time >= fromNs && time <= toNs).length;
+  // One command may do the work of a whole run, so the checker of a suite decides whether it made progress.
+  const minimum = plan.suite?.mode === 'commands' ? 0 : Math.min(MIN_SUCCESSES, plan.ops / 10);
+  if (verdict.valid === true && lateSuccesses < minimum)
+    return {
+      class: 'wasted',
+      cause: NO_PROGRESS,
+      why: `Only ${lateSuccesses} operations succeeded.`,
+    };
+  const effective = faults.filter(({ bitten }) => bitten);
+  const effectivePlanned = plan.faults.filter(({ id }) => effective.some((each) => each.id === id));
+  return {
+    class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
+    failures: listFailures(verdict, plan).map((failure) =>
+      known.some((each) => matchesSignature(each, failure.signature))
+        ? { ...failure, status: 'known' }
+        : failure,
+    ),
+    features: {
+      workload: [plan.workload.name],
+      operation: unique(successes.map(({ f }) => f)),
+      mode: plan.mode === undefined ? [] : [plan.mode.name],
+      nodes: [String(plan.nodes.length)],
+      knob: knobs,
+      fault: unique(effective.map(({ kind, shape }) => `${kind}:${shape}`)),
+      trigger: unique(
+        effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
+      ),
+    },
+    operations: successes.length,
+    faults: {
+      injected: history.nemesis.filter(({ f }) => f.startsWith('start ')).length,
+      effective: effective.length,
+    },
+    exposures: verdict.valid === 'unknown' ? 0 : effective.length,
+    races: (plan.clients.races && countRaces(history.events)) || 0,
+    leaderChanges,
+    ...(plan.suite && { reached: countReached(verdict) }),
+  };
+}
+
+function countReached({ properties = [] }: Verdict): Record<string, number> {
+  const ofSuite = properties.filter(({ inSuite }) => inSuite !== undefined);
+  return Object.fromEntries(ofSuite.map(({ name, valid }) => [name, Number(valid !== 'unknown')]));
+}
+
+/** Returns the number of leader changes, or of view changes if there is no leader, or null if neither is known. */
+export function countFailovers({
+  leaderChanges,
+  epochs,
+}: Pick<Results, 'epochs'> & { readonly leaderChanges?: number | undefined }): number | null {
+  return leaderChanges ?? (epochs === null ? null : epochs.last - epochs.first);
+}
+
+/** Removes from a run what the `earlier` runs of its round have counted: the faults, and the failures that they share. */
+export function withoutShared(
+  run: ClassifiedRun,
+  earlier: readonly ClassifiedRun[],
+): ClassifiedRun {
+  const counted = earlier.filter((each) => each.class !== 'wasted');
+  if (run.class === 'wasted' || counted[0] === undefined) return run;
+  // Only the first run reads the logs, so the others describe the same crash without its panic.
+  const identify = ({ status, signature }: RunFailure): string =>
+    signature.startsWith('crash') ? 'crash' : `${status} ${signature}`;
+  const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
+  return {
+    ...run,
+    failures: run.failures.filter((failure) => !seen.has(identify(failure))),
+    features: { ...run.features, trigger: counted[0].features.trigger ?? [] },
+    faults: { injected: 0, effective: 0 },
+    leaderChanges: null,
+  };
+}
+
+function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
+  if (verdict.valid === true) return [];
+  if (verdict.valid === 'unknown') return [toSuspicion(verdict, plan)];
+  // One bug in a transactional system causes cycles of many types, so only the first one names it.
+  const anomalies =
+    verdict.consistency === undefined
+      ? verdict.anomalies
+      : verdict.anomalies.filter(({ type }, i) => i === 0 || CRASHES.has(type));
+  const bySignature = Map.groupBy(anomalies, getSignature);
+  return [...bySignature].map(([signature, [first]]): RunFailure => {
+    const { type, why } = first as Anomaly;
+    const caveat = findCaveat(plan, [{ type }]);
+    const isPromised = caveat === undefined || plan.expect !== undefined || CRASHES.has(type);
+    return { signature, why, status: isPromised ? 'new' : 'unpromised', ...given({ caveat }) };
+  });
+}
+
+function toSuspicion({ reason, why }: Unknown, { caveat }: Plan): RunFailure {
+  return { signature: reason, status: 'suspect', why, ...given({ caveat }) };
+}
+
+function unique(items: readonly string[]): string[] {
+  return [...new Set(items)].toSorted();
+}

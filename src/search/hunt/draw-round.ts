@@ -1,0 +1,282 @@
+/**
+ * Draws the rounds of a hunt. A round is a list of runs that share a cluster, a seed and the faults of the first run,
+ * because a fault costs seconds and another workload costs almost nothing. The draw knows no bug and no system.
+ */
+import { given } from '../../base/given.ts';
+import { type Random, random } from '../../base/random.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import {
+  applyKnobs,
+  drawRequest,
+  MIN_ROUND_S,
+  type ModeChoice,
+  type SearchSpace,
+  type WorkloadChoice,
+} from './draw-request.ts';
+import { listFirstSuiteRequests } from './draw-suite.ts';
+
+export type Round = readonly [PlanRequest, ...PlanRequest[]];
+
+/** These limits keep a round below the 100 connections that many servers allow by default. */
+const MAX_RUNS = 8;
+const MAX_CONTENDED_RUNS = 4;
+const CONTENDED = {
+  keys: 1,
+  opsPerKey: 50,
+  concurrency: '10',
+  timeLimitS: 2,
+  ops: 3000,
+  races: true,
+};
+/** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
+const OTHER_RATE = 10;
+const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
+const DISK_FAULTS = ['power', 'disk', 'corrupt'];
+/** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
+const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
+/** A system that fails over faster than this gains nothing from adaptive faults. */
+const MIN_ADAPTIVE_FAILOVER_MS = 1000;
+
+/** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
+export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
+  const { fixed, workloads, nodeCounts } = space;
+  if (space.suiteFaults !== undefined)
+    return listFirstSuiteRequests(fixed, space.suiteFaults).map((request) => [request]);
+  if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
+  const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
+  const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
+  const contended = [...modes.keys()].flatMap((mode) => {
+    const requests = inMode(workloads, mode).map(({ name }): PlanRequest =>
+      given({ mode, nodes, workload: name, ...CONTENDED, nemesis: ['none'], ...given(fixed) }),
+    );
+    const alone = requests.filter((request) => mustRunAlone(request, space));
+    const together = requests.filter((request) => !alone.includes(request));
+    const groups = Map.groupBy(together, (_, i) => Math.floor(i / MAX_CONTENDED_RUNS));
+    return [...groups.values(), ...alone.map((request) => [request])] as unknown as Round[];
+  });
+  const [mode] = modes.values();
+  if (fixed.nemesis !== undefined || mode === undefined) return contended;
+  return [...contended, ...listBasicRounds(random(seed), space, mode, nodes)];
+}
+
+/**
+ * Every knob has its most extreme value in these rounds, because each fault gets only one of them to reach rare code. The
+ * repeated crashes also run with the default settings, because frequent snapshots replace what a recovery left unsynced.
+ */
+function listBasicRounds(
+  source: Random,
+  space: SearchSpace,
+  mode: ModeChoice,
+  nodes: number | undefined,
+): Round[] {
+  const knobs = Object.values(space.knobs).flatMap((values) => values.slice(0, 1));
+  // A user's cluster often reacts sooner than assumed, so a short plan would run out of adaptive faults.
+  const failovers = space.nodeCounts.length === 0 ? 12 : 4;
+  const configure = (settings: PlanRequest): SearchSpace => {
+    const failoverS = settings.failoverS ?? space.failoverMs / 1000;
+    const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(failovers * failoverS));
+    return withFlags(onCluster(space, { ...settings, mode: mode.name, nodes }), { timeLimitS });
+  };
+  const base = configure(applyKnobs(knobs, space.fixed));
+  const draw = (cluster: SearchSpace, nemesis: readonly string[]): Round[] => {
+    if (!tolerates(mode, nemesis)) return [];
+    const fixed = withFlags(cluster, { nemesis });
+    const first = withoutStoreWide(drawFirst(source.next(), source, fixed), fixed);
+    return [addWorkloads(source, first, fixed)];
+  };
+  const schedules = [...BASIC_FAULTS.map((kind) => ['sweep', kind]), REPEATED_CRASHES];
+  const shared = schedules.flatMap((nemesis) => draw(base, nemesis));
+  const alone = base.workloads.flatMap((workload): Round[] => {
+    const nemesisAfter = space.storeWide.find((f) => f in workload.mix);
+    const nemesis = ['sweep', 'kill'];
+    if (nemesisAfter === undefined || !tolerates(mode, nemesis)) return [];
+    const mix = Object.entries(workload.mix).map((entry) => entry.join('='));
+    const flags = { nemesis, nemesisAfter, mix: mix.join() };
+    const fixed = withFlags({ ...base, workloads: [workload] }, flags);
+    return [[drawFirst(source.next(), source, fixed)]];
+  });
+  const defaults = configure(applyKnobs([], space.fixed));
+  return [...shared, ...alone, ...(knobs.length > 0 ? draw(defaults, REPEATED_CRASHES) : [])];
+}
+
+/** The ending of a suite needs a run that is neither shared nor cut short by adaptive faults. */
+function hasSingleRuns({ simulated, fixed }: SearchSpace): boolean {
+  return simulated || fixed.test !== undefined || fixed.suite === true;
+}
+
+function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boolean {
+  return words.every((word) => faults.includes(word.replace(/:.*/, '')));
+}
+
+/** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
+export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
+  if (hasSingleRuns(space)) return [drawRequest(seed, space)];
+  const source = random(seed).split('round');
+  const cluster = previous === undefined ? space : onCluster(space, previous);
+  const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);
+  return addWorkloads(source, first, space);
+}
+
+/**
+ * Half of the time, restricts combined faults to crashes, often with the default settings, and makes faults follow the
+ * run's store-wide operation.
+ */
+function focus(source: Random, request: PlanRequest, space: SearchSpace): PlanRequest {
+  if (space.fixed.nemesis !== undefined || request.nemesis?.[0] === 'none' || source.chance(1, 2))
+    return request;
+  const { args, options, failoverS } = space.fixed;
+  const crashes =
+    request.nemesis?.[0] === 'combined' && tolerates(findMode(request, space), REPEATED_CRASHES);
+  return given({
+    nemesisAfter: request.mix
+      ?.split(',')
+      .map(operationOf)
+      .find((f) => space.storeWide.includes(f)),
+    ...request,
+    ...(crashes && { nemesis: REPEATED_CRASHES }),
+    ...(crashes && source.chance(1, 2) && { args, options, failoverS }),
+  });
+}
+
+/**
+ * Shortens the faults of a round if the system has always reacted much sooner than its client assumes, which is common
+ * if the user configured it. `reactionMs` is its slowest reaction so far. That may not have been a failover, so one round
+ * in four keeps the assumed time, and the others keep at least a quarter of it.
+ */
+export function fitFailover(
+  seed: number,
+  round: Round,
+  space: SearchSpace,
+  reactionMs: number,
+): Round {
+  const failoverS = Math.ceil(Math.max(1.5 * reactionMs, space.failoverMs / 4) / 1000);
+  const isAssumed =
+    space.nodeCounts.length === 0 &&
+    space.fixed.failoverS === undefined &&
+    space.fixed.test === undefined;
+  const isShorter = reactionMs > 0 && failoverS * 1000 < space.failoverMs;
+  if (!isAssumed || !isShorter || random(seed).split('failover').chance(1, 4)) return round;
+  return withRoundFlags(round, { failoverS });
+}
+
+/** Leaves out the faults that act on a node's disk, unless the user has chosen the faults. */
+export function withoutDiskFaults(round: Round, space: SearchSpace): Round {
+  const [style = 'none'] = round[0].nemesis ?? [];
+  if (space.fixed.nemesis !== undefined || style === 'none') return round;
+  const kinds = findMode(round[0], space).faults.filter(
+    (kind) => !DISK_FAULTS.includes(kind) && (style !== 'combined' || BASIC_FAULTS.includes(kind)),
+  );
+  return withRoundFlags(round, { nemesis: [style, ...kinds] });
+}
+
+function withRoundFlags([first, ...others]: Round, flags: PlanRequest): Round {
+  return [{ ...first, ...flags }, ...others.map((request) => ({ ...request, ...flags }))];
+}
+
+function findMode({ mode }: PlanRequest, { workloads }: SearchSpace): ModeChoice {
+  return inMode(workloads, mode)[0]?.modes[0] as ModeChoice;
+}
+
+/** Completes a round with other workloads that have the cluster and the faults of its first run. */
+function addWorkloads(source: Random, first: PlanRequest, space: SearchSpace): Round {
+  if (mustRunAlone(first, space)) return [first];
+  const { nemesis, timeLimitS = 0, adaptive } = first;
+  const keys = nemesis?.[0] === 'combined' && { opsPerKey: first.opsPerKey };
+  const shared = withFlags(onCluster(space, first), { nemesis, timeLimitS, adaptive, ...keys });
+  const others = orderByRarity(source.shuffle([...shared.workloads]))
+    .filter(({ name }) => name !== first.workload)
+    .map((workload, i): PlanRequest => {
+      const load = source.chance(1, 2)
+        ? { rate: `${OTHER_RATE}` }
+        : { ops: Math.ceil(OTHER_RATE * timeLimitS) };
+      const flags = {
+        concurrency: i < 2 ? '12' : '6',
+        ...(canDrawLoad(space) && nemesis?.[0] !== 'none' && load),
+      };
+      const request = drawRequest(
+        source.next(),
+        withFlags({ ...shared, workloads: [workload] }, flags),
+      );
+      return withoutStoreWide(request, space);
+    })
+    .filter((request) => !mustRunAlone(request, space));
+  if (others.length === 0) return [first];
+  const concurrency = space.fixed.concurrency ?? source.pick(['6', '12', '24']);
+  return [{ ...first, concurrency }, ...others.slice(0, MAX_RUNS - 1)];
+}
+
+/** Moves the workloads that invoke an operation which no other does to the front. */
+function orderByRarity(workloads: readonly WorkloadChoice[]): WorkloadChoice[] {
+  const all = workloads.flatMap(({ operations }) => operations);
+  const rare = workloads.filter(({ operations }) =>
+    operations.some((f) => all.indexOf(f) === all.lastIndexOf(f)),
+  );
+  return [...new Set([...rare, ...workloads])];
+}
+
+function drawFirst(seed: number, source: Random, space: SearchSpace): PlanRequest {
+  const { failoverMs, isolatesRuns } = space;
+  // The other workloads take part in most rounds, so one that must run alone gets a second chance to be drawn.
+  const candidates = Array.from({ length: isolatesRuns ? 2 : 1 }, (_, i) =>
+    drawRequest(seed + i, space),
+  );
+  const request =
+    candidates.find((each) => mustRunAlone(each, space)) ?? (candidates[0] as PlanRequest);
+  const isFitted = /\b(?:fitted|sweep|combined)\b/.test(request.nemesis?.join() ?? '');
+  if (!isFitted || failoverMs <= MIN_ADAPTIVE_FAILOVER_MS) return request;
+  // Only a steady load shows when the system has reacted.
+  const load = canDrawLoad(space) && {
+    ops: undefined,
+    rate: source.pick(['40', '80']),
+  };
+  // A node that recovers wrongly may lose a single write, which the next write of that key would hide.
+  const keys = request.nemesis?.[0] === 'combined' && {
+    opsPerKey: space.fixed.opsPerKey ?? source.pick([2, 4]),
+  };
+  return given({ ...request, ...load, ...keys, adaptive: true });
+}
+
+function withoutStoreWide(request: PlanRequest, { storeWide, fixed }: SearchSpace): PlanRequest {
+  const entries = request.mix
+    ?.split(',')
+    .filter((entry) => !storeWide.includes(operationOf(entry)));
+  return given({ ...request, mix: fixed.mix ?? (entries?.join() || request.mix) });
+}
+
+function canDrawLoad({ fixed }: SearchSpace): boolean {
+  return fixed.ops === undefined && fixed.rate === undefined;
+}
+
+function operationOf(mixEntry: string): string {
+  return mixEntry.replace(/=.*/, '').trim();
+}
+
+function mustRunAlone({ workload, mix }: PlanRequest, space: SearchSpace): boolean {
+  const operations =
+    mix?.split(',').map(operationOf) ??
+    space.workloads.find(({ name }) => name === workload)?.operations;
+  return !space.isolatesRuns || space.storeWide.some((f) => operations?.includes(f));
+}
+
+/** Fixes the flags that configure the cluster of a request. */
+function onCluster(
+  space: SearchSpace,
+  { mode, nodes, args, options, failoverS }: PlanRequest,
+): SearchSpace {
+  return withFlags(
+    { ...space, knobs: {}, fixed: { ...space.fixed, args, options } },
+    { mode, nodes, failoverS },
+  );
+}
+
+/** Fixes further flags, unless the user has given them. */
+function withFlags(space: SearchSpace, flags: PlanRequest): SearchSpace {
+  const fixed = { ...flags, ...given(space.fixed) };
+  return { ...space, fixed, workloads: inMode(space.workloads, fixed.mode) };
+}
+
+function inMode(workloads: readonly WorkloadChoice[], mode: string | undefined): WorkloadChoice[] {
+  return workloads
+    .map((each) => ({ ...each, modes: each.modes.filter(({ name }) => (name ?? mode) === mode) }))
+    .filter(({ modes }) => modes.length > 0);
+}

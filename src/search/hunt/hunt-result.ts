@@ -1,0 +1,168 @@
+/** The result of `hermes hunt` as plain data. It is stored as `hunt.json`, and `--json` prints it. */
+import type { Verdict } from '../../checkers/verdict.ts';
+import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
+import type { Shard } from '../../runner/setup/shard.ts';
+import type { PlanSize } from '../shrink/shrink-plan.ts';
+
+export const HUNT_FORMAT = 'hermes-hunt/1';
+
+/** The files in a hunt's directory, `<store>/hunt-<UTC time>-<seed>/`. The failed runs are its subdirectories. */
+export const HUNT_FILES = { result: 'hunt.json', report: 'report.html' } as const;
+
+export interface HuntResult {
+  readonly format: typeof HUNT_FORMAT;
+  /** It is false if a group is `new`, and unknown if the hunt tested too little or has a group that it cannot decide. */
+  readonly valid: Verdict['valid'];
+  /** The reason for an unknown verdict, and what to try. */
+  readonly why?: string;
+  /** The system and its version, such as `etcd 3.4.23`. */
+  readonly system: string;
+  readonly runtime: string;
+  readonly seed: number;
+  /** The command that starts this hunt, without `--seed` and `--shard`. */
+  readonly command: string;
+  readonly shard?: Shard;
+  /** The wall-clock start time in ISO 8601. */
+  readonly startedAt: string;
+  readonly budgetMs: number;
+  readonly durationMs: number;
+  /** It is false in the results that are saved while the hunt runs. */
+  readonly finished: boolean;
+  readonly interrupted: boolean;
+  readonly runs: Readonly<Record<RunClass, number>>;
+  /** The groups by status, in the order of `GroupStatus`, and then by the time of their first run. */
+  readonly groups: readonly FailureGroup[];
+  /** The recipes for the new failures of real clusters. It is absent if there were none, and in older results. */
+  readonly diagnosis?: DiagnosisResult;
+  /** The signatures in `--known` that did not occur. */
+  readonly knownNotSeen: readonly string[];
+  readonly coverage: Coverage;
+  /** The paths of `dir`, `result` and `report`. A merged result has none. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Secondary problems, such as resources that could not be removed. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * How a run counts. A `failed` run is invalid, and a `suspect` one did not recover after its faults were healed. A
+ * `wasted` run tested nothing, for example because its cluster did not start or almost no operation succeeded.
+ */
+export type RunClass = 'passed' | 'failed' | 'suspect' | 'wasted';
+
+/**
+ * - `new`: a bug that fails the hunt.
+ * - `unpromised`: a violation of a guarantee that the vendor does not give. `caveat` says why.
+ * - `suspect`: the cluster did not recover, which hermes cannot prove to be a bug.
+ * - `known`: `--known` lists the signature.
+ */
+export type GroupStatus = 'new' | 'unpromised' | 'suspect' | 'known';
+
+/** The runs that failed with the same signature. */
+export interface FailureGroup {
+  /** One line without run-specific numbers, such as `lost-event: during a watch`. `--known` matches it. */
+  readonly signature: string;
+  readonly status: GroupStatus;
+  /** The number of runs, of which concurrent ones count once. A run with several signatures counts in each of their groups. */
+  readonly count: number;
+  /** The time at which the first of the runs ended, relative to the start of the hunt. */
+  readonly firstMs: number;
+  readonly caveat?: string;
+  /** The features that all of the runs have. */
+  readonly shared: Features;
+  /** The shared features that chance does not explain, such as `workload watch`, with the most significant first. */
+  readonly common: readonly string[];
+  /** One to three recorded runs, with the smallest first. */
+  readonly examples: readonly Example[];
+  /** The outcome of shrinking, if it was attempted. On real clusters, it describes the first recipe that matches. */
+  readonly shrunk?: Shrunk;
+}
+
+export interface Example {
+  readonly seed: number;
+  /** The explanation of the anomaly, which may quote the system's logs. */
+  readonly why: string;
+  /** The `hermes fuzz` command that repeats the run. */
+  readonly again: string;
+  /** The run's directory, which contains its `report.html`. */
+  readonly dir: string;
+  readonly size: PlanSize;
+  /** Whether `again` has shown the failure on a new cluster. It is absent if the run had a new cluster to itself. */
+  readonly repeated?: boolean;
+  /** With `--exact`, whether a replay of the run was identical, or null if there was none. */
+  readonly exact?: boolean | null;
+}
+
+export type Shrunk =
+  | {
+      /** The directory of the smallest run. It contains `diagram.txt` and, for a real run, `report.html`. */
+      readonly dir: string;
+      /** The `hermes replay` command that repeats the smallest run. */
+      readonly again: string;
+      readonly size: PlanSize;
+      readonly reproduction: { readonly failures: number; readonly tries: number };
+    }
+  /** The reason why there is no smaller run, such as a failure that did not reproduce. */
+  | { readonly error: string };
+
+/**
+ * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation that
+ * faults waited for, and a `knob` is a server argument or a protocol option.
+ */
+export type FeatureKind =
+  | 'workload'
+  | 'operation'
+  | 'mode'
+  | 'nodes'
+  | 'knob'
+  | 'fault'
+  | 'trigger';
+
+export type Features = Readonly<Partial<Record<FeatureKind, readonly string[]>>>;
+
+/** What the hunt tested. Wasted runs contribute only to `wasted`. */
+export interface Coverage {
+  /** The number of runs with each feature, such as `{ workload: { watch: 12 } }`. */
+  readonly features: Readonly<Partial<Record<FeatureKind, Readonly<Record<string, number>>>>>;
+  /** The number of successful operations. */
+  readonly operations: number;
+  readonly faults: { readonly injected: number; readonly effective: number };
+  /** The number of pairs of an effective fault and a workload that was checked during it. Older results lack it. */
+  readonly exposures?: number;
+  /** How often concurrent compare-and-sets expected the same current value. Older results lack it. */
+  readonly races?: number;
+  /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
+  readonly needsFaults?: boolean;
+  /** The number of runs that a pass needs, if it is not the usual one. */
+  readonly minRuns?: number;
+  /** The number of leader or view changes, or null if the system reports neither. */
+  readonly leaderChanges: number | null;
+  /** For each assertion and command of a test suite, the number of runs that reached or completed it. */
+  readonly reached?: Readonly<Record<string, number>>;
+  /** The number of wasted runs by cause. */
+  readonly wasted: Readonly<Record<string, number>>;
+  /** The cause of the last error, if the hunt gave up because its rounds kept ending with errors. */
+  readonly gaveUp?: string;
+  /** What was not tested, such as `workload lock` or `fault power`, with the reason. */
+  readonly skipped: readonly Skipped[];
+}
+
+export interface Skipped {
+  readonly what: string;
+  readonly reason: string;
+}
+
+/** A snapshot of a running hunt. */
+export interface HuntProgress {
+  /** The result so far. `durationMs` is the elapsed time. */
+  readonly result: HuntResult;
+  /** `limit` is below `max` while the hunt backs off from an overloaded machine. */
+  readonly jobs: { readonly limit: number; readonly max: number };
+  readonly active: readonly ActiveTask[];
+}
+
+export interface ActiveTask {
+  readonly kind: 'run' | 'shrink' | 'trial';
+  /** The seed and the main flags of a run, the signature that is being shrunk, or the recipe of a trial. */
+  readonly text: string;
+  readonly elapsedMs: number;
+}

@@ -1,0 +1,259 @@
+/** Determines what a hunt may vary for a system, and why it leaves out the rest. */
+import type { Mode } from '../../base/mode.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Workload } from '../../runner/clients/workload.ts';
+import { placeholderNodes } from '../../nemesis/groups.ts';
+import { selectFittedFaults } from '../../runner/plan/fitted-faults.ts';
+import { makePlan } from '../../runner/plan/make-plan.ts';
+import { planMode } from '../../runner/plan/plan-checks.ts';
+import { planNodes } from '../../runner/plan/plan-cluster.ts';
+import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import { planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import {
+  planMix,
+  supportsWorkload,
+  usedOperations,
+  usesTransactions,
+} from '../../runner/plan/plan-workload.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
+import { canCheck } from '../../runner/plan/history-header.ts';
+import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
+import { selectKnobs } from './knobs.ts';
+import type { Skipped } from './hunt-result.ts';
+import { findSuiteMode } from '../../extensions/suite/plan-suite.ts';
+import { given } from '../../base/given.ts';
+
+export interface Survey {
+  readonly space: SearchSpace;
+  readonly skipped: readonly Skipped[];
+}
+
+/** A system without modes has the single mode `undefined`. */
+type SurveyedMode = ModeChoice & {
+  readonly mode: Mode | undefined;
+  readonly skipped: readonly Skipped[];
+};
+
+/** Throws a `UserError` if no workload can check the system. */
+export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise<Survey> {
+  const { context, isolatesRuns } = setup;
+  if (context.test !== undefined || findSuiteMode(setup.request) === 'commands')
+    return surveyTest(setup.request, context, budgetMs);
+  const { checkers, model, workload: named } = setup.request;
+  // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
+  const request = {
+    ...setup.request,
+    workload: named ?? ((checkers ?? model) && context.workload.name),
+  };
+  const skipped: Skipped[] = [];
+  const isConfigurable =
+    request.address === undefined && request.cluster === undefined && request.compose === undefined;
+  const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
+    surveyFaults(mode, request, context),
+  );
+  const tolerant = candidates.filter(({ faults }) => faults.length > 0);
+  const modes = tolerant.length > 0 ? tolerant : candidates;
+  for (const choice of candidates)
+    if (!modes.includes(choice))
+      skipped.push({ what: `mode ${choice.name}`, reason: 'it promises nothing under faults' });
+    else if (request.nemesis === undefined) skipped.push(...choice.skipped);
+  const workloads: WorkloadChoice[] = [];
+  for (const name of request.workload === undefined ? WORKLOADS : [request.workload]) {
+    const { value: workload, script } = await loadWorkload(name);
+    const { target } = context.subject;
+    const withSql = modes.filter(
+      ({ mode }) => script && ((mode && target.inMode?.(mode.name)) ?? target).sql,
+    );
+    const usable = withSql.length > 0 ? withSql : modes;
+    for (const each of modes.filter((mode) => !usable.includes(mode)))
+      skipped.push({ what: `mode ${each.name}`, reason: 'it cannot run a SQL file' });
+    const choice = surveyWorkload(name, usable, request, { ...context, workload }, skipped);
+    if (choice !== undefined) workloads.push(choice);
+  }
+  if (workloads.length === 0)
+    throw new UserError(
+      `no workload can check ${context.system} with these flags.`,
+      'Name one with --workload, or remove --mix and --expect.',
+    );
+  return {
+    space: {
+      fixed: request,
+      simulated: context.runtime === 'sim',
+      sharedLog: context.subject.sharedLog === true,
+      failoverMs: planFittedFailover(request, context),
+      isolatesRuns,
+      storeWide: context.subject.target.storeWide ?? [],
+      nodeCounts: isConfigurable ? listNodeCounts(request, context) : [],
+      workloads,
+      knobs: isConfigurable ? selectKnobs(request, context) : {},
+    },
+    skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
+  };
+}
+
+/** A test file or a suite is the only workload, and has its own default faults. */
+function surveyTest(
+  request: PlanRequest,
+  context: PlanContext,
+  budgetMs: number | undefined,
+): Survey {
+  const { name, mix } = context.workload;
+  const faults = [...new Set(makePlan(request, 0, context).faults.map(({ kind }) => kind))];
+  const modes = [{ promises: [], faults }];
+  const space: SearchSpace = {
+    fixed: request,
+    simulated: false,
+    sharedLog: false,
+    failoverMs: planFittedFailover(request, context),
+    isolatesRuns: false,
+    storeWide: [],
+    nodeCounts: [],
+    workloads: [{ name, operations: Object.keys(mix), mix, transactional: false, modes }],
+    knobs: {},
+    ...(findSuiteMode(request) === 'commands' && { suiteFaults: faults }),
+    test: { hasFaults: faults.length > 0, ...given({ budgetMs }) },
+  };
+  return { space, skipped: [] };
+}
+
+/** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
+function listNodeCounts(
+  { nemesis }: PlanRequest,
+  { usualNodes = 3, subject, runtime }: PlanContext,
+): number[] {
+  // Two nodes have no quorum during a partition or a pause, which most simulated runs have from start to end.
+  if (runtime === 'sim') return [...Array<number>(16).fill(3), 4, 5, 5];
+  // Many of the faults that a user may name are impossible with two nodes.
+  if (subject.protocol !== undefined)
+    return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];
+  return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
+}
+
+function selectModes(
+  request: PlanRequest,
+  context: PlanContext,
+  isConfigurable: boolean,
+  skipped: Skipped[],
+): (Mode | undefined)[] {
+  const { modes } = context;
+  const named = request.mode ?? context.mode;
+  // Planning the mode rejects an unknown name.
+  planMode(named, context);
+  if (named !== undefined) return modes.filter(({ name }) => name === named);
+  const explain = (mode: Mode): string | undefined => {
+    if (mode !== modes[0] && request.expect !== undefined)
+      return '--expect applies to the default mode';
+    if (mode !== modes[0] && (request.checkers !== undefined || request.model !== undefined))
+      return '--checker and --model apply to the default mode';
+    if (mode !== modes[0] && !isConfigurable)
+      return 'it may depend on the configuration of your cluster; select it with --mode';
+    const { minVersion = '' } = mode;
+    const isTooOld =
+      context.build?.version?.localeCompare(minVersion, 'en', { numeric: true }) === -1;
+    return isTooOld ? `it needs version ${minVersion} or later` : mode.caveat;
+  };
+  const promised = modes.filter((mode) => explain(mode) === undefined);
+  const selected = promised.length > 0 ? promised : [modes[0]];
+  for (const mode of modes.filter((each) => !selected.includes(each)))
+    skipped.push({ what: `mode ${mode.name}`, reason: explain(mode) ?? '' });
+  return selected;
+}
+
+function surveyFaults(
+  mode: Mode | undefined,
+  request: PlanRequest,
+  context: PlanContext,
+): SurveyedMode {
+  const nodes =
+    (context.services && placeholderNodes(context.services)) ??
+    context.nodes ??
+    planNodes(request.nodes ?? context.usualNodes ?? 3);
+  const faults = selectFittedFaults([], { ...request, mode: mode?.name }, nodes, context);
+  const isNamed = context.modes.length > 1 && request.cluster === undefined;
+  return {
+    mode,
+    ...(isNamed && mode && { name: mode.name }),
+    promises: mode?.promises ?? [],
+    faults: faults.usable.map(({ kind }) => kind),
+    skipped: faults.skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason })),
+  };
+}
+
+/** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */
+function surveyWorkload(
+  name: string,
+  allModes: readonly SurveyedMode[],
+  request: PlanRequest,
+  context: PlanContext,
+  skipped: Skipped[],
+): WorkloadChoice | undefined {
+  const { workload, operations, storeWide = [] } = context;
+  const isNamed = request.workload !== undefined;
+  if (
+    !isNamed &&
+    !(
+      supportsWorkload(context.runtime === 'sim' ? workload : { ...workload, optIn: false }, {
+        ...context.subject.target,
+        operations,
+      }) && fitsFlags(request, context)
+    )
+  )
+    return undefined;
+  const modes = allModes.filter(({ mode }) => {
+    const reason = explainUnchecked(workload, mode, request);
+    if (reason !== undefined && !isNamed) skipped.push({ what: `workload ${name}`, reason });
+    return reason === undefined;
+  });
+  if (modes.length === 0 && !isNamed) return undefined;
+  const withheld = request.allowStoreWide === true ? [] : storeWide;
+  const weights = Object.entries(planMix(request.mix, workload, context));
+  for (const [f] of weights.filter(([each]) => withheld.includes(each)))
+    skipped.push({
+      what: `operation ${f}`,
+      reason: 'it affects the whole store; pass --allow-store-wide to allow it',
+    });
+  const mix = Object.fromEntries(
+    weights.filter(([f, weight]) => weight > 0 && !withheld.includes(f)),
+  );
+  const transactional = usesTransactions(workload, context);
+  return {
+    name,
+    operations: usedOperations(workload, mix, transactional).filter((f) => operations.includes(f)),
+    mix,
+    transactional,
+    modes: (modes.length > 0 ? modes : allModes).map(
+      ({ mode: _, skipped: __, ...choice }) => choice,
+    ),
+  };
+}
+
+/** Whether the workload accepts the user's flags that refer to operations. */
+function fitsFlags(
+  { mix, maxTxnLength = 1, nemesisAfter }: PlanRequest,
+  context: PlanContext,
+): boolean {
+  const { workload, subject, operations } = context;
+  if (subject.strictWorkloads === true && !workload.needs.every((f) => operations.includes(f)))
+    return false;
+  const transactional = usesTransactions(workload, context);
+  const names = mix?.split(',').map((part) => part.split('=')[0]?.trim() ?? '') ?? [];
+  return (
+    names.every((f) => f in workload.mix) &&
+    (maxTxnLength === 1 || transactional) &&
+    (nemesisAfter === undefined ||
+      usedOperations(workload, {}, transactional).includes(nemesisAfter))
+  );
+}
+
+function explainUnchecked(
+  workload: Workload,
+  mode: Mode | undefined,
+  { expect }: PlanRequest,
+): string | undefined {
+  const promises = expect ?? mode?.promises;
+  if (promises !== undefined && !canCheck(workload, promises))
+    return `it cannot check ${promises.join(', ')}${expect === undefined ? ` (mode ${mode?.name})` : ''}`;
+  return mode?.workloadCaveats?.[workload.name];
+}

@@ -1,0 +1,103 @@
+/** The first stage of `hermes shrink` on real clusters, which finds a recipe for each symptom of the run. */
+import { random } from '../../base/random.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { readHistory } from '../../history/read.ts';
+import { cutRun } from '../diagnosis/cut-run.ts';
+import { Diagnosis, type DiagnosisOptions } from '../diagnosis/diagnosis.ts';
+import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
+import { listRecipeDirectories } from '../diagnosis/recipe-files.ts';
+import { describeCut, nameStep, summarizeRecipe } from '../diagnosis/recipe-text.ts';
+import { runTrial } from '../diagnosis/run-trial.ts';
+import { getSymptom } from '../diagnosis/symptom.ts';
+import type { TrialRunner } from '../diagnosis/trials.ts';
+import { JobLimit } from '../hunt/job-limit.ts';
+import { listKnobs, selectKnobs } from '../hunt/knobs.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import { freshSeed } from '../../runner/fuzz-batch.ts';
+import type { FuzzResult } from '../../runner/fuzz-run.ts';
+import { readRun } from '../../runner/run/read-run.ts';
+import { JobQueue } from './job-queue.ts';
+import { replaceRecipes } from './replace-recipes.ts';
+import type { Search } from './shrink-search.ts';
+
+/** A failed trial of a recipe, with an anomaly that the original run also had. */
+type Example = Omit<FuzzResult, 'verdict'> & { readonly anomaly: Anomaly };
+
+interface Options extends Pick<DiagnosisOptions, 'width' | 'stop' | 'getRemainingMs'> {
+  /** The number of clusters that run at first. It rises up to `width` while processors are idle. */
+  readonly initialJobs: number;
+}
+
+export async function diagnoseRun(
+  search: Search,
+  setup: TestSetup,
+  { initialJobs, ...options }: Options,
+): Promise<{ readonly diagnosis?: DiagnosisResult; readonly example?: Example | undefined }> {
+  const { request, run, attempts } = search;
+  const { plan, dir } = run;
+  const { anomalies } = search.recorded;
+  const earlier = listRecipeDirectories(dir);
+  const printed = new Set<string>();
+  const print = (line: string): void => {
+    if (!printed.has(line)) request.note(`  ${line}`);
+    printed.add(line);
+  };
+  const diagnosis = new Diagnosis({
+    ...options,
+    dir,
+    tries: request.tries,
+    seeds: random(freshSeed()),
+    drawFailure: request.tools.drawFailure,
+    onRecipe: (report) => print(summarizeRecipe(report)),
+  });
+  const jobs = new JobQueue(new JobLimit(initialJobs, options.width));
+  const runner: TrialRunner = (recipe, seed, stop) =>
+    jobs.run(async () =>
+      stop.aborted
+        ? null
+        : runTrial(setup, recipe, seed, diagnosis.trialStore, stop).catch(() => null),
+    );
+  const settings = {
+    args: plan.args,
+    options: Object.entries(plan.options).map((entry) => entry.join('=')),
+  };
+  const knobs = listKnobs(settings, selectKnobs({}, setup.context));
+  const { target } = setup.context.subject;
+  for (const cut of cutRun({
+    ...run,
+    anomalies,
+    knobs,
+    target,
+    logPatterns: listLogPatterns(anomalies),
+  })) {
+    print(`${cut.signatures[0]} first occurred ${describeCut(cut.recipe.steps.map(nameStep))}`);
+    diagnosis.add(cut, dir, runner);
+  }
+  await diagnosis.finish();
+  attempts.failed.push(...diagnosis.notes);
+  const result = await replaceRecipes(diagnosis.result, earlier, search);
+  const example = await attempts.try('reading a trial', () => readExample(result, anomalies));
+  return { diagnosis: result, example };
+}
+
+/** The plan does not record `--log-pattern`, but the anomalies do, as `/pattern/`. */
+function listLogPatterns(anomalies: readonly Anomaly[]): string[] {
+  return anomalies.flatMap(({ type, detail }) =>
+    type === 'log-pattern' ? String(detail?.['pattern']).slice(1, -1) : [],
+  );
+}
+
+/** Prefers the recipe for the anomaly that the run lists first. */
+async function readExample(
+  { recipes }: DiagnosisResult,
+  anomalies: readonly Anomaly[],
+): Promise<Example | undefined> {
+  for (const anomaly of anomalies) {
+    const recipe = recipes.find(({ symptom }) => symptom === getSymptom(anomaly));
+    if (recipe === undefined) continue;
+    const { directory, plan, results } = await readRun(recipe.dir, recipe.dir);
+    const { history } = await readHistory(directory.history);
+    return results && { directory, plan, results, history, anomaly };
+  }
+  return undefined;
+}

@@ -1,0 +1,102 @@
+/** Searches real clusters for a recipe, and then for the smallest failing plan, within a time limit. */
+import { availableParallelism } from 'node:os';
+import { abortAfter } from '../../base/long-timers.ts';
+import { given } from '../../base/given.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { getSymptom } from '../diagnosis/symptom.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { restoreSetup } from '../../extensions/restore-setup.ts';
+import { diagnoseRun } from './diagnose-run.ts';
+import { canRunInParallel, type Failure, shrinkInParallel } from './shrink-parallel.ts';
+import type { ExplicitPlan } from './shrink-plan.ts';
+import { RealTrial } from './shrink-real.ts';
+import { type Found, reportProgress, type Search } from './shrink-search.ts';
+
+/** The time at the end of the limit that is reserved for removing the clusters: a fraction of it, up to a maximum. */
+const CLEANUP_SHARE = 0.2;
+const MAX_CLEANUP_MS = 15_000;
+/** The search for the smallest plan gets this fraction of its time. The rest measures the plan's failure rate. */
+const SEARCH_SHARE = 0.85;
+/** Fixed operations rarely meet a fault at the same moment again, so their reduction gets only this share of the limit. */
+const FAULTY_SHARE = 0.2;
+const MAX_DEFAULT_JOBS = 8;
+/** Without `--jobs`, the search for recipes runs up to this many times as many clusters while processors are idle. */
+const JOBS_GROWTH = 2;
+
+export async function searchReal(search: Search, anomalyType: string): Promise<Found> {
+  const { request, recorded, store } = search;
+  const { interrupt, abort, tries, reducesOperations = true } = request;
+  const limitMs = request.timeLimitS * 1000;
+  const endMs = performance.now() + limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);
+  const getRemainingMs = (): number => endMs - performance.now();
+  const stopAfter = (ms: number): AbortSignal =>
+    AbortSignal.any([interrupt, abort, abortAfter(ms)]);
+  const setup = request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes));
+  const jobs = chooseJobs(search);
+  const mayGrow = request.jobs === undefined && canRunInParallel(recorded.plan);
+  const width = mayGrow ? JOBS_GROWTH * jobs : jobs;
+  const stop = stopAfter(getRemainingMs());
+  const { diagnosis, example } = canDiagnose(recorded.plan)
+    ? await diagnoseRun(search, setup, { initialJobs: jobs, width, stop, getRemainingMs })
+    : {};
+  const anomaly =
+    example?.anomaly ?? (recorded.anomalies.find(({ type }) => type === anomalyType) as Anomaly);
+  const isFaulty = example !== undefined && example.plan.faults.length > 0;
+  const availableMs = Math.min(getRemainingMs(), isFaulty ? FAULTY_SHARE * limitMs : Infinity);
+  const stageMs = reducesOperations ? availableMs : 0;
+  const trial = new RealTrial(getSymptom(anomaly), {
+    setup,
+    signature: request.signature,
+    drawFailure: request.tools.drawFailure,
+    store,
+    tries,
+    jobs,
+    stopSearch: stopAfter(stageMs * SEARCH_SHARE),
+    stopMeasuring: stopAfter(stageMs),
+  });
+  const searchEnd = abortAfter(availableMs * SEARCH_SHARE);
+  const start = example ? trial.adopt(example) : await trial.reproduce(recorded);
+  const best = start && reducesOperations ? await reducePlan(search, trial, start) : start?.plan;
+  return {
+    anomaly: anomaly.type,
+    trial,
+    best,
+    timedOut: searchEnd.aborted,
+    ...given({ diagnosis }),
+  };
+}
+
+/** An exact run repeats anyway, fixed operations would not vary with the seed, and an upgrade cannot be repeated. */
+function canDiagnose({ exact, operations, upgrade }: Plan): boolean {
+  return exact === undefined && operations === undefined && upgrade === undefined;
+}
+
+/** A guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
+function chooseJobs({ request: { jobs, note }, recorded: { plan } }: Search): number {
+  const cores = availableParallelism();
+  if (canRunInParallel(plan))
+    return jobs ?? (plan.exact ? cores : Math.min(MAX_DEFAULT_JOBS, 2 * cores));
+  if ((jobs ?? 1) > 1)
+    note('  --jobs is ignored, because all candidates use the same nodes or hosts');
+  return 1;
+}
+
+function reducePlan(
+  { request, attempts }: Search,
+  trial: RealTrial,
+  start: Failure,
+): Promise<ExplicitPlan> {
+  const report = reportProgress(request, trial);
+  const earlierErrors = attempts.failed.length;
+  let smallest = start.plan;
+  report(smallest, true);
+  return shrinkInParallel(start, async (candidates) => {
+    // After an error, the smallest plan so far is kept.
+    if (attempts.failed.length > earlierErrors) return undefined;
+    const before = trial.tries;
+    const failure = await attempts.try('shrinking further', () => trial.race(candidates));
+    smallest = failure?.plan ?? smallest;
+    if (trial.tries > before) report(smallest, failure !== undefined);
+    return failure;
+  });
+}

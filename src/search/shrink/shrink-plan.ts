@@ -1,0 +1,315 @@
+/**
+ * Minimizes a failing plan by repeatedly removing faults, operations, keys, clients and nodes for as long as it still
+ * fails. The search in this file tries one candidate at a time until none is left, which suits simulated runs. Real
+ * clusters use the same reductions through `shrink-parallel.ts`.
+ */
+import { plural } from '../../base/format.ts';
+import { reductions } from '../../base/reductions.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { given } from '../../base/given.ts';
+
+/** A plan that lists its operations. */
+export type ExplicitPlan = Plan & { readonly operations: readonly PlannedOperation[] };
+
+export interface PlanSize {
+  readonly faults: number;
+  readonly operations: number;
+  readonly keys: number;
+  readonly clients: number;
+  readonly nodes: number;
+}
+
+/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. A suite's commands have no keys. */
+export function describeSize(size: PlanSize): string {
+  return Object.entries(size)
+    .filter(([names, n]) => names !== 'keys' || n > 0)
+    .map(([names, n]: [string, number]) => plural(n, names.slice(0, -1)))
+    .join(', ');
+}
+
+export interface ShrinkPlanOptions {
+  /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */
+  readonly attempt: (plan: ExplicitPlan) => Promise<ExplicitPlan | undefined>;
+  /** Reductions of the plan that are likely to preserve the failure. They are tried first, in order. */
+  readonly hints?: readonly ((plan: ExplicitPlan) => ExplicitPlan)[];
+  /** Called after each candidate plan has run. `smaller` is true if it became the smallest failing plan. */
+  readonly onTry?: (best: ExplicitPlan, smaller: boolean) => void;
+  /** Returns whether to stop shrinking and keep the smallest plan so far. */
+  readonly over: () => boolean;
+}
+
+/** Returns the plan with the operations that clients actually invoked, instead of a workload that generates them. */
+export function makeExplicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitPlan {
+  if (plan.operations !== undefined) return { ...plan, operations: plan.operations };
+  const { count } = plan.clients;
+  // Only the workload's processes count, not those of the final reads. After an indeterminate outcome, a client
+  // continues with its process number plus `count`.
+  const processes = new Set(Array.from({ length: count }, (_, client) => client));
+  const operations: PlannedOperation[] = [];
+  for (const { type, process, time, f, key, value, id } of events) {
+    if (typeof process !== 'number' || !processes.has(process)) continue;
+    if (type === 'info') processes.add(process + count);
+    if (type === 'invoke')
+      operations.push({
+        client: process % count,
+        atNs: time,
+        f,
+        key: key as number,
+        value,
+        ...given({ id }),
+      });
+  }
+  return withOperations(plan as ExplicitPlan, operations);
+}
+
+/**
+ * Gives the faults of an adaptive plan the times at which they occurred. They would otherwise move whenever operations
+ * are removed.
+ */
+export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
+  const { adaptive, ...rest } = plan;
+  if (adaptive === undefined || plan.sim !== undefined) return plan;
+  const faults = plan.faults.flatMap(
+    ({ id, kind, shape, nodes, links, params, forNs }): Fault[] => {
+      const [start, stop] = nemesis.filter(({ value }) => value.id === id);
+      if (start === undefined) return [];
+      const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
+      return [
+        { id, kind, shape, nodes, links, params, atNs: start.time, forNs: endNs - start.time },
+      ];
+    },
+  );
+  return { ...rest, faults: faults.sort((a, b) => a.atNs - b.atNs) };
+}
+
+/** Returns a reduction that removes all operations and faults after `endNs`, the time of the last evidence. */
+export function until(endNs: number): (plan: ExplicitPlan) => ExplicitPlan {
+  return (plan) => ({
+    ...filterOperations(plan, ({ atNs }) => atNs <= endNs),
+    faults: plan.faults.filter(({ atNs }) => atNs <= endNs),
+  });
+}
+
+/** Returns a reduction that keeps only the operations in the evidence of the anomaly. */
+export function onlyEvidence(
+  evidence: readonly HistoryEvent[],
+): (plan: ExplicitPlan) => ExplicitPlan {
+  const times = new Set(evidence.map(({ time }) => time));
+  return (plan) => {
+    const reducedPlan = filterOperations(plan, ({ atNs }) => times.has(atNs));
+    // The evidence may consist only of final reads, which are not part of the plan.
+    return reducedPlan.ops === 0 ? plan : reducedPlan;
+  };
+}
+
+/** Returns a reduction that keeps only the operations on the given keys. */
+export function onlyKeys(keys: ReadonlySet<number>): (plan: ExplicitPlan) => ExplicitPlan {
+  return (plan) => filterOperations(plan, ({ key }) => keys.has(key));
+}
+
+export function sizeOf(plan: ExplicitPlan): PlanSize {
+  return {
+    faults: plan.faults.length,
+    operations: plan.operations.length,
+    keys: keysOf(plan).length,
+    clients: clientsOf(plan).length,
+    nodes: plan.nodes.length,
+  };
+}
+
+/** Returns the smallest failing plan that the search finds. `first` must fail. */
+export async function shrinkPlan(
+  first: ExplicitPlan,
+  options: ShrinkPlanOptions,
+): Promise<ExplicitPlan> {
+  const search = new PlanSearch(first, options);
+  for (const hint of options.hints ?? []) await search.tryHint(hint);
+  for (let before = ''; before !== JSON.stringify(sizeOf(search.best));) {
+    before = JSON.stringify(sizeOf(search.best));
+    await search.without((plan) => plan.faults, withoutFaults);
+    await search.without((plan) => plan.operations, withoutOperations);
+    await search.without(keysOf, withoutKeys);
+    await search.without(clientsOf, withoutClients);
+    await search.without((plan) => plan.nodes, withoutNodes);
+    await search.removeIdleStart();
+  }
+  await search.simplifyConditions();
+  return search.best;
+}
+
+class PlanSearch {
+  best: ExplicitPlan;
+  readonly #options: ShrinkPlanOptions;
+
+  constructor(first: ExplicitPlan, options: ShrinkPlanOptions) {
+    this.best = first;
+    this.#options = options;
+  }
+
+  async tryHint(hint: (plan: ExplicitPlan) => ExplicitPlan): Promise<void> {
+    const candidate = hint(this.best);
+    if (JSON.stringify(sizeOf(candidate)) !== JSON.stringify(sizeOf(this.best)))
+      await this.#try(candidate);
+  }
+
+  /** Removes as many units (faults, operations, keys, …) as possible. */
+  async without<T>(
+    units: (plan: ExplicitPlan) => readonly T[],
+    remove: (plan: ExplicitPlan, removed: ReadonlySet<T>) => ExplicitPlan | undefined,
+  ): Promise<void> {
+    const candidates = reductions(() => units(this.best));
+    for (let next = candidates.next(); !next.done;) {
+      const candidate = remove(this.best, new Set(next.value));
+      next = candidates.next(candidate !== undefined && (await this.#try(candidate)));
+    }
+  }
+
+  async removeIdleStart(): Promise<void> {
+    const shifted = withoutIdleStart(this.best);
+    if (shifted !== this.best) await this.#try(shifted);
+  }
+
+  /** Removes clock errors and slow messages from a simulated plan, unless the failure needs them. */
+  async simplifyConditions(): Promise<void> {
+    const { sim } = this.best;
+    if (sim === undefined) return;
+    const clocks = sim.clocks.map(() => ({ offsetUs: 0, ppm: 0 }));
+    await this.#try({ ...this.best, sim: { ...sim, clocks } });
+    const withoutSlowMessages = {
+      ...(this.best.sim ?? sim),
+      link: { ...sim.link, slow: [0, 100] as const },
+    };
+    await this.#try({ ...this.best, sim: withoutSlowMessages });
+  }
+
+  async #try(candidate: ExplicitPlan): Promise<boolean> {
+    if (this.#options.over()) return false;
+    const failing = await this.#options.attempt(candidate);
+    this.best = failing ?? this.best;
+    this.#options.onTry?.(this.best, failing !== undefined);
+    return failing !== undefined;
+  }
+}
+
+/** Shifts all events earlier to remove the idle time at the start. Returns the same plan if that is below `minNs`. */
+export function withoutIdleStart(plan: ExplicitPlan, minNs = 1e6): ExplicitPlan {
+  const { operations, faults } = plan;
+  const first = [...operations, ...faults].reduce((min, { atNs }) => Math.min(min, atNs), Infinity);
+  if (!Number.isFinite(first) || first < minNs) return plan;
+  return {
+    ...plan,
+    operations: operations.map((op) => ({ ...op, atNs: op.atNs - first })),
+    faults: faults.map((fault) => ({ ...fault, atNs: fault.atNs - first })),
+  };
+}
+
+export function keysOf(plan: ExplicitPlan): number[] {
+  return distinct(plan.operations.map(({ key }) => key));
+}
+
+export function withoutFaults(plan: ExplicitPlan, removed: ReadonlySet<Fault>): ExplicitPlan {
+  return { ...plan, faults: plan.faults.filter((fault) => !removed.has(fault)) };
+}
+
+export function withoutOperations(
+  plan: ExplicitPlan,
+  removed: ReadonlySet<PlannedOperation>,
+): ExplicitPlan {
+  return filterOperations(plan, (op) => !removed.has(op));
+}
+
+function filterOperations(
+  plan: ExplicitPlan,
+  shouldKeep: (op: PlannedOperation) => boolean,
+): ExplicitPlan {
+  return withOperations(plan, plan.operations.filter(shouldKeep));
+}
+
+function withOperations(plan: ExplicitPlan, operations: readonly PlannedOperation[]): ExplicitPlan {
+  return { ...plan, operations, ops: operations.length };
+}
+
+export function withoutKeys(plan: ExplicitPlan, removed: ReadonlySet<number>): ExplicitPlan {
+  return filterOperations(plan, ({ key }) => !removed.has(key));
+}
+
+/** Lists the clients that have operations. Clients without operations are dropped as soon as any client is removed. */
+export function clientsOf(plan: ExplicitPlan): number[] {
+  return distinct(plan.operations.map(({ client }) => client)).toSorted((a, b) => a - b);
+}
+
+/**
+ * Removes clients and renumbers the rest so that they keep their nodes. A client's node is its number modulo the node
+ * count.
+ */
+export function withoutClients(plan: ExplicitPlan, removed: ReadonlySet<number>): ExplicitPlan {
+  const remainingClients = clientsOf(plan).filter((client) => !removed.has(client));
+  return renumberClients(plan, plan.nodes, (client) => remainingClients.includes(client));
+}
+
+/** Removes nodes, with their clients and faults. Returns undefined if fewer than two nodes would remain. */
+export function withoutNodes(
+  plan: ExplicitPlan,
+  removed: ReadonlySet<NodeName>,
+): ExplicitPlan | undefined {
+  const remainingNodes = plan.nodes.filter((node) => !removed.has(node));
+  if (remainingNodes.length < 2) return undefined;
+  const names = new Map(remainingNodes.map((node, i) => [node, plan.nodes[i] as NodeName]));
+  const nodes = plan.nodes.slice(0, remainingNodes.length);
+  const at = (client: number): NodeName => plan.nodes[client % plan.nodes.length] as NodeName;
+  const renumberedPlan = renumberClients(
+    plan,
+    nodes,
+    (client) => names.has(at(client)),
+    (client) => names.get(at(client)) as NodeName,
+  );
+  const clocks = plan.sim?.clocks.filter((_, i) => !removed.has(plan.nodes[i] as NodeName));
+  return {
+    ...renumberedPlan,
+    faults: plan.faults.flatMap((fault) => renameNodes(fault, names)),
+    ...(plan.sim && { sim: { ...plan.sim, clocks: clocks ?? [] } }),
+  };
+}
+
+/** Keeps some clients and renumbers them so that each uses the node that `nodeOf` returns. */
+function renumberClients(
+  plan: ExplicitPlan,
+  nodes: readonly NodeName[],
+  shouldKeep: (client: number) => boolean,
+  nodeOf = (client: number): NodeName => plan.nodes[client % plan.nodes.length] as NodeName,
+): ExplicitPlan {
+  const numbers = new Map<number, number>();
+  const clientsPerNode = nodes.map(() => 0);
+  for (const client of clientsOf(plan).filter(shouldKeep)) {
+    const position = nodes.indexOf(nodeOf(client));
+    numbers.set(client, position + nodes.length * (clientsPerNode[position] as number));
+    clientsPerNode[position] = (clientsPerNode[position] as number) + 1;
+  }
+  const operations = plan.operations.flatMap((op) => {
+    const client = numbers.get(op.client);
+    return client === undefined ? [] : [{ ...op, client }];
+  });
+  const count = Math.max(1, ...[...numbers.values()].map((number) => number + 1));
+  return { ...withOperations(plan, operations), nodes, clients: { ...plan.clients, count } };
+}
+
+/** Renames the nodes in a fault, and drops the fault if none of its nodes remain. */
+function renameNodes(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Fault[] {
+  const nodes =
+    fault.nodes === 'leader' ? fault.nodes : fault.nodes.flatMap((node) => names.get(node) ?? []);
+  const links = fault.links.flatMap(([a, b]) => {
+    const from = names.get(a);
+    const to = names.get(b);
+    return from === undefined || to === undefined ? [] : [[from, to] as const];
+  });
+  const hasTarget = nodes === 'leader' || nodes.length > 0 || links.length > 0;
+  return hasTarget ? [{ ...fault, nodes, links }] : [];
+}
+
+function distinct<T>(items: readonly T[]): T[] {
+  return [...new Set(items)];
+}

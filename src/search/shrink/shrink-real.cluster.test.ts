@@ -1,0 +1,50 @@
+/** Shrinks the counter example's race on real processes. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
+import { fuzz } from '../../extensions/fuzz.ts';
+import { testDirectory } from '../../history/directory.case.ts';
+import { shrinkRun } from './shrink-run.ts';
+
+const store = testDirectory();
+const state = join(store, 'state');
+process.env['HERMES_STATE'] = state;
+
+test('an interrupt aborts the candidates, removes their clusters and keeps the recipe', async () => {
+  const system = fileURLToPath(new URL('../../../examples/counter/target.ts', import.meta.url));
+  const { dir } = await fuzz({
+    system,
+    runtime: 'process',
+    nodes: 1,
+    keys: 1,
+    ops: 300,
+    nemesis: ['none'],
+    seed: 1,
+    store,
+  });
+  const interrupt = new AbortController();
+  const { diagnosis, diagram, files, notes } = await shrinkRun({
+    run: dir,
+    store,
+    system: undefined,
+    tries: 3,
+    jobs: 2,
+    timeLimitS: 100,
+    tools: HARNESS_TOOLS,
+    // The next trials have already started when the recipe is reported.
+    note: (line) => line.includes('recipe 1') && interrupt.abort(),
+    interrupt: interrupt.signal,
+    abort: new AbortController().signal,
+  });
+  expect(diagnosis?.recipes).toMatchObject([{ title: 'rmw, without faults', confirmed: false }]);
+  expect(existsSync(join(dir, 'recipe-1/recipe.json'))).toBe(true);
+  expect(existsSync(join(dir, '.trials'))).toBe(false);
+  expect(existsSync(join(dir, 'shrunk/recipe.json'))).toBe(false);
+  expect(diagram).toContain('✘');
+  expect(readFileSync(files['report'] ?? '', 'utf8')).toContain('● started');
+  expect(notes).toEqual([]);
+  expect(existsSync(join(dir, 'shrunk/tries'))).toBe(false);
+  expect(readdirSync(state, { recursive: true }).join()).not.toContain('fuzz-');
+});
