@@ -32,7 +32,7 @@ import {
   detectByExploration,
   detectBySimulation,
 } from '../src/kv/bugs/detect-bug.ts';
-import { prepareTest } from '../src/runner/setup/test-setup.ts';
+import { prepareTest } from '../src/extensions/extensions.ts';
 
 const RESULTS_FILE = new URL('../docs/bugs.json', import.meta.url);
 const PAGE = new URL('../docs/reference/bugs.md', import.meta.url);

@@ -19,7 +19,7 @@ import { drawRequest, type SearchSpace } from '../src/search/hunt/draw-request.t
 import { surveySystem } from '../src/search/hunt/search-space.ts';
 import { makePlan } from '../src/runner/plan/make-plan.ts';
 import { formatRepeatCommand, type PlanRequest } from '../src/runner/plan/plan-request.ts';
-import { prepareTest } from '../src/runner/setup/test-setup.ts';
+import { prepareTest } from '../src/extensions/extensions.ts';
 import { parseSeeds } from '../src/runner/fuzz-batch.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';

@@ -10,7 +10,7 @@ import { hermesDataPath } from '../src/kv/protocols/hermes/data-path.ts';
 import { makePlan } from '../src/runner/plan/make-plan.ts';
 import type { PlanRequest } from '../src/runner/plan/plan-request.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
-import { prepareTest } from '../src/runner/setup/test-setup.ts';
+import { prepareTest } from '../src/extensions/extensions.ts';
 import { RELIABLE_LINK } from '../src/kv/sim/network.case.ts';
 import { drawScenario, type Scenario } from '../src/kv/sim/scenario.case.ts';
 import { simulate } from '../src/kv/sim/simulate.case.ts';

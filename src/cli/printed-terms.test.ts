@@ -13,7 +13,7 @@ import { formatRun } from '../report/run-text.ts';
 import { verdictText } from '../report/verdict-text.ts';
 import { fuzzRun } from '../runner/fuzz-run.ts';
 import type { PlanRequest } from '../runner/plan/plan-request.ts';
-import { prepareTest } from '../runner/setup/test-setup.ts';
+import { prepareTest } from '../extensions/extensions.ts';
 import { plainView } from './fuzz/plain-view.ts';
 
 const store = testDirectory();

@@ -39,8 +39,8 @@ export interface Driver {
   exec(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
   /** Runs a command inside a running member's container, like `exec`. It is omitted if members have no containers. */
   execInside?(node: NodeName, argv: readonly string[]): Promise<string>;
-  /** The object whose methods run a test suite in the members, if the cluster has one. */
-  readonly suite?: object | undefined;
+  /** An object whose methods the run can call in the supervisor, if the cluster has one. */
+  readonly companion?: object | undefined;
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
   link?(from: NodeName, to: NodeName): Promise<Address>;
   readonly proxy?: Links | undefined;

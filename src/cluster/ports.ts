@@ -1,6 +1,6 @@
 /** Finds free ports on this machine, and the owner of a port that is in use. */
 import { randomInt } from 'node:crypto';
-import { createServer, type Server } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { runTool } from './netns/tool.ts';
 
 export const LOOPBACK = '127.0.0.1';
@@ -50,4 +50,8 @@ export async function findPortOwner(port: number): Promise<string | undefined> {
   const match =
     /"(?<name>.*?)",pid=(?<pid>\d+)/.exec(output) ?? /^p(?<pid>\d+)\nc(?<name>.*)/m.exec(output);
   return match?.groups && `pid ${match.groups['pid']}, ${match.groups['name']}`;
+}
+
+export function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
 }

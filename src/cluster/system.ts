@@ -3,11 +3,7 @@
  * instead of returning promises, which keeps the simulator deterministic and fast.
  */
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
-import type { Anomaly } from '../checkers/verdict.ts';
-import type { History } from '../history/event.ts';
 import type { Fault, FaultKind, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
-import type { ObservedRun, Observer } from '../runner/run/observer.ts';
-import type { RunningSuite } from '../runner/run/running-suite.ts';
 import type { Peek } from './target.ts';
 import type { NodeInfo } from './target/node-info.ts';
 
@@ -15,14 +11,6 @@ export interface System {
   readonly nodes: readonly NodeName[];
   /** The nodes as the target's hooks receive them. A simulated system has none. */
   readonly infos?: readonly NodeInfo[];
-  /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
-  explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
-  /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
-  readonly firstId?: number;
-  /** Creates the observer of a run whose state is checked by assertions. */
-  createObserver?(run: ObservedRun): Observer;
-  /** The test suite that runs inside the services. */
-  readonly suite?: RunningSuite;
   /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */

@@ -16,12 +16,12 @@ import {
 import type { OptionInputs } from '../runner/options/option.ts';
 import { PLAN_OPTIONS, RUN_OPTIONS } from '../runner/options/option-table.ts';
 import { readOptions } from '../runner/options/read-options.ts';
-import type { PlanRequest } from '../runner/plan/plan-request.ts';
-import { prepareTest } from '../runner/setup/test-setup.ts';
+import { prepareTest } from './extensions.ts';
 import type { Target } from '../cluster/target.ts';
 import { adoptTest, type LoadedTest } from './test-file/load-test.ts';
 import type { Test } from './test-file/test.ts';
 import { passOnUserErrors } from './test-file/user-code.ts';
+import type { TestRequest } from './test-file/extension.ts';
 
 type OneOrMore<T> = T | readonly T[];
 
@@ -89,7 +89,7 @@ async function fuzzOnce(given: FuzzOptions, test: LoadedTest | undefined): Promi
   return { verdict, dir: directory.dir };
 }
 
-function readRequest(given: FuzzOptions, test: LoadedTest | undefined): PlanRequest {
+function readRequest(given: FuzzOptions, test: LoadedTest | undefined): TestRequest {
   const unsaved = test?.module === undefined ? test?.value : undefined;
   const { options, objects } = extractObjects({ ...given }, unsaved);
   const request = { ...test?.options, ...readOptions(PLAN_OPTIONS, options), loadedTest: test };

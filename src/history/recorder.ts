@@ -60,6 +60,18 @@ export function recordInMemory(options: Pick<RecorderOptions, 'header' | 'nowNs'
   return new Recorder({ hermes: 1, ...options.header }, options, undefined);
 }
 
+/** Returns the lines that a recorder writes for a history. */
+export function formatRecording({
+  header,
+  events,
+  nemesis,
+  final = [],
+  observer = [],
+}: History): string[] {
+  const all = [...events, ...nemesis, ...final, ...observer].sort((a, b) => a.index - b.index);
+  return [header, ...all].map((line) => `${JSON.stringify(line)}\n`);
+}
+
 export class Recorder {
   /** The history recorded so far. Its arrays grow while the run continues. */
   readonly history: History;

@@ -1,7 +1,6 @@
 /** Masks the secrets in the data that a history's clients and observers saw. Names, keys and times stay as they are. */
 import { redactValue } from '../base/secrets.ts';
 import type { History } from './event.ts';
-import { writeAtomically } from './write-atomically.ts';
 
 const CLIENT_FIELDS = ['value', 'result', 'observed', 'error'];
 const OBSERVER_FIELDS = ['state', 'errors', 'message'];
@@ -19,17 +18,6 @@ export function redactHistory(history: History): History {
     events: events.map(redactEvent),
     ...(observer && { observer: observer.map(redactEvent) }),
   };
-}
-
-/**
- * Replaces the file of a recorded history with a masked one. A value may have been recognized as a secret only after
- * earlier events with it were written, and all its occurrences must have the same mask.
- */
-export function rewriteRecording(path: string, masked: History): Promise<void> {
-  const { header, events, nemesis, final = [], observer = [] } = masked;
-  const all = [...events, ...nemesis, ...final, ...observer].sort((a, b) => a.index - b.index);
-  const lines = [header, ...all].map((line) => `${JSON.stringify(line)}\n`);
-  return writeAtomically(path, lines);
 }
 
 function redactFields<T extends object>(object: T, names: readonly string[]): T {

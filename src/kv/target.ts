@@ -58,7 +58,7 @@ export default {
       options as unknown as ReplicaTargetOptions,
       secret as unknown as ReplicaIdentity | undefined,
     ),
-} satisfies BuiltInStore;
+} satisfies BuiltInStore<Subject>;
 
 /** Returns the key prefix for a run. Each run has its own, so that it never reads the values of an earlier run. */
 function keyPrefix(run: string): string {

@@ -61,6 +61,8 @@ export interface FaultKindSpec {
   readonly sharesCaveatsWith?: string;
   /** The word with which the label of a test suite's service excludes it from the kind. The default is `network`. */
   readonly exclusionWord?: string;
+  /** If set, the run injects no further fault after one of this kind has failed. */
+  readonly endsRunOnError?: true;
   /** The colour of the kind in charts. The default is grey. */
   readonly colors?: readonly [light: string, dark: string];
 }

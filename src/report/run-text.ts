@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { count, duration, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
 import { formatEffect } from '../nemesis/effect-text.ts';
-import type { FuzzResult } from '../runner/fuzz-run.ts';
+import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';

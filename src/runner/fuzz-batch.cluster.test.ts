@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../history/directory.case.ts';
-import { prepareTest } from './setup/test-setup.ts';
+import { prepareTest } from '../extensions/extensions.ts';
 import { fuzzBatch } from './fuzz-batch.ts';
 
 const store = testDirectory();

@@ -2,7 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { UserError } from '../base/user-error.ts';
 import { type Verdict, worst } from '../checkers/verdict.ts';
-import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
+import { fuzzRun } from './fuzz-run.ts';
+import type { FuzzObserver, FuzzRunOptions, FuzzResult } from './fuzz-types.ts';
 import type { Results } from './run/results.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 

@@ -2,8 +2,9 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { testDirectory } from '../history/directory.case.ts';
-import { type FuzzRunOptions, fuzzRun } from './fuzz-run.ts';
-import { prepareTest } from './setup/test-setup.ts';
+import { fuzzRun } from './fuzz-run.ts';
+import type { FuzzRunOptions } from './fuzz-types.ts';
+import { prepareTest } from '../extensions/extensions.ts';
 
 const store = testDirectory();
 

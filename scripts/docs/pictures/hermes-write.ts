@@ -3,7 +3,7 @@ import { drawSvg } from '../../../src/base/diagram/draw-svg.ts';
 import type { TraceEvent } from '../../../src/base/trace-event.ts';
 import { makePlan } from '../../../src/runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
-import { prepareTest } from '../../../src/runner/setup/test-setup.ts';
+import { prepareTest } from '../../../src/extensions/extensions.ts';
 import { simulatePlan } from '../../../src/kv/simulate/simulate-plan.ts';
 
 /** With this seed, n1 coordinates the write, and another node serves the read. */

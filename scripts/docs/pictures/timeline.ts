@@ -2,7 +2,7 @@
 import type { Fault } from '../../../src/nemesis/fault.ts';
 import { makePlan } from '../../../src/runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
-import { prepareTest } from '../../../src/runner/setup/test-setup.ts';
+import { prepareTest } from '../../../src/extensions/extensions.ts';
 import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle } from './svg.ts';
 
 const SECONDS = 8;

@@ -5,7 +5,7 @@ import { formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
 import { type BatchVerdict, fuzzBatch } from '../../runner/fuzz-batch.ts';
-import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-run.ts';
+import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';

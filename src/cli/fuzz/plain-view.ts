@@ -8,7 +8,7 @@ import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../nemesis/fault-schedule.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
-import type { FuzzObserver } from '../../runner/fuzz-run.ts';
+import type { FuzzObserver } from '../../runner/fuzz-types.ts';
 import type { FaultRecord } from '../../runner/run/nemesis-run.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';

@@ -5,7 +5,8 @@ import type { DryRun } from '../../cluster/dry-run.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { type Shard, selectShardSeeds } from '../../runner/setup/shard.ts';
-import { prepareTest, type TestSetup } from '../../runner/setup/test-setup.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { freshSeed, parseSeeds } from '../../runner/fuzz-batch.ts';
 
 export interface VariantOptions {

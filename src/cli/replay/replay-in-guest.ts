@@ -10,7 +10,7 @@ import type { Guest } from '../../extensions/exact/guest.ts';
 import type { Frame } from '../../extensions/exact/protocol.ts';
 import { type Divergence, replayExactly } from '../../extensions/exact/replay-exactly.ts';
 import { readRun } from '../../runner/run/read-run.ts';
-import { restoreSetup } from '../../extensions/restore-setup.ts';
+import { restoreSetup } from '../../extensions/extensions.ts';
 import { readHistory } from '../../history/read.ts';
 import { describeDivergence, formatRun } from '../../report/run-text.ts';
 import { listenToSignals } from '../fuzz/signals.ts';

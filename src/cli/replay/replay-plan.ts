@@ -1,5 +1,5 @@
 /** Implements `hermes replay` for the plan of a recorded run, and for a scenario file. */
-import type { FuzzRunOptions } from '../../runner/fuzz-run.ts';
+import type { FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { formatReplay, replayRun, replayScenario } from '../../kv/replay/replay-run.ts';
 import type { Scenario } from '../../kv/replay/scenario.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';

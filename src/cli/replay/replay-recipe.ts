@@ -7,7 +7,8 @@ import { repeatRecipe, type Repetition } from '../../search/diagnosis/repeat-rec
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import { requireReplayable, restoreSetup } from '../../extensions/restore-setup.ts';
+import { requireReplayable } from '../../extensions/restore-request.ts';
+import { restoreSetup } from '../../extensions/extensions.ts';
 import { checkStoreWritable } from '../../history/store.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';

@@ -1,5 +1,5 @@
 import type { EngineAddress } from '../docker/engine.ts';
-import type { Layout } from './layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import type { Project } from './project.ts';
 
 /** The JSON-serializable configuration of a Compose driver, created by the process that starts the cluster. */
@@ -17,7 +17,7 @@ export interface ComposeConfig {
   readonly allowOutbound: boolean;
   /** The shell command of `--setup`, which runs in `cwd`. */
   readonly setup: string | undefined;
-  /** Whether the services get the files and variables through which they report assertions. */
-  readonly hasSuite?: boolean;
+  /** The URL of the module of a `Companion`. The services may then run a workload of their own. */
+  readonly companion?: string | undefined;
   readonly cwd: string;
 }

@@ -1,5 +1,4 @@
 /** The driver that creates, starts and removes the isolated copy of a Compose project (see `isolate.ts`). */
-import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -25,7 +24,7 @@ import { findNetworkOwner, type Project } from './project.ts';
 import { ServiceContainer } from './service-container.ts';
 import { withSetupAccess } from './setup-access.ts';
 import { nameAnonymousVolumes, withImage } from './upgrade.ts';
-import { SuiteHost } from '../../extensions/suite/suite-host.ts';
+import type { Companion, CompanionOptions } from './companion.ts';
 
 const FAILURE_LINES = 8;
 const DOCKER_TIMEOUT_MS = 120_000;
@@ -43,7 +42,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   /** The services for which `start` has been called. */
   readonly #requested = new Set<NodeName>();
   readonly #recreated = new Set<NodeName>();
-  suite: SuiteHost | undefined;
+  companion: Companion | undefined;
   #copy: Project | undefined;
   #tunnel: Tunnel | undefined;
   #gateway: Server | undefined;
@@ -161,7 +160,8 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   async #createContainers(): Promise<void> {
     const create = (): Promise<void> =>
       this.#compose('create the containers', ['up', '--no-start', '--no-build', '--quiet-pull']);
-    await (this.config.options.hasSuite ? this.#createWithSuite(create) : create());
+    const { companion } = this.config.options;
+    await (companion === undefined ? create() : this.#createWithCompanion(companion, create));
     if (!this.config.hasUpgrade) return;
     // The volumes that the images declare are known only now.
     const services = [...this.containers.keys()];
@@ -180,19 +180,22 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     await create();
   }
 
-  async #createWithSuite(create: () => Promise<void>): Promise<void> {
+  async #createWithCompanion(url: string, create: () => Promise<void>): Promise<void> {
     const { engine, labels, containers, config } = this;
-    const spawn = (args: readonly string[]): ChildProcess => this.own(engine.spawn(args));
-    const copy = this.#copy as Project;
-    this.suite = new SuiteHost({ engine, labels, containers, spawn, image: config.options.image });
-    await this.suite.createVolume(`${this.#name}-hermes-suite`, config.seed ?? 0);
-    this.#copy = this.suite.mountInto(copy);
-    await create();
-    // The architectures are known only now, because Compose may have had to pull the images.
-    const others = await this.suite.listOtherArchitectures();
-    if (others.length === 0) return;
-    this.#copy = this.suite.mountInto(copy, others);
-    await create();
+    const module = (await import(url)) as { default: new (options: CompanionOptions) => Companion };
+    this.companion = new module.default({
+      engine,
+      labels,
+      containers,
+      name: this.#name,
+      image: config.options.image,
+      seed: config.seed ?? 0,
+      spawn: (args) => this.own(engine.spawn(args)),
+    });
+    await this.companion.createContainers(this.#copy as Project, (adapted) => {
+      this.#copy = adapted;
+      return create();
+    });
   }
 
   /** Gives a stopped service a container of another image, with the same volumes and sandbox. */

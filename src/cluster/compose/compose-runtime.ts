@@ -17,7 +17,8 @@ import type { ComposeConfig } from './compose-config.ts';
 import { mayHaveVolumes } from './data-directories.ts';
 import { gatherServiceEvidence } from './describe-services.ts';
 import { listCopiedPaths } from './isolate.ts';
-import { type Layout, planLayout } from './layout.ts';
+import { planLayout } from './layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import { expandReplicas, findNetworkOwner, type Project, type Service } from './project.ts';
 import { rejectUnsupported } from './unsupported.ts';
 import { selectUpgraded } from './upgrade.ts';
@@ -27,7 +28,7 @@ export interface ComposeSettings extends FaultScope, DryRun {
   readonly compose: readonly string[];
   readonly address?: string | undefined;
   readonly profiles?: readonly string[] | undefined;
-  readonly assertions?: boolean | undefined;
+  readonly companion?: string | undefined;
   readonly setup?: string | undefined;
   readonly allowOutbound?: boolean | undefined;
   readonly dockerHost?: string | undefined;
@@ -93,7 +94,7 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
         cwd: process.cwd(),
         allowOutbound: settings.allowOutbound === true,
         setup: settings.setup,
-        hasSuite: settings.suite === true || settings.assertions === true,
+        companion: settings.companion,
         secrets: listSecrets(),
       } satisfies ComposeConfig,
     };

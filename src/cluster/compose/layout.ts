@@ -1,7 +1,5 @@
 /** Decides the role of each service of a Compose project: job, node, endpoint for clients, or spared. */
-import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeGroups } from '../../nemesis/groups.ts';
 import { inferRoles } from '../roles/infer-roles.ts';
 import { applyScope, type FaultScope, matchNodes } from '../roles/scope.ts';
 import type { HostPort } from '../target/address.ts';
@@ -10,17 +8,7 @@ import { listHostNames, type Project, type Service } from './project.ts';
 import { withApplication } from '../roles/application.ts';
 import { withSuiteRoles } from '../roles/suite-roles.ts';
 import { hasFixedSubnet } from './isolate.ts';
-
-export interface Layout extends NodeGroups {
-  /** The services that another one waits for to complete. They run once and are not nodes. */
-  readonly jobs: readonly string[];
-  readonly warnings: readonly string[];
-  readonly hasFixedSubnet?: true;
-  /** The distinct images of the nodes, which a bug report lists as their versions. */
-  readonly images: readonly string[];
-  /** The services that clients connect to, each with the host name that the user gave. */
-  readonly endpoints: readonly (HostPort & { readonly name: NodeName })[];
-}
+import type { Layout } from '../roles/layout.ts';
 
 const BY_NUMBER = new Intl.Collator('en', { numeric: true });
 

@@ -17,7 +17,7 @@ const RESTART_DELAY_MS = 1_000;
 export class ServiceContainer extends Container {
   readonly #service: Service;
   readonly #role: 'endpoint' | 'node' | 'spared' | 'job';
-  readonly #isInSuite: boolean;
+  readonly #mayRunWorkload: boolean;
   #completed = false;
   #wasKilled = false;
   #restartTimer: NodeJS.Timeout | undefined;
@@ -26,11 +26,11 @@ export class ServiceContainer extends Container {
     context: ContainerContext,
     node: NodeName,
     name: string,
-    { project, layout, hasSuite }: ComposeConfig,
+    { project, layout, companion }: ComposeConfig,
   ) {
     super(context, node, name);
     this.#service = project.services[node] as Service;
-    this.#isInSuite = hasSuite === true;
+    this.#mayRunWorkload = companion !== undefined;
     if (layout.jobs.includes(node)) this.#role = 'job';
     else if (layout.endpoints.some((each) => each.name === node)) this.#role = 'endpoint';
     else this.#role = layout.spared.includes(node) ? 'spared' : 'node';
@@ -76,15 +76,15 @@ export class ServiceContainer extends Container {
     const role = this.#role;
     const note = (text: string): void => this.context.emit({ type: 'note', text });
     const isFatal = SIGNALS[code] === 'SIGSEGV' || SIGNALS[code] === 'SIGABRT';
-    // A suite's workload may run in a service, and complete after a fault has restarted it.
-    const mayComplete = role !== 'endpoint' && (!this.#wasKilled || this.#isInSuite);
+    // A workload may run in a service, and complete after a fault has restarted it.
+    const mayComplete = role !== 'endpoint' && (!this.#wasKilled || this.#mayRunWorkload);
     // Some systems exit by design when they lose a dependency, and rely on their restart policy.
     if (this.#restartsAfter(code) && (!isFatal || role === 'spared')) {
       note(`${node} exited with status ${code} and was restarted, as its restart policy requires`);
       this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);
     } else if (code === 0 && mayComplete) {
       this.#completed = true;
-      if (role === 'node' && (this.#wasKilled || !this.#isInSuite))
+      if (role === 'node' && (this.#wasKilled || !this.#mayRunWorkload))
         note(`${node} completed, so faults on it have no effect; exclude it with --spare ${node}`);
     } else if (role === 'spared') note(`the spared service ${node} exited with status ${code}`);
     else super.onExit(code);

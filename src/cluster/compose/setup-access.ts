@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:net';
 import { dial } from '../target/dial.ts';
 import type { Tunnel } from '../docker/tunnel.ts';
 import { LOOPBACK } from '../ports.ts';
-import { portOf } from '../supervisor/client-ports.ts';
+import { portOf } from '../ports.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { createGateway } from './gateway.ts';
 

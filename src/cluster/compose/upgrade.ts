@@ -2,7 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import type { Upgrade } from '../runtime.ts';
 import type { ContainerMount } from './data-directories.ts';
-import type { Layout } from './layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import type { Mount, Project, Service } from './project.ts';
 
 /**

@@ -4,7 +4,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import type { Subject } from '../../runner/plan/subject.ts';
 import { toConnection } from './kubectl.ts';
 import { observeMembers, predictMembers } from './members.ts';

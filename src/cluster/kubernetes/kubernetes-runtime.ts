@@ -2,13 +2,12 @@
 import { fromKeys } from '../../base/from-keys.ts';
 import { listSecrets } from '../../base/secrets.ts';
 import { listKindsNeeding } from '../../nemesis/kinds.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Runtime } from '../runtime.ts';
-import type { Layout } from '../compose/layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import { createRuntime } from '../create-runtime.ts';
 import { planLayout } from './layout.ts';
 import { rememberObjectSecrets } from './secrets.ts';
-import type { Survey } from './survey.ts';
+import type { KubernetesSettings, Survey } from './survey.ts';
 
 /** With `defersAgents`, a pod gets an agent only once a fault needs it. */
 export type KubernetesConfig = Survey & {
@@ -27,7 +26,7 @@ const UNSUPPORTED = listKindsNeeding(
   'messages',
 );
 
-export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtime, Layout] {
+export function kubernetesRuntime(survey: Survey, request: KubernetesSettings): [Runtime, Layout] {
   const { objects, members, packets, context } = survey;
   objects?.forEach(rememberObjectSecrets);
   const roles = planLayout(survey, request, request.address);

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { inferRoles, joinWorkloads } from '../roles/infer-roles.ts';
 import { applyScope, type FaultScope, matchNodes } from '../roles/scope.ts';
 import { type HostPort, parseAddressList } from '../target/address.ts';
-import type { Layout } from '../compose/layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import { selectsPod } from './containers.ts';
 import { type Member, type PodName, toEvidence } from './members.ts';
 import type { ApiObject } from './objects.ts';

@@ -1,7 +1,6 @@
 /** Learns what planning needs to know about a deployment on Kubernetes. All runs of a command share one survey. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../base/user-error.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { parseAddressList } from '../target/address.ts';
 import { logToStderr } from '../create-runtime.ts';
 import { ALL_PACKET_FEATURES, type DryRun, UNPROBED_NOTICE } from '../dry-run.ts';
@@ -26,6 +25,21 @@ import { Namespace, type NamespaceOptions } from './namespace.ts';
 import type { ApiObject, Pod } from './objects.ts';
 import { findCondition, findOwner, isLive, keepsRunning } from './objects.ts';
 import { type Permissions, probePermissions } from './probe.ts';
+import type { FaultScope } from '../roles/scope.ts';
+
+/** The flags that select the pods, or configure their copy. */
+export interface KubernetesSettings extends FaultScope, DryRun {
+  readonly kubernetes?: readonly string[] | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly selector?: string | undefined;
+  readonly address?: string | undefined;
+  readonly agentImage?: string | undefined;
+  readonly allowOutbound?: boolean | undefined;
+  readonly upgradeTo?: string | undefined;
+  readonly nemesis?: readonly string[] | undefined;
+  readonly yes?: boolean | undefined;
+}
 
 /** A survey is JSON-serializable and contains secrets. */
 export interface Survey extends NamespaceOptions, Inventory, Permissions {
@@ -51,7 +65,7 @@ const NO_API_SERVER =
   'the network plugin keeps the isolated copy from the API server; if its pods need that, pass --allow-outbound';
 
 /** With `dryRun`, nothing is created in the cluster, and all faults are assumed to be allowed. */
-export async function surveyDeployment(request: PlanRequest & DryRun): Promise<Survey> {
+export async function surveyDeployment(request: KubernetesSettings): Promise<Survey> {
   const options = await resolveOptions(request);
   const { objects, context, namespace: name } = options;
   const kubectl = new Kubectl(options, name);
@@ -85,7 +99,7 @@ export async function surveyDeployment(request: PlanRequest & DryRun): Promise<S
   return { ...options, ...inventory, ...findings, mayPatch: checks.every(Boolean), allowOutbound };
 }
 
-async function probe(options: NamespaceOptions, request: PlanRequest): Promise<Findings> {
+async function probe(options: NamespaceOptions, request: KubernetesSettings): Promise<Findings> {
   const { objects, context, agentImage } = options;
   logToStderr(`kubernetes: probing which faults the context ${context} allows`);
   // Deleting a namespace takes a while, so the probe avoids the name that the first run needs.
@@ -117,7 +131,7 @@ async function probe(options: NamespaceOptions, request: PlanRequest): Promise<F
 async function confirmExposure(
   kubectl: Kubectl,
   failure: string,
-  { yes }: PlanRequest,
+  { yes }: KubernetesSettings,
 ): Promise<void> {
   const occupied = await listOccupiedNamespaces(kubectl).catch(() => ['any other namespace']);
   if (occupied.length === 0) return;
@@ -125,7 +139,7 @@ async function confirmExposure(
   if (yes !== true) await confirm();
 }
 
-async function resolveOptions(request: PlanRequest): Promise<NamespaceOptions> {
+async function resolveOptions(request: KubernetesSettings): Promise<NamespaceOptions> {
   const { kubernetes, context = '', selector, agentImage = DEFAULT_AGENT_IMAGE } = request;
   const connection = toConnection(context);
   const hasOneSource = kubernetes ? selector === undefined : request.namespace && selector?.trim();

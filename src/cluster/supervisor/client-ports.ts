@@ -4,7 +4,7 @@
  * releases them just before the nodes bind them. It holds the unused base port for the cluster's lifetime, so that no
  * other cluster takes the block in between.
  */
-import type { AddressInfo, Server } from 'node:net';
+import type { Server } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
 import { findPortOwner, LOOPBACK, releasePorts, tryListen } from '../ports.ts';
 
@@ -55,10 +55,6 @@ export async function reservePort(requested: number): Promise<Server> {
   const server = (await tryListen(requested)) ?? (await tryListen(0));
   if (server === undefined) throw new Error(`no free port on ${LOOPBACK}`);
   return server;
-}
-
-export function portOf(server: Server): number {
-  return (server.address() as AddressInfo).port;
 }
 
 /** Listens on all of the ports. Returns the listeners, or the first port that is in use. */

@@ -5,7 +5,7 @@ import type { Capabilities } from '../system.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
-import type { Layout } from '../compose/layout.ts';
+import type { Layout } from '../roles/layout.ts';
 import type { Command, DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';
 
 /**
@@ -93,8 +93,8 @@ export interface ControlCalls {
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };
   /** Runs a command beside a member's process, with its files, and returns its stdout. */
   execInside: { args: { node: NodeName; argv: readonly string[] }; result: string };
-  /** Calls a method of the driver's `suite`. */
-  suite: { args: { method: string; args: unknown }; result: unknown };
+  /** Calls a method of the driver's `companion`. */
+  companion: { args: { method: string; args: unknown }; result: unknown };
   /** Removes the files of a member that is down. */
   erase: { args: { node: NodeName }; result: void };
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */

@@ -136,7 +136,8 @@ export class Supervisor {
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),
-      suite: ({ method, args }) => createObjectHandler(cluster.driver.suite ?? {})(method, args),
+      companion: ({ method, args }) =>
+        createObjectHandler(cluster.driver.companion ?? {})(method, args),
       erase: ({ node }) => cluster.erase([node]),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),

@@ -10,7 +10,7 @@ import { UserError } from '../../base/user-error.ts';
 import { findTool } from '../../cluster/netns/tool.ts';
 import { neededDisks } from '../../runner/setup/deployment.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import type { RunToRecord } from '../../runner/run/record-run.ts';
 import { packageRoot } from '../../runner/setup/build-info.ts';
 import type { Program } from '../../cluster/target/program.ts';
 import { findProgram } from '../../cluster/target/find-program.ts';
@@ -24,7 +24,10 @@ const GUEST_VARIABLES: ReadonlySet<string> = new Set(['PATH', 'HOME', 'TMPDIR', 
 type Description = [ImageContents, BootMessage];
 
 /** Throws a `UserError` if the guest would need a secret, which its snapshot would then store. */
-export async function describeCluster(plan: Plan, setup: TestSetup): Promise<Description> {
+export async function describeCluster(
+  plan: Plan,
+  setup: RunToRecord['setup'],
+): Promise<Description> {
   const { target, modes } = setup.context.subject;
   const { needs = [] } = target;
   const root = realpathSync(await packageRoot());
@@ -82,7 +85,10 @@ function listPaths({ command, args, before = [], beside = [] }: Program): string
 }
 
 /** Returns the programs of the nodes, for placeholder addresses. */
-function listPrograms(plan: Plan, { context: { subject, workload } }: TestSetup): Program[] {
+function listPrograms(
+  plan: Plan,
+  { context: { subject, workload } }: RunToRecord['setup'],
+): Program[] {
   const target = subject.createTarget(plan, { name: 'guest', workload, traceDir: undefined });
   const ports = fromKeys(['client', ...(target.ports ?? [])], () => 1);
   const address = { host: '127.0.0.1', outside: '127.0.0.1', port: 1, peerPort: 2, ports };

@@ -4,7 +4,7 @@
  * guest. Snapshots outlive releases, so an incompatible change needs a new `EXACT_FORMAT`.
  */
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { SetupPlan } from '../restore-setup.ts';
+import type { SetupPlan } from '../restore-request.ts';
 import type { Progress, RunRecord } from '../../runner/run/run-record.ts';
 import type { RuntimeOptions } from '../../cluster/runtime.ts';
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import type { RunToRecord } from '../../runner/run/record-run.ts';
 import type { ExactRecord } from './exact-record.ts';
 import { GuestError } from './guest.ts';
 import { findQemu } from './host-programs.ts';
@@ -14,7 +14,7 @@ import { ensureSnapshot, planSnapshot, type StartOptions } from './take-snapshot
 export interface ReplayOptions
   extends StartOptions, Pick<GuestRun, 'shellAt' | 'onStop' | 'onFrame'> {
   /** Provides the setup, which is needed only to rebuild a snapshot that no longer exists. */
-  readonly restoreSetup: () => Promise<TestSetup>;
+  readonly restoreSetup: () => Promise<RunToRecord['setup']>;
 }
 
 /** The first difference. If the histories are equal and only the logs or the result differ, `event` is null. */

@@ -5,7 +5,7 @@ import { getOrCreate } from '../../base/get-or-create.ts';
 import { withImageLock } from '../../cluster/docker/image/image-lock.ts';
 import { runTool } from '../../cluster/netns/tool.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { TestSetup } from '../../runner/setup/test-setup.ts';
+import type { RunToRecord } from '../../runner/run/record-run.ts';
 import { describeCluster } from './describe-cluster.ts';
 import { describeImage, type GuestImage } from './guest-image.ts';
 import { Guest, GUEST_FILES, type GuestOptions } from './guest.ts';
@@ -25,7 +25,10 @@ export interface SnapshotRecipe extends Pick<GuestOptions, 'message' | 'disturbs
 /** A hunt performs many runs with one image, and hashing it takes most of a second. */
 const images = new Map<string, Promise<GuestImage>>();
 
-export async function planSnapshot(plan: Plan, setup: TestSetup): Promise<SnapshotRecipe> {
+export async function planSnapshot(
+  plan: Plan,
+  setup: RunToRecord['setup'],
+): Promise<SnapshotRecipe> {
   const [contents, message] = await describeCluster(plan, setup);
   const described = getOrCreate(images, JSON.stringify(contents), () => describeImage(contents));
   const [{ path: _, ...qemu }, image] = await Promise.all([findQemu(), described]);

@@ -8,7 +8,7 @@ import type { History } from '../../history/event.ts';
 import { waitAtMost } from '../../cluster/with-timeout.ts';
 import type { Client } from '../../cluster/target/client.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
-import type { Session, System, SystemEvent } from '../../cluster/system.ts';
+import type { Session, System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import { getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import { explainViolation } from './explain-violation.ts';
@@ -22,37 +22,16 @@ import { adoptDialect } from './sql-workload.ts';
 import { scriptError } from './statement.ts';
 import { formatVariables } from './value.ts';
 import { Workspace } from './workspace.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
 /** The `setup` hook can be interrupted, but is limited to a minute. A longer set-up continues after it. */
 const HOOK_MS = 45_000;
 const DROP_TIMEOUT_MS = 25_000;
 
-/** Opens a system whose clients run the script, and sets up the script's data in it. */
-export async function openWithScript(
-  script: Script,
-  variables: Definitions,
-  target: Target,
-  open: (target: Target) => Promise<System>,
-): Promise<System> {
-  if (target.sql === undefined)
-    throw new UserError(
-      `${script.file} needs a SQL database, in a mode that runs every transaction on a writable node, which ${target.name} is not.`,
-      'Use a postgres:// or mysql:// URL in --address, or --target postgres, mariadb or galera.',
-    );
-  adoptDialect(script, target.sql.dialect, variables);
-  rejectUnsupported(script);
-  const run = new SqlRun(script, target.sql);
-  const system = run.wrapSystem(await open(run.wrapTarget(target)));
-  await run.setUp(system.infos?.[0] as NodeInfo).catch(async (error: unknown) => {
-    await system.stop();
-    throw error;
-  });
-  return system;
-}
-
-class SqlRun {
+export class SqlRun implements RunExtension {
   readonly #script: Script;
-  readonly #access: SqlAccess<NodeInfo>;
+  readonly #variables: Definitions;
   readonly #ending = new AbortController();
   /** The client of each transaction, which the history does not record. */
   readonly #clients = new Map<string, number>();
@@ -61,13 +40,25 @@ class SqlRun {
   #workspace: Workspace | undefined;
   #gate: SetupGate | undefined;
   #setup: Promise<void> | undefined;
+  #access!: SqlAccess<NodeInfo>;
+  /** A running cluster of hermes calls no hook of the target, but it outlives the run. */
+  #isAttached = false;
+  #run: RunControls | undefined;
 
-  constructor(script: Script, access: SqlAccess<NodeInfo>) {
+  constructor(script: Script, variables: Definitions) {
     this.#script = script;
-    this.#access = access;
+    this.#variables = variables;
   }
 
   wrapTarget(base: Target): Target {
+    if (base.sql === undefined)
+      throw new UserError(
+        `${this.#script.file} needs a SQL database, in a mode that runs every transaction on a writable node, which ${base.name} is not.`,
+        'Use a postgres:// or mysql:// URL in --address, or --target postgres, mariadb or galera.',
+      );
+    this.#access = base.sql;
+    adoptDialect(this.#script, base.sql.dialect, this.#variables);
+    rejectUnsupported(this.#script);
     // The replicas are compared only by the keys of the built-in workloads.
     const { peek: _, ...rest } = base;
     const own = this.#access.setup === undefined ? base : this.#access;
@@ -75,7 +66,7 @@ class SqlRun {
       setup: async (nodes, signal) => {
         await own.setup?.(nodes, signal);
         if (this.#ending.signal.aborted) return;
-        await waitAtMost(HOOK_MS, this.setUp(nodes[0] as NodeInfo));
+        await waitAtMost(HOOK_MS, this.#setUp(nodes[0] as NodeInfo));
       },
       connect: (node, signal) => this.#connect(node, signal),
       teardown: async (nodes, signal) => {
@@ -85,44 +76,62 @@ class SqlRun {
     return withSpec({ ...rest, ...hooks }, getSpec(base));
   }
 
-  wrapSystem(system: System): System {
-    const openSession = system.session.bind(system);
-    const onEvent = system.onEvent.bind(system);
-    const stop = system.stop.bind(system);
-    // A running cluster of hermes calls neither hook, but it outlives the run.
-    const isAttached = this.#setup === undefined;
-    const listeners: ((event: SystemEvent) => void)[] = [];
-    const report = (): void => {
-      for (const text of this.#takeNotes()) for (const fn of listeners) fn({ type: 'note', text });
+  prepare(system: System): Promise<void> {
+    this.#isAttached = this.#setup === undefined;
+    return this.#setUp(system.infos?.[0] as NodeInfo);
+  }
+
+  wrapSession(session: Session, client = 0): Session {
+    let isClosed = false;
+    return {
+      onUp: (fn) => session.onUp(fn),
+      submit: (op, done) => {
+        const submit = (): void => {
+          this.#clients.set(identify(op), client);
+          if (!isClosed) session.submit(op, done);
+        };
+        const repetition = this.#gate?.admit(op.key);
+        if (repetition === undefined) submit();
+        else void repetition.then(submit);
+      },
+      close: () => {
+        isClosed = true;
+        session.close();
+      },
     };
+  }
+
+  start(run: RunControls): void {
+    this.#run = run;
     const wrapped = listWrappedTransactions(this.#script).join(', ');
     const text = `there is no BEGIN in ${wrapped}, so hermes added BEGIN and COMMIT. If the application commits each statement separately, as pgbench does, write "-- script" instead of "-- transaction"`;
-    let sessions = 0;
-    return Object.assign(system, {
-      // The clients open their sessions first and in order, and close them when the load ends.
-      session: (node: string) => this.#wrapSession(openSession(node), sessions++, report),
-      onEvent(fn: (event: SystemEvent) => void): void {
-        listeners.push(fn);
-        if (wrapped !== '') fn({ type: 'note', text });
-        onEvent(fn);
-      },
-      stop: async () => {
-        const left = isAttached
-          ? await this.#drop().catch((error: Error) => error.message)
-          : undefined;
-        this.#ending.abort();
-        return { left: [...(left === undefined ? [] : [left]), ...(await stop()).left] };
-      },
-      explain: async (history: History, signal: AbortSignal) => {
-        await this.#gate?.admit();
-        const workspace = this.#workspace as Workspace;
-        return explainViolation(workspace, history, (op) => this.#toInvocation(op), signal);
-      },
-    });
+    if (wrapped !== '') run.emit({ type: 'note', text });
+  }
+
+  conclude(done: () => void): void {
+    for (const [line, runs] of this.#idleRuns) {
+      const text = `${this.#script.file}:${line} ran ${plural(runs, 'time')} but never changed a row, so its effect was not tested`;
+      if (runs > 0) this.#run?.emit({ type: 'note', text });
+    }
+    done();
+  }
+
+  async explain(history: History, signal: AbortSignal): Promise<Anomaly | undefined> {
+    await this.#gate?.admit();
+    const workspace = this.#workspace as Workspace;
+    return explainViolation(workspace, history, (op) => this.#toInvocation(op), signal);
+  }
+
+  async close(): Promise<string[]> {
+    const left = this.#isAttached
+      ? await this.#drop().catch((error: Error) => error.message)
+      : undefined;
+    this.#ending.abort();
+    return left === undefined ? [] : [left];
   }
 
   /** Runs the first set-up, once. Throws a `UserError` if it fails, or violates an invariant by itself. */
-  setUp(node: NodeInfo): Promise<void> {
+  #setUp(node: NodeInfo): Promise<void> {
     const { file } = this.#script;
     this.#setup ??= this.#createData(node).catch((error: Error & { line?: number }) => {
       if (error instanceof UserError) throw error;
@@ -175,27 +184,6 @@ class SqlRun {
     };
   }
 
-  #wrapSession(session: Session, client: number, onClose: () => void): Session {
-    let isClosed = false;
-    return {
-      onUp: (fn) => session.onUp(fn),
-      submit: (op, done) => {
-        const submit = (): void => {
-          this.#clients.set(identify(op), client);
-          if (!isClosed) session.submit(op, done);
-        };
-        const repetition = this.#gate?.admit(op.key);
-        if (repetition === undefined) submit();
-        else void repetition.then(submit);
-      },
-      close: () => {
-        isClosed = true;
-        session.close();
-        onClose();
-      },
-    };
-  }
-
   #toInvocation(op: Op): Invocation {
     const client = this.#clients.get(identify(op)) ?? 0;
     return { name: op.f, key: op.key, seed: Number(op.value), client };
@@ -212,15 +200,6 @@ class SqlRun {
     for (const line of changedLines) this.#idleRuns.set(line, -Infinity);
     const result = describeChanges(formatVariables(variables), [...changedLines]);
     return { type: 'ok', value, result };
-  }
-
-  #takeNotes(): string[] {
-    const idle = [...this.#idleRuns].filter(([, runs]) => runs > 0);
-    this.#idleRuns.clear();
-    return idle.map(
-      ([line, runs]) =>
-        `${this.#script.file}:${line} ran ${plural(runs, 'time')} but never changed a row, so its effect was not tested`,
-    );
   }
 }
 

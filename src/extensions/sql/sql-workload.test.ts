@@ -10,7 +10,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../extensions.ts';
 import { adoptDialect, loadSqlWorkload, type SqlWorkload } from './sql-workload.ts';
 
 const dir = testDirectory();

@@ -7,7 +7,7 @@ import type { Remote } from '../../cluster/control/rpc.ts';
 import { waitAtMost } from '../../cluster/with-timeout.ts';
 import type { Session } from '../../cluster/system.ts';
 import type { Collector } from './collector.ts';
-import type { Exit, SuiteHost } from './suite-host.ts';
+import type { default as SuiteHost, Exit } from './suite-host.ts';
 import type { SuiteLog } from './suite-log.ts';
 import { canStart } from './suite-workload.ts';
 import { type Command, locateCommand } from './template.ts';

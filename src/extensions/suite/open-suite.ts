@@ -17,47 +17,45 @@ import {
   type ServiceFile,
   warnOfStrayFiles,
 } from './template.ts';
+import type { RunExtension } from '../../runner/run/run-extension.ts';
 
 /** Waits for a condition of the preparation, and returns false if it has timed out or a service has crashed. */
 type Wait = (isDone: () => boolean) => Promise<boolean>;
 
-/** Stops the system if it throws. */
-export async function attachSuite(
-  system: System,
-  plan: SuiteParts['plan'],
-  options: OpenOptions,
-): Promise<System> {
+export function attachSuite(plan: SuiteParts['plan'], options: OpenOptions): RunExtension {
   const closed = new AbortController();
-  // The runner does not listen yet, so the exits are delivered to it once it has started.
+  let suite: SuiteRun | undefined;
+  /** The runner does not listen during the preparation, so its exits are delivered when the run starts. */
   const exits: SystemEvent[] = [];
-  system.onEvent((event) => (event.type === 'exit' || event.type === 'gone') && exits.push(event));
-  const stop = system.stop.bind(system);
-  system.stop = () => {
-    closed.abort();
-    return stop();
+  const wait: Wait = async (isDone) => {
+    const isCancelled = (): boolean => options.signal.aborted || exits.length > 0;
+    const hasSucceeded = await waitUntil(isDone, isCancelled, plan.suite.timeoutMs);
+    options.signal.throwIfAborted();
+    return hasSucceeded;
   };
-  try {
-    const parts = await connect(system, plan, options, closed);
-    const wait: Wait = async (isDone) => {
-      const isCancelled = (): boolean => options.signal.aborted || exits.length > 0;
-      const hasSucceeded = await waitUntil(isDone, isCancelled, plan.suite.timeoutMs);
-      options.signal.throwIfAborted();
-      return hasSucceeded;
-    };
-    const suite = new SuiteRun(parts, await prepare(parts, wait, options.onPhase));
-    const onEvent = system.onEvent.bind(system);
-    return Object.assign(system, {
-      suite,
-      onEvent: (listener) => {
-        onEvent(listener);
-        for (const event of exits) system.at(0, () => listener(event));
-      },
-      ...(suite.next && { nodes: plan.nodes, session: () => suite.openSession() }),
-    } satisfies Partial<System>);
-  } catch (error) {
-    await system.stop();
-    throw error;
-  }
+  return {
+    async prepare(system) {
+      system.onEvent(
+        (event) => (event.type === 'exit' || event.type === 'gone') && exits.push(event),
+      );
+      const parts = await connect(system, plan, options, closed);
+      suite = new SuiteRun(parts, await prepare(parts, wait, options.onPhase));
+    },
+    get clientServices() {
+      return suite?.clients;
+    },
+    get load() {
+      return suite?.load;
+    },
+    start: (run) => suite?.start(run, exits),
+    stopLoad: () => suite?.stop(),
+    conclude: (done) => suite?.conclude(done),
+    finish: () => suite?.close(),
+    async close() {
+      closed.abort();
+      return [];
+    },
+  };
 }
 
 async function connect(

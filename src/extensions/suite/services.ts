@@ -1,7 +1,7 @@
 /** Observes the running services, to tell the servers from the clients and to know when they have recovered. */
 import { createRemote, type Remote } from '../../cluster/control/rpc.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
-import type { SuiteHost } from './suite-host.ts';
+import type SuiteHost from './suite-host.ts';
 
 /** This matches a line of `ss -Hltn`. The engine's DNS server listens on 127.0.0.11 in every network namespace. */
 const LISTENER = /^LISTEN +\d+ +\d+ +(?!127\.0\.0\.11:)\S/m;
@@ -13,7 +13,7 @@ export class Services {
   constructor(supervisor: SupervisorClient) {
     this.#supervisor = supervisor;
     this.host = createRemote(() => ({
-      call: (method, args) => supervisor.call('suite', { method, args }),
+      call: (method, args) => supervisor.call('companion', { method, args }),
     }));
   }
 

@@ -1,5 +1,4 @@
 /** The part of a suite that runs in the supervisor of a Compose project, and acts on its containers. */
-import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { redact } from '../../base/secrets.ts';
@@ -8,7 +7,6 @@ import { createRemote, type Remote, Rpc } from '../../cluster/control/rpc.ts';
 import type { Container } from '../../cluster/docker/container.ts';
 import { confine } from '../../cluster/docker/container-flags.ts';
 import { FILE_CAPABILITIES } from '../../cluster/docker/disk-flags.ts';
-import type { Engine } from '../../cluster/docker/engine.ts';
 import { INSIDE } from '../../cluster/docker/inside-paths.ts';
 import { labelFlags } from '../../cluster/docker/labels.ts';
 import { observeChild } from '../../cluster/observe-child.ts';
@@ -20,16 +18,7 @@ import {
   SUITE_DIRECTORY,
 } from './suite-files.ts';
 import { type SuiteVolume, VOLUME } from './suite-volume.ts';
-
-export interface HostOptions {
-  readonly engine: Engine;
-  /** The tag of the hermes image. */
-  readonly image: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly containers: ReadonlyMap<string, Container>;
-  /** Starts a `docker` command that ends with the cluster. */
-  spawn(args: readonly string[]): ChildProcess;
-}
+import type { Companion, CompanionOptions } from '../../cluster/compose/companion.ts';
 
 export interface Exit {
   /** A text such as `exit 1`. */
@@ -46,19 +35,30 @@ const HELPER_FLAGS = ['--network', 'none', '--log-driver', 'none', '--user', '0:
 const EXIT_DELAY_MS = 2000;
 const TIMEOUT_MS = 60_000;
 
-export class SuiteHost {
+export default class SuiteHost implements Companion {
   readonly volume: Remote<SuiteVolume> = createRemote(() => this.#rpc as Rpc);
-  readonly #options: HostOptions;
+  readonly #options: CompanionOptions;
   #rpc: Rpc | undefined;
   /** The mount point of the volume on the engine's host. */
   #root = '';
 
-  constructor(options: HostOptions) {
+  constructor(options: CompanionOptions) {
     this.#options = options;
   }
 
-  async createVolume(name: string, seed: number): Promise<void> {
-    const { engine, labels, containers, spawn } = this.#options;
+  async createContainers(
+    copy: Project,
+    create: (adapted: Project) => Promise<void>,
+  ): Promise<void> {
+    await this.#createVolume(`${this.#options.name}-hermes-suite`);
+    await create(this.#mountInto(copy));
+    // The architectures are known only now, because Compose may have had to pull the images.
+    const others = await this.#listOtherArchitectures();
+    if (others.length > 0) await create(this.#mountInto(copy, others));
+  }
+
+  async #createVolume(name: string): Promise<void> {
+    const { engine, labels, containers, seed, spawn } = this.#options;
     await engine.step('create a volume', ['volume', 'create', ...labelFlags(labels), name]);
     const inspect = ['volume', 'inspect', '--format', '{{.Mountpoint}}', name];
     this.#root = (await engine.step('inspect a volume', inspect)).trim();
@@ -74,7 +74,7 @@ export class SuiteHost {
   }
 
   /** Gives each service its directory, the SDKs' variables and, unless it is listed, the library. */
-  mountInto(copy: Project, withoutLibrary: readonly string[] = []): Project {
+  #mountInto(copy: Project, withoutLibrary: readonly string[] = []): Project {
     const bind = (path: string, target: string, isReadOnly: boolean) => ({
       type: 'bind',
       source: `${this.#root}/${path}`,
@@ -100,7 +100,7 @@ export class SuiteHost {
   }
 
   /** Returns the services that cannot load the library. The Go SDK would panic if it found it there. */
-  async listOtherArchitectures(): Promise<string[]> {
+  async #listOtherArchitectures(): Promise<string[]> {
     const services = [...this.#options.containers.keys()];
     const images = await this.#inspect('{{.Image}}', services);
     const inspect = ['image', 'inspect', '--format', '{{.Architecture}}', ...images];

@@ -1,18 +1,18 @@
 /** Records the events of a suite. Those that precede the start of the run are kept until then. */
 import type { SuiteEvents } from '../../checkers/suite/suite-events.ts';
-import type { SuiteControls } from '../../runner/run/running-suite.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
 
 export class SuiteLog {
   /** Whether a command has failed or an assertion was violated. */
   hasFailure = false;
-  #run: Pick<SuiteControls, 'recorder' | 'nowNs' | 'onFailure'> | undefined;
+  #run: Pick<RunControls, 'recorder' | 'nowNs' | 'reportViolation'> | undefined;
   #isClosed = false;
   readonly #early: [f: string, value: object][] = [];
 
-  open(run: Pick<SuiteControls, 'recorder' | 'nowNs' | 'onFailure'>): void {
+  open(run: Pick<RunControls, 'recorder' | 'nowNs' | 'reportViolation'>): void {
     this.#run = run;
     for (const [f, value] of this.#early) run.recorder.observe(f, { ...value, timeNs: 0 });
-    if (this.hasFailure) run.onFailure();
+    if (this.hasFailure) run.reportViolation();
   }
 
   close(): void {
@@ -30,6 +30,6 @@ export class SuiteLog {
     if (!('outcome' in value) || (value.outcome !== 'failed' && value.outcome !== 'violated'))
       return;
     this.hasFailure = true;
-    this.#run?.onFailure();
+    this.#run?.reportViolation();
   }
 }

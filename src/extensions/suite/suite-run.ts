@@ -7,12 +7,8 @@ import { recordInMemory } from '../../history/recorder.ts';
 import { ClientPool } from '../../runner/clients/client-pool.ts';
 import { KeyPool } from '../../runner/clients/key-pool.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type {
-  CommandGenerator,
-  RunningSuite,
-  SuiteControls,
-} from '../../runner/run/running-suite.ts';
-import type { Session, System } from '../../cluster/system.ts';
+import type { OwnLoad, RunControls } from '../../runner/run/run-extension.ts';
+import type { Session, System, SystemEvent } from '../../cluster/system.ts';
 import type { Collector } from './collector.ts';
 import type { CommandRunner } from './command-runner.ts';
 import type { Services } from './services.ts';
@@ -22,7 +18,6 @@ import {
   COMMANDS_PER_SECOND,
   createGenerator,
   SUITE_WORKLOAD,
-  withCommands,
 } from './suite-workload.ts';
 import type { Command, Template } from './template.ts';
 
@@ -53,14 +48,14 @@ const GRACE_NS = 2e9;
 /** How long drivers that report assertions get to complete for the first time. */
 const COMPLETION_NS = 15e9;
 
-export class SuiteRun implements RunningSuite {
-  readonly next: CommandGenerator | undefined;
+export class SuiteRun {
+  /** It is present if the suite's commands are the run's operations. */
+  readonly load: OwnLoad | undefined;
   readonly clients: readonly string[];
-  readonly isSelfDriven: boolean;
   readonly #parts: SuiteParts;
   readonly #prepared: PreparedSuite;
-  readonly #generator: CommandGenerator;
-  #run: SuiteControls | undefined;
+  readonly #generator: OwnLoad['next'];
+  #run: RunControls | undefined;
   #pool: ClientPool | undefined;
   #stopped: Promise<void> | undefined;
   /** Whether commands were still running when the time for them was up. */
@@ -74,19 +69,21 @@ export class SuiteRun implements RunningSuite {
     this.#prepared = prepared;
     const source = random(plan.seed).split('commands');
     this.#generator = createGenerator(template, source, () => commands.running);
-    this.next = isAlone ? this.#generator : undefined;
     this.clients = clients;
-    this.isSelfDriven = isAlone && template.drivers.length + template.anytime.length === 0;
+    const isSelfDriven = template.drivers.length + template.anytime.length === 0;
+    const openSession = (): Session => this.#openSession();
+    this.load = isAlone ? { next: this.#generator, openSession, isSelfDriven } : undefined;
   }
 
-  openSession(): Session {
+  #openSession(): Session {
     return this.#parts.commands.openSession(this.#prepared.template.commands);
   }
 
-  start(run: SuiteControls): void {
-    const { plan, log, collector } = this.#parts;
+  start(run: RunControls, exits: readonly SystemEvent[]): void {
+    const { plan, system, log, collector } = this.#parts;
     this.#run = run;
-    for (const warning of this.#prepared.warnings) run.note(warning);
+    for (const event of exits) system.at(0, () => run.emit(event));
+    for (const warning of this.#prepared.warnings) this.#note(warning);
     collector.stopFaults = (seconds) => this.#stopFaults(run, seconds);
     log.open(run);
     if (!this.#prepared.isReady) run.stop();
@@ -100,6 +97,7 @@ export class SuiteRun implements RunningSuite {
   }
 
   conclude(done: () => void): void {
+    this.#run?.enter('ending');
     this.stop();
     void this.#conclude().then(done);
   }
@@ -117,10 +115,10 @@ export class SuiteRun implements RunningSuite {
         nodes: [''],
         nowNs: () => system.nowNs(),
         at: (ns, fn) => system.at(ns, fn),
-        session: () => this.openSession(),
+        session: () => this.#openSession(),
       },
       recorder: recordInMemory({ nowNs: () => log.nowNs() }),
-      workload: withCommands(SUITE_WORKLOAD, this.#generator),
+      workload: { ...SUITE_WORKLOAD, next: (_, at) => this.#generator(at) },
       state: undefined,
       keys: new KeyPool({ keys: 1, opsPerKey: 0, distribution: 'uniform' }),
       slots: 1,
@@ -135,7 +133,7 @@ export class SuiteRun implements RunningSuite {
     this.#pool.start();
   }
 
-  async #stopFaults(run: SuiteControls, seconds: number): Promise<void> {
+  async #stopFaults(run: RunControls, seconds: number): Promise<void> {
     const { system } = this.#parts;
     const resume = run.suspendFaults();
     await this.#waitUntil(() => !run.isFaulty());
@@ -147,7 +145,7 @@ export class SuiteRun implements RunningSuite {
     const { commands, collector, system } = this.#parts;
     const stoppedNs = system.nowNs();
     const hasProgressed = (progressNs: number, patienceNs: number): boolean =>
-      progressNs > (this.#run?.firstFaultNs() ?? 0) && system.nowNs() >= stoppedNs + patienceNs;
+      progressNs > (this.#firstFaultNs() ?? 0) && system.nowNs() >= stoppedNs + patienceNs;
     const mayTerminate = (): boolean =>
       this.#run?.isFaulty() === false &&
       this.#selectEnding()?.kind === 'eventually' &&
@@ -169,7 +167,7 @@ export class SuiteRun implements RunningSuite {
     if (this.#prepared.isReady && this.#prepared.template.endings.length > 0) await this.#end();
     await collector.flush(true);
     if (collector.withoutLibrary.size > 0)
-      this.#run?.note(
+      this.#note(
         `an SDK in ${[...collector.withoutLibrary].join(', ')} did not load the native library, which needs x86-64 and, in Go, cgo; its random numbers are not seeded, and processes that start simultaneously within one command or service may overwrite each other's assertions`,
       );
     log.record('end', { activeNs });
@@ -215,7 +213,7 @@ export class SuiteRun implements RunningSuite {
   /** Many endings do not retry, so they would fail merely because a restart or a failover is still in progress. */
   async #awaitRecovery(): Promise<void> {
     const { services, plan, system } = this.#parts;
-    if (this.#run?.firstFaultNs() === undefined) return;
+    if (this.#firstFaultNs() === undefined) return;
     const hasRecovered = (): Promise<boolean> =>
       services.haveRecovered(this.#prepared.servers).catch(() => false);
     await this.#waitUntil(hasRecovered, RECOVERY_POLL_MS);
@@ -228,7 +226,20 @@ export class SuiteRun implements RunningSuite {
   }
 
   #isHurried(): boolean {
-    return this.#parts.closed.signal.aborted || this.#run?.isHurried() === true;
+    const run = this.#run;
+    // After a crash, the remaining commands would fail only because of it.
+    return (
+      this.#parts.closed.signal.aborted ||
+      (run !== undefined && (run.isHurried() || run.hasCrash()))
+    );
+  }
+
+  #firstFaultNs(): number | undefined {
+    return this.#run?.recorder.history.nemesis[0]?.time;
+  }
+
+  #note(text: string): void {
+    this.#run?.emit({ type: 'note', text });
   }
 
   #doubt(reason: Doubt['reason'], why: string): void {

@@ -5,7 +5,7 @@ import { pickWeighted, type Random } from '../../base/random.ts';
 import { type CommandKind, SUITE } from '../../checkers/suite/suite-events.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
 import type { Command, Template } from './template.ts';
-import type { CommandGenerator } from '../../runner/run/running-suite.ts';
+import type { OwnLoad } from '../../runner/run/run-extension.ts';
 
 export const COMMAND_CONCURRENCY = 4;
 /** Starting a command takes the engine about a tenth of a second of processor time. */
@@ -33,16 +33,12 @@ export function canStart(kind: CommandKind, running: readonly Pick<Command, 'kin
   return kind === 'parallel_driver' && drivers.every((each) => each.kind === kind);
 }
 
-export function withCommands(workload: Workload, next: CommandGenerator | undefined): Workload {
-  return next === undefined ? workload : { ...workload, next: (_, at) => next(at) };
-}
-
 /** `listRunning` returns the commands in flight. */
 export function createGenerator(
   { drivers, anytime }: Template,
   random: Random,
   listRunning: () => readonly Command[],
-): CommandGenerator {
+): OwnLoad['next'] {
   const upcoming = drawDrivers(drivers, random);
   let driver = upcoming.next().value;
   let id = 0;

@@ -1,52 +1,72 @@
 /** Plans what is particular to a test file: its load and its faults. */
-import type { NodeName } from '../../base/operation.ts';
-import type { Random } from '../../base/random.ts';
-import type { Schedule } from '../../nemesis/fault.ts';
-import { openingMs, planTestFaults } from './test-faults.ts';
-import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import type { DrawnFaults, FaultPlanning, PlanHooks } from '../../runner/plan/plan-context.ts';
 import { planNemesis } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { parseDuration } from './define-test.ts';
+import { openingMs, planTestFaults } from './test-faults.ts';
+import type { Test } from './test.ts';
 
 /** Actions may queue work for slow workers, so the load is moderate. A run without faults is short, and so gets more. */
-export const TEST_OPS_PER_SECOND = 30;
-export const FAULTLESS_TEST_OPS_PER_SECOND = 100;
+const OPS_PER_SECOND = 30;
+const FAULTLESS_OPS_PER_SECOND = 100;
+const DEFAULT_TIMEOUT = '5s';
+
+export function planTest(test: Test): PlanHooks {
+  return {
+    withDefaults: (request) => ({
+      ...request,
+      races: request.races ?? true,
+      skipInitialCheck: true,
+    }),
+    planFaults: (request, planning) =>
+      planOwnFaults(test, request, planning) ?? delayUsualFaults(request, planning),
+    opsPerSecond: (hasFaults) => (hasFaults ? OPS_PER_SECOND : FAULTLESS_OPS_PER_SECOND),
+    fillsTimeLimit: true,
+    endsWithFaults: true,
+    amendPlan: (plan) => amendPlan(test, plan),
+  };
+}
+
+function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
+  const { writeMs: _, ...final } = plan.final;
+  const timeoutMs = parseDuration(test.timeout ?? DEFAULT_TIMEOUT, 'timeout');
+  return {
+    ...plan,
+    workload: { ...plan.workload, isTest: true },
+    clients: {
+      ...plan.clients,
+      timeoutMs: Math.round(timeoutMs * plan.timing.scale),
+      colliding: true,
+      ...(needsSoloCalls(test, plan) && { soloCalls: true }),
+    },
+    // A test that lists its faults times them itself.
+    ...(test.faults === undefined && outlastMs !== undefined && { outlastMs }),
+    final,
+  };
+}
 
 /**
  * The check of a test's recovery must know which of several actions succeed on a fresh key. However, a workload chooses
  * its own keys, and the assertions on a permanent key may describe the whole system.
  */
-export function needsSoloCalls({ opsPerKey }: PlanRequest, { test }: PlanContext): boolean {
-  const { actions = {}, generator } = test?.value ?? {};
-  return Object.keys(actions).length > 1 && typeof generator !== 'object' && opsPerKey !== 0;
-}
-
-/** Returns how long a test's clients race before the faults that the flags or the system choose. */
-export function planOpeningS(request: PlanRequest, { test, nemeses }: PlanContext): number {
-  // A user's nemesis times its own faults, and an adaptive schedule may have one that spans the whole run.
-  if (test === undefined || nemeses.size > 0 || request.adaptive === true) return 0;
-  return openingMs(measureLoadMs(request)) / 1000;
-}
-
-function measureLoadMs({ timeLimitS, ops, rate }: PlanRequest): number | undefined {
-  const seconds = timeLimitS ?? (ops && ops / (Number(rate) || TEST_OPS_PER_SECOND));
-  return seconds && seconds * 1000;
+function needsSoloCalls({ actions, generator }: Test, { faults, workload }: Plan): boolean {
+  const hasFreshKeys = typeof generator !== 'object' && workload.opsPerKey !== 0;
+  return faults.length > 0 && Object.keys(actions).length > 1 && hasFreshKeys;
 }
 
 /** Returns undefined if the flags or the system choose the faults instead of the test. */
-export function planTestNemesis(
+function planOwnFaults(
+  test: Test,
   request: PlanRequest,
-  context: PlanContext,
-  nodes: readonly NodeName[],
-  random: Random,
-): { readonly words: readonly string[]; readonly schedule: Schedule } | undefined {
-  const { test, services, capabilities } = context;
-  if (test === undefined || request.nemesis !== undefined || request.upgradeTo !== undefined)
-    return undefined;
+  { context, nodes, random }: FaultPlanning,
+): DrawnFaults | undefined {
+  if (request.nemesis !== undefined || request.upgradeTo !== undefined) return undefined;
   const { failoverS, nemesisIntervalS } = request;
-  const schedule = planTestFaults(test.value, {
-    services,
+  const schedule = planTestFaults(test, {
+    services: context.services,
     nodes,
-    capabilities,
+    capabilities: context.capabilities,
     failoverMs: failoverS && failoverS * 1000,
     durationMs: measureLoadMs(request),
     intervalMs: nemesisIntervalS && nemesisIntervalS * 1000,
@@ -57,4 +77,28 @@ export function planTestNemesis(
   if (schedule === undefined) return undefined;
   const kinds = [...new Set(schedule.faults.map(({ kind }) => kind))];
   return { schedule, words: kinds.length === 0 ? ['none'] : kinds };
+}
+
+/** Lets the clients race without faults first, as they do before a test's own faults. */
+function delayUsualFaults(
+  request: PlanRequest,
+  { context, drawUsual }: FaultPlanning,
+): DrawnFaults {
+  // A user's nemesis times its own faults, and an adaptive schedule may have one that spans the whole run.
+  if (context.nemeses.size > 0 || request.adaptive === true) return drawUsual(request);
+  const delayS = openingMs(measureLoadMs(request)) / 1000;
+  const { words, schedule } = drawUsual({
+    ...request,
+    timeLimitS: request.timeLimitS && request.timeLimitS - delayS,
+  });
+  const faults = schedule.faults.map((fault) => ({
+    ...fault,
+    atNs: fault.atNs + Math.round(delayS * 1e9),
+  }));
+  return { words, schedule: { ...schedule, faults } };
+}
+
+function measureLoadMs({ timeLimitS, ops, rate }: PlanRequest): number | undefined {
+  const seconds = timeLimitS ?? (ops && ops / (Number(rate) || OPS_PER_SECOND));
+  return seconds && seconds * 1000;
 }

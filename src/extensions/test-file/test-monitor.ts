@@ -2,7 +2,7 @@
 import type { FailedAssert } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
-import type { ObservedRun, Observer } from '../../runner/run/observer.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
 import { parseDuration } from './define-test.ts';
 import { RecoveryCheck } from './recovery.ts';
 import { DEFAULT_SETTLE_MS } from './settling.ts';
@@ -10,9 +10,10 @@ import type { TestClients } from './test-clients.ts';
 import { TestObserver } from './test-observer.ts';
 import { hasAssertions } from './test-workload.ts';
 
-export class TestMonitor implements Observer {
-  readonly conclude: Observer['conclude'];
-  readonly #run: ObservedRun;
+export class TestMonitor {
+  /** Performs the final observations. It is absent if the test has only checkers. */
+  readonly observe: ((done: () => void) => void) | undefined;
+  readonly #run: RunControls;
   readonly #clients: TestClients;
   readonly #observer: TestObserver | undefined;
   readonly #recovery: RecoveryCheck;
@@ -22,7 +23,7 @@ export class TestMonitor implements Observer {
   readonly #failedAsserts = new Set<string>();
   #isClosed = false;
 
-  constructor(run: ObservedRun, system: ClientSystem, clients: TestClients) {
+  constructor(run: RunControls, system: ClientSystem, clients: TestClients) {
     this.#run = run;
     this.#clients = clients;
     this.#recovery = new RecoveryCheck(clients);
@@ -30,7 +31,7 @@ export class TestMonitor implements Observer {
       ? new TestObserver(run, system, clients)
       : undefined;
     this.#observer = observer;
-    this.conclude = observer?.conclude.bind(observer);
+    this.observe = observer?.conclude.bind(observer);
     clients.onFailedAssert = (failure, key) => this.#recordAssert(failure, key);
   }
 
@@ -42,13 +43,15 @@ export class TestMonitor implements Observer {
 
   checkRecovery(done: () => void): void {
     const run = this.#run;
-    if (!this.#hasFaults() || run.isHurried()) return done();
+    // A crash already explains any failure to recover.
+    if (!this.#hasFaults() || run.isHurried() || run.hasCrash()) return done();
+    run.enter('probing');
     const { settle } = this.#clients.test;
     const settleMs = settle === undefined ? DEFAULT_SETTLE_MS : parseDuration(settle, 'settle');
     const options = {
       // A short `settle` describes the system's background work, and need not allow for a restart.
-      limitMs: Math.max(settleMs, run.patienceMs()),
-      timeoutMs: run.timeoutMs,
+      limitMs: Math.max(settleMs, run.plan.final.timeoutMs),
+      timeoutMs: run.plan.clients.timeoutMs,
       isCancelled: () => this.#isClosed || run.isHurried(),
     };
     void this.#recovery.run(options).then((recovery) => {
@@ -72,7 +75,7 @@ export class TestMonitor implements Observer {
     if (this.#isClosed || this.#failedAsserts.has(name)) return;
     this.#failedAsserts.add(name);
     this.#run.recorder.observe('failed-assert', failure, key);
-    const invocation = key === undefined ? undefined : this.#invocations.get(key);
-    if (invocation !== undefined) this.#run.onViolation(key as number, invocation);
+    const invoke = key === undefined ? undefined : this.#invocations.get(key);
+    this.#run.reportViolation(invoke && { key: key as number, invoke });
   }
 }

@@ -7,7 +7,7 @@ import { given } from '../../base/given.ts';
 import type { Json, Outcome } from '../../base/operation.ts';
 import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { ObservedRun } from '../../runner/run/observer.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
 import { parseDuration } from './define-test.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
 import { ObservationQueue } from './observation-queue.ts';
@@ -37,7 +37,7 @@ const RETRY_NS = 500 * MS;
 const MAX_ROUND_GAP_NS = 3000 * MS;
 
 export class TestObserver {
-  readonly #run: ObservedRun;
+  readonly #run: RunControls;
   readonly #system: ClientSystem;
   readonly #clients: TestClients;
   readonly #evaluator: Evaluator;
@@ -51,7 +51,7 @@ export class TestObserver {
   #lastChange: { readonly timeNs: number; readonly key: number } | undefined;
   #lastError = 'no client could connect';
 
-  constructor(run: ObservedRun, system: ClientSystem, clients: TestClients) {
+  constructor(run: RunControls, system: ClientSystem, clients: TestClients) {
     this.#system = system;
     this.#run = run;
     this.#clients = clients;
@@ -170,9 +170,10 @@ export class TestObserver {
       this.#run.recorder.observe('observe', recorded, key);
       if (!evaluation.violated.some((name) => Object.hasOwn(always, name))) return;
       this.#isViolated = true;
-      this.#run.onViolation(key, ([...calls.values()].at(-1) as ActionCall).invocation);
+      const invoke = ([...calls.values()].at(-1) as ActionCall).invocation;
+      this.#run.reportViolation({ key, invoke });
     } catch (error) {
-      this.#run.onMistake(error as Error);
+      this.#run.abort(error as Error);
     }
   }
 
@@ -224,7 +225,9 @@ export class TestObserver {
       left.delete(state);
     };
     const watch = (): void => {
-      if (this.#run.nowNs() - progressNs > this.#run.patienceMs() * MS) finished.resolve();
+      const { clients, final } = this.#run.plan;
+      const patienceMs = this.#run.isHurried() ? clients.timeoutMs : final.timeoutMs;
+      if (this.#run.nowNs() - progressNs > patienceMs * MS) finished.resolve();
       else if (!isOver) this.#after(RETRY_NS, watch);
     };
     watch();

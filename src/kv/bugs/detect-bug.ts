@@ -8,7 +8,7 @@ import { protocolWithBug } from '../protocols/protocols.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 /** Describes how a bug was detected and how much work that took. */
 export interface Detection {

@@ -10,7 +10,7 @@ import { extract } from 'tar';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { diagramRun } from './diagram-run.ts';
 import { replayTrace } from './replay-trace.ts';
 

@@ -4,17 +4,14 @@
  */
 import { existsSync } from 'node:fs';
 import { buildInfo } from '../../runner/setup/build-info.ts';
-import {
-  type FuzzObserver,
-  type FuzzResult,
-  type FuzzRunOptions,
-  fuzzRun,
-} from '../../runner/fuzz-run.ts';
+import { fuzzRun } from '../../runner/fuzz-run.ts';
+import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
-import { requireReplayable, restoreSetup } from '../../extensions/restore-setup.ts';
+import { requireReplayable } from '../../extensions/restore-request.ts';
+import { restoreSetup } from '../../extensions/extensions.ts';
 
 export interface ReplayRequest {
   /** The run to replay, as a path or any other reference that `hermes check` accepts. */

@@ -7,7 +7,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { classifyMessages } from '../sim/message-types.ts';

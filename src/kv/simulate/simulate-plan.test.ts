@@ -15,7 +15,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 const store = testDirectory();
 const REQUEST: PlanRequest = {

@@ -5,7 +5,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { simulatePlan } from './simulate-plan.ts';
 import { summarizeSeed, type SimulatedSeed } from './simulated-seed.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 /** The parameters that all seeds of a batch share. */
 export interface SimulateJob {

@@ -12,6 +12,8 @@ export const upgrade: FaultKindSpec = {
   onlyByName: true,
   exclusive: true,
   silences: true,
+  // An operator would not upgrade the next node either.
+  endsRunOnError: true,
   weight: 0,
   exclusionWord: 'stop',
   colors: ['#087f5b', '#63e6be'],

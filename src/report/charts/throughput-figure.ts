@@ -4,7 +4,7 @@
  */
 import { count, duration, plural } from '../../base/format.ts';
 import type { History } from '../../history/event.ts';
-import type { ChartInput } from '../../runner/fuzz-run.ts';
+import type { ChartInput } from '../../runner/fuzz-types.ts';
 import { escapeXml } from '../../base/escape-xml.ts';
 import { LEFT, WIDTH } from './frame.ts';
 import { timeChart } from './plots.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { launchBrowser } from '../../web/playground/browser.case.ts';

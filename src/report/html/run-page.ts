@@ -5,7 +5,7 @@
 import { relative } from 'node:path';
 import { count } from '../../base/format.ts';
 import type { CheckSettings } from '../../checkers/walk-anomaly.ts';
-import type { PagedRun } from '../../runner/fuzz-run.ts';
+import type { PagedRun } from '../../runner/fuzz-types.ts';
 import { type RunSeries, type Sample, runSeries } from '../charts/run-series.ts';
 import { isToScale } from '../event-text.ts';
 import { anomaliesSection } from './anomaly-section.ts';

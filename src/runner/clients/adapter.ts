@@ -1,6 +1,6 @@
 /** Translates between the operations that a history records and those that a target implements. */
-import type { Op, Outcome, Value } from '../../base/operation.ts';
-import type { System } from '../../cluster/system.ts';
+import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
+import type { Session, System } from '../../cluster/system.ts';
 
 /** Translates the operations of one client. It may keep state, such as a consumer's position in a log. */
 export interface Adapter<V = Value> {
@@ -10,7 +10,10 @@ export interface Adapter<V = Value> {
   complete(op: Op<V>, outcome: Outcome<V>): Outcome<V>;
 }
 
-export type ClientSystem = Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;
+export interface ClientSystem extends Pick<System, 'nodes' | 'nowNs' | 'at'> {
+  /** `client` is the number of the workload's client, if the session is for one. */
+  session(node: NodeName, client?: number): Session;
+}
 
 /** Returns a view of the system in which every session has its own adapter. */
 export function withAdapters(system: ClientSystem, createAdapter: () => Adapter): ClientSystem {
@@ -18,8 +21,8 @@ export function withAdapters(system: ClientSystem, createAdapter: () => Adapter)
     nodes: system.nodes,
     nowNs: () => system.nowNs(),
     at: (ns, fn) => system.at(ns, fn),
-    session(node) {
-      const session = system.session(node);
+    session(node, client) {
+      const session = system.session(node, client);
       const adapter = createAdapter();
       return {
         onUp: (fn) => session.onUp(fn),

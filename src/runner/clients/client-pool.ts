@@ -7,7 +7,6 @@ import type { Random } from '../../base/random.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { System } from '../../cluster/system.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
@@ -15,9 +14,10 @@ import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
 import { withSoloCalls } from './solo-calls.ts';
 import { Surge } from './surge.ts';
+import type { ClientSystem } from './adapter.ts';
 
 export interface ClientPoolOptions<S = unknown> {
-  readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;
+  readonly system: ClientSystem;
   readonly recorder: Pick<Recorder, 'invoke' | 'complete'>;
   readonly workload: Workload<S>;
   readonly state: S;
@@ -96,7 +96,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
         this,
         w,
         node,
-        options.system.session(node),
+        options.system.session(node, w),
         options.random.split(`client ${w}`),
       );
     });

@@ -54,14 +54,15 @@ export class Surge {
 
 /** Returns an `inject` that surrounds each injection with a surge, and measures when the fault took effect. */
 export function injectWithSurge(
-  system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'inject'>,
+  system: Pick<System, 'nodes' | 'nowNs' | 'at'>,
+  inject: System['inject'],
   clients: { startSurge: Surge['start']; stopSurge: Surge['stop'] },
 ): System['inject'] {
   return (fault, done) => {
     const startNs = system.nowNs();
     clients.startSurge(fault.nodes === 'leader' ? system.nodes : fault.nodes);
     system.at(startNs + LEAD_NS, () =>
-      system.inject(fault, (report) => {
+      inject(fault, (report) => {
         clients.stopSurge();
         const injectionMs = Math.ceil((system.nowNs() - startNs) / 1e6);
         done({ ...report, counters: { ...report.counters, injectionMs } });

@@ -35,6 +35,7 @@ const context: PlanContext = {
   subject: store.createSubject({}),
   capabilities,
   workload,
+  extensions: [],
   nemeses: new Map(),
 };
 

@@ -16,19 +16,30 @@ import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { planOps, planTimeLimit } from './plan-limits.ts';
-import { planFailover } from './plan-nemesis.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
-import { planSuite, withSuiteDefaults } from '../../extensions/suite/plan-suite.ts';
 import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
 
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
-  const { subject, regions, workload, target, build, upgrade, client, exact, hosts, services } =
-    context;
+  const {
+    subject,
+    regions,
+    workload,
+    target,
+    build,
+    upgrade,
+    client,
+    hosts,
+    services,
+    extensions,
+  } = context;
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
-  const request = withSuiteDefaults(withBugDefaults(withoutSecrets(rawRequest), bugs));
+  const request = extensions.reduce(
+    (inner, each) => each.withDefaults?.(inner) ?? inner,
+    withBugDefaults(withoutSecrets(rawRequest), bugs),
+  );
   const nodes =
     context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
   const scale = requirePositive(
@@ -38,13 +49,12 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const count = planClientCount(request, context, nodes.length);
   const nemesis = planFaults(request, bugs, context, nodes, count, seed);
   const { faults } = nemesis;
-  const suite = planSuite(request, planFailover(request, context));
   const pacing = planPacing(request, context, nemesis);
   checkNeeds(workload, context);
   const requestedMix = planMix(request.mix, workload, context);
   const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);
   const expectations = planExpectations(request, context);
-  return Object.freeze<Plan>({
+  const plan: Plan = {
     format: 'hermes-plan/1',
     version: context.version,
     commit: context.commit,
@@ -53,13 +63,13 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ revision: subject.revision }),
     ...expectations,
     ...(request.objects && { objects: listObjectFlags(request.objects) }),
-    checks: listChecks({ ...expectations, suite }, workload),
+    checks: listChecks(expectations, workload),
     ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),
     runtime: context.runtime,
-    ...given({ exact, hosts, flags: planFlags(request), suite, services }),
+    ...given({ hosts, flags: planFlags(request), services }),
     nodes,
     ...given({ regions }),
     options: {
@@ -68,7 +78,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     },
     timing: { scale },
     workload: planWorkload(request, context, mix),
-    clients: planClients(request, context, { count, pacing }, scale, faults.length > 0),
+    clients: planClients(request, context, { count, pacing }, scale),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),
@@ -83,7 +93,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...planPanicPatterns(request.panicPatterns),
     ...planInitialCheck(request, context, mix, scale),
     final: planFinalPhases(request, context, scale),
-  });
+  };
+  return Object.freeze(
+    extensions.reduce((inner, each) => each.amendPlan?.(inner, request, context) ?? inner, plan),
+  );
 }
 
 function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {

@@ -9,7 +9,8 @@ import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Plan } from './plan.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { planCheckFlags } from '../setup/workload-checks.ts';
+import { resolve } from 'node:path';
+import { isPath } from '../../base/modules/user-module.ts';
 
 /** Resolves `--mode`, `--expect`, `--checker` and `--model`. */
 export function planExpectations(
@@ -101,4 +102,12 @@ export function planPanicPatterns(
   if (texts === undefined) return {};
   compilePatterns(texts, '--panic-pattern');
   return { panicPatterns: texts.filter((text) => text !== 'none') };
+}
+
+function planCheckFlags({ checkers, model }: PlanRequest): Pick<Plan, 'checkFlags'> {
+  if (checkers === undefined && model === undefined) return {};
+  const toAbsolute = (name: string): string => (isPath(name) ? resolve(name) : name);
+  return {
+    checkFlags: given({ checkers: checkers?.map(toAbsolute), model: model && toAbsolute(model) }),
+  };
 }

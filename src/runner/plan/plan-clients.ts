@@ -2,18 +2,12 @@
 import { UserError } from '../../base/user-error.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import { isUrl } from '../../cluster/target/address.ts';
-import { parseDuration } from '../../extensions/test-file/define-test.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlannedFaults } from './plan-faults.ts';
 import { planFailover } from './plan-nemesis.ts';
 import { requireInteger } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
-import {
-  FAULTLESS_TEST_OPS_PER_SECOND,
-  needsSoloCalls,
-  TEST_OPS_PER_SECOND,
-} from '../../extensions/test-file/plan-test.ts';
 
 const DEFAULT_CLIENTS = 5;
 const CLIENT_TIMEOUT_MS = 1500;
@@ -26,17 +20,9 @@ export function planClients(
   context: PlanContext,
   { count, pacing }: Pick<Plan['clients'], 'count' | 'pacing'>,
   scale: number,
-  hasFaults: boolean,
 ): Plan['clients'] {
-  const isTest = context.test !== undefined;
-  return {
-    count,
-    timeoutMs: Math.round(planClientTimeout(request, context) * scale),
-    pacing,
-    ...((request.races ?? isTest) && { races: true }),
-    ...(isTest && { colliding: true }),
-    ...(hasFaults && needsSoloCalls(request, context) && { soloCalls: true }),
-  };
+  const timeoutMs = Math.round(planClientTimeout(request, context) * scale);
+  return { count, timeoutMs, pacing, ...(request.races && { races: true }) };
 }
 
 export function planClientCount(
@@ -57,13 +43,13 @@ export function planClientCount(
 
 export function planPacing(
   { rate }: PlanRequest,
-  { test, upgrade }: PlanContext,
+  { extensions, upgrade }: PlanContext,
   { faults, untilHealed }: PlannedFaults,
 ): Pacing {
   if (rate !== undefined) return parseRate(rate);
   const hasFaults = faults.length > 0;
-  if (test !== undefined)
-    return { opsPerSecond: hasFaults ? TEST_OPS_PER_SECOND : FAULTLESS_TEST_OPS_PER_SECOND };
+  const opsPerSecond = extensions.find((each) => each.opsPerSecond)?.opsPerSecond?.(hasFaults);
+  if (opsPerSecond !== undefined) return { opsPerSecond };
   // Bursts of operations are timed to coincide with faults. When each fault waits for the previous one to be healed,
   // those times are not known in advance, so the rate is steady.
   if (upgrade !== undefined || untilHealed) return { opsPerSecond: OPS_PER_SECOND };
@@ -85,8 +71,6 @@ function parseRate(rate: string): Pacing {
  * cluster can take so long that waiting clients would send nothing during a fault, so it is capped there.
  */
 function planClientTimeout(request: PlanRequest, context: PlanContext): number {
-  if (context.test !== undefined)
-    return parseDuration(context.test.value.timeout ?? `${MAX_CLIENT_TIMEOUT_MS}ms`, 'timeout');
   const limit =
     context.services !== undefined || (isUrl(request.address) && context.target === undefined)
       ? MAX_CLIENT_TIMEOUT_MS

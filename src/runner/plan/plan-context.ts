@@ -1,20 +1,20 @@
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
 import type { Workload } from '../clients/workload.ts';
-import type { Nemesis } from '../../nemesis/fault.ts';
+import type { Nemesis, Schedule } from '../../nemesis/fault.ts';
 import type { Regions } from '../../cluster/regions/regions.ts';
 import type { Capabilities } from '../../cluster/system.ts';
+import type { PlanRequest } from './plan-request.ts';
 import type { Plan } from './plan.ts';
 import type { Subject } from './subject.ts';
-import type { LoadedTest } from '../../extensions/test-file/load-test.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
   readonly version: string;
   readonly commit: string;
   readonly runtime: string;
-  readonly exact?: NonNullable<Plan['exact']>;
   /** The remote hosts on which the nodes run. */
   readonly hosts?: readonly string[];
   /** The name of the system under test. */
@@ -44,8 +44,7 @@ export interface PlanContext {
   readonly subject: Subject;
   readonly capabilities: Capabilities;
   readonly workload: Workload;
-  /** The test from which the workload is compiled. */
-  readonly test?: LoadedTest;
+  readonly extensions: readonly PlanHooks[];
   /** The file that defines a user's workload. */
   readonly module?: { readonly path: string; readonly sha256: string };
   readonly checkFiles?: NonNullable<Plan['checkFiles']>;
@@ -56,6 +55,37 @@ export interface PlanContext {
   /** The nodes of an existing cluster. */
   readonly nodes?: readonly NodeName[];
   readonly regions?: Regions;
+}
+
+/** The part of an extension that takes part in planning. */
+export interface PlanHooks {
+  withDefaults?(request: PlanRequest): PlanRequest;
+  /** Limits the default faults to these kinds. */
+  readonly defaultKinds?: readonly string[];
+  /** Replaces the schedule of faults. */
+  planFaults?(request: PlanRequest, planning: FaultPlanning): DrawnFaults;
+  /** Returns the default rate of the operations. */
+  opsPerSecond?(hasFaults: boolean): number;
+  /** Whether the load lasts for the whole `--time-limit`, however many operations that takes. */
+  readonly fillsTimeLimit?: boolean;
+  /** Whether the load ends with the last fault, unless the user sets a limit. */
+  readonly endsWithFaults?: boolean;
+  amendPlan?(plan: Plan, request: PlanRequest, context: PlanContext): Plan;
+}
+
+export interface FaultPlanning {
+  readonly context: PlanContext;
+  /** The nodes that clients connect to. */
+  readonly nodes: readonly NodeName[];
+  readonly random: Random;
+  /** Draws the schedule that a request would get without the extension. */
+  drawUsual(request: PlanRequest): DrawnFaults;
+}
+
+export interface DrawnFaults {
+  /** The `--nemesis` arguments that describe the schedule. */
+  readonly words: readonly string[];
+  readonly schedule: Schedule;
 }
 
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */

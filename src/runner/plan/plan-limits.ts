@@ -7,7 +7,6 @@ import type { PlanContext } from './plan-context.ts';
 import type { PlannedFaults } from './plan-faults.ts';
 import { requireInteger, requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { findSuiteMode } from '../../extensions/suite/plan-suite.ts';
 
 const DEFAULT_OPS = 2000;
 /** The operation count of a run that its time limit or its last fault ends first. */
@@ -17,7 +16,7 @@ const DEFAULT_LIMIT_MS = 60_000;
 /** The time allowed for a node to recover from a fault that the run waits for, such as a step of a rolling upgrade. */
 const NODE_RECOVERY_MS = 60_000;
 
-/** Returns the number of operations. `userLimitS` is the user's own time limit, as opposed to a bug's or a suite's default. */
+/** Returns the number of operations. `userLimitS` is the user's own time limit, as opposed to a bug's or an extension's default. */
 export function planOps(
   request: PlanRequest,
   context: PlanContext,
@@ -28,8 +27,8 @@ export function planOps(
   const { ops, timeLimitS } = request;
   if (ops !== undefined) return requireInteger('--ops', ops, 1, 90_000_000);
   const endsWithFaults = context.upgrade !== undefined || untilHealed;
-  const runsUserCode = context.test !== undefined || findSuiteMode(request) === 'commands';
-  if (endsWithFaults || (runsUserCode && timeLimitS !== undefined)) return UNLIMITED_OPS;
+  const fillsTimeLimit = context.extensions.some((each) => each.fillsTimeLimit);
+  if (endsWithFaults || (fillsTimeLimit && timeLimitS !== undefined)) return UNLIMITED_OPS;
   if (typeof pacing === 'object') {
     const seconds = timeLimitS ?? Math.max(10, scheduleEndNs(faults) / 1e9);
     return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));

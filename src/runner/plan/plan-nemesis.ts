@@ -34,9 +34,6 @@ import type { InjectableBug } from './subject.ts';
 /** The default kinds of faults. Those that the runtime does not support are omitted. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
 
-/** The short-lived commands of a suite may hold no connection that another kind could affect. */
-const SUITE_NEMESIS: readonly string[] = ['partition', 'pause', 'kill'];
-
 /** The default faults for a single durable node. */
 const SINGLE_NODE_NEMESIS = ['pause:all', 'kill:all'] as const;
 
@@ -188,7 +185,7 @@ function drawClassic(
   const failoverMs = planFailover(request, context);
   const mix =
     names === undefined
-      ? fitToDuration(defaultMix(bugs, request, context, nodes), durationNs, failoverMs, source)
+      ? fitToDuration(defaultMix(bugs, context, nodes), durationNs, failoverMs, source)
       : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes));
   const external = context.subject.target.faults === undefined;
   // Faults are timed for the default timeouts, so they must slow down with them to still cause failovers.
@@ -344,8 +341,7 @@ function adaptToSingleNode(
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */
 function defaultMix(
   bugs: readonly InjectableBug[],
-  { suite }: PlanRequest,
-  { capabilities, subject, services }: PlanContext,
+  { capabilities, subject, services, extensions }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice[] {
   const requiredFaults = bugs.flatMap(({ run }) =>
@@ -357,7 +353,9 @@ function defaultMix(
   }
   const defaults =
     nodes.length > 1
-      ? DEFAULT_NEMESIS.filter((kind) => suite !== true || SUITE_NEMESIS.includes(kind))
+      ? DEFAULT_NEMESIS.filter((kind) =>
+          extensions.every((each) => each.defaultKinds?.includes(kind) ?? true),
+        )
       : subject.volatile === true
         ? ['pause:all']
         : SINGLE_NODE_NEMESIS;

@@ -30,12 +30,7 @@ export function planInitialCheck(
  */
 function needsInitialCheck(request: PlanRequest, context: PlanContext): boolean {
   const isTrusted = context.subject.trustedClient === true && context.client === undefined;
-  return (
-    request.skipInitialCheck !== true &&
-    !isTrusted &&
-    context.module === undefined &&
-    context.test === undefined
-  );
+  return request.skipInitialCheck !== true && !isTrusted && context.module === undefined;
 }
 
 export function planFinalPhases(
@@ -43,12 +38,12 @@ export function planFinalPhases(
   context: PlanContext,
   scale: number,
 ): Plan['final'] {
-  const { services, operations, workload, runtime, test } = context;
+  const { services, operations, workload, runtime } = context;
   // A user's Compose project or Kubernetes namespace does not report when it has recovered from the faults, so the final
   // reads allow for a few failovers instead.
   const recoveryMs = services === undefined ? 0 : 3 * (planFailover(request, context) ?? 0);
   const podRecoveryMs = services?.kubernetes === undefined ? 0 : POD_RECOVERY_MS;
-  const hasFinalWrite = runtime !== 'sim' && test === undefined;
+  const hasFinalWrite = runtime !== 'sim';
   const canRead = operations.includes('read') || workload.adapter !== undefined;
   return {
     rejoinMs: Math.round(REJOIN_MS * scale),

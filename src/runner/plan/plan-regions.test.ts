@@ -4,7 +4,7 @@ import { EXAMPLE_REGIONS } from '../../cluster/regions/regions.ts';
 import { makePlan } from './make-plan.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { prepareTest } from '../setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 const REQUEST = { runtime: 'sim', protocol: 'abd', regions: 'example' };
 const { context } = await prepareTest(REQUEST);

@@ -9,15 +9,12 @@ import { formatOptions } from '../options/format-options.ts';
 import { describeObjects, listObjectFlags } from '../options/given-objects.ts';
 import type { OptionValues } from '../options/option.ts';
 import { PLAN_OPTIONS, RUN_OPTIONS } from '../options/option-table.ts';
-import type { LoadedTest } from '../../extensions/test-file/load-test.ts';
 
 export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
   /** The objects that `fuzz()` was given. A request that has them cannot be serialized. */
   readonly objects?: GivenObjects | undefined;
   /** The path of a test file. Its own options must already be part of the request. */
   readonly test?: string | undefined;
-  /** The test, if a program has passed it. */
-  readonly loadedTest?: LoadedTest | undefined;
 }
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {

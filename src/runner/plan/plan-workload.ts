@@ -17,12 +17,11 @@ export function planWorkload(
   context: PlanContext,
   mix: Plan['workload']['mix'],
 ): Plan['workload'] {
-  const { workload, module, subject, test } = context;
+  const { workload, module, subject } = context;
   const defaults = { ...subject.target.defaults, ...workload.defaults };
   const opsPerKey = request.opsPerKey ?? defaults.opsPerKey ?? DEFAULT_OPS_PER_KEY;
   return {
     name: workload.name,
-    ...(test !== undefined && { isTest: true }),
     ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
     keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
     opsPerKey: requireInteger('--ops-per-key', opsPerKey, 0, 1_000_000),
@@ -31,18 +30,7 @@ export function planWorkload(
     valueBytes: requireInteger('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
     shortValues: true,
     ...planTxnLength(request.maxTxnLength, workload, context),
-    ...(request.define && { variables: Object.fromEntries(request.define.map(parseDefinition)) }),
   };
-}
-
-function parseDefinition(text: string): [name: string, value: string] {
-  const [, name, value = ''] =
-    /^([a-zA-Z_\u0080-\uffff][\w\u0080-\uffff]*)=(.+)$/s.exec(text) ?? [];
-  if (name === undefined)
-    throw new UserError(`Invalid --define "${text}": expected NAME=VALUE, such as step=2.`);
-  if (name === 'key')
-    throw new UserError('--define cannot set :key, which hermes chooses.', 'Rename the variable.');
-  return [name, value];
 }
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */

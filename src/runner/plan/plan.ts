@@ -165,3 +165,10 @@ export interface Plan {
     readonly skipsReads?: true;
   };
 }
+
+/** Returns whether the load ends shortly after the last fault, because the length of the schedule is not known in advance. */
+export function endsWithFaults({ upgrade, adaptive, untilHealed, operations }: Plan): boolean {
+  return (
+    operations === undefined && (upgrade !== undefined || adaptive === true || untilHealed === true)
+  );
+}

@@ -13,7 +13,7 @@ import { fuzzRun } from '../fuzz-run.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
-import { prepareTest } from '../setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 const dir = testDirectory();
 process.env['HERMES_STATE'] = join(dir, 'state');

@@ -54,8 +54,9 @@ export interface NemesisRunOptions {
     System,
     'nodes' | 'infos' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader' | 'listLeaders'
   >;
-  /** Replaces the system's `inject`. */
-  readonly inject?: System['inject'] | undefined;
+  /** These replace the system's methods. */
+  readonly inject?: System['inject'];
+  readonly undo?: System['undo'];
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
   /** Whether ineffective kinds of faults are retried. The default is true. */
@@ -364,8 +365,8 @@ export class NemesisRun {
 
   /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
   #undo(entry: FaultState, tries: number): void {
-    const { system } = this.#options;
-    system.undo(entry.fault.id, (report) => {
+    const { system, undo = system.undo.bind(system) } = this.#options;
+    undo(entry.fault.id, (report) => {
       if (report.left === true && tries > 1) {
         system.at(system.nowNs() + UNDO_RETRY_NS, () => this.#undo(entry, tries - 1));
         return;

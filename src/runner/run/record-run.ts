@@ -4,12 +4,10 @@ import { raceAbort } from '../../base/aborted.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import type { History } from '../../history/event.ts';
-import { openRecorder, type RecorderOptions } from '../../history/recorder.ts';
-import { redactEvent, redactHistory, rewriteRecording } from '../../history/redact-history.ts';
+import { formatRecording, openRecorder, type RecorderOptions } from '../../history/recorder.ts';
+import { redactEvent, redactHistory } from '../../history/redact-history.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { TestSetup } from '../setup/test-setup.ts';
-import type { System } from '../../cluster/system.ts';
 import { BestEffort } from './best-effort.ts';
 import { buildHeader } from '../plan/history-header.ts';
 import type { LogWatcher } from './log-times.ts';
@@ -18,6 +16,9 @@ import { RunClock } from './run-clock.ts';
 import type { OnlineViolation, Progress, RunRecord } from './run-record.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import type { StopSignals } from './stop-signals.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import type { OpenRun } from './run-extension.ts';
 
 /** Callbacks that report the progress of a recording. */
 export interface RecordingObserver {
@@ -30,7 +31,7 @@ export interface RecordingObserver {
 }
 
 export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
-  readonly setup: TestSetup;
+  readonly setup: { readonly context: PlanContext; readonly isolatesRuns: boolean };
   readonly plan: Plan;
   readonly warnings: readonly string[];
   readonly directory: RunDirectory;
@@ -59,11 +60,13 @@ export interface Recording {
   readonly traceHash: string | undefined;
 }
 
-export async function recordRun(system: System, run: RunToRecord): Promise<Recording> {
+export async function recordRun(
+  { system, extensions }: OpenRun,
+  run: RunToRecord,
+): Promise<Recording> {
   const { plan, directory, options, observer, setup } = run;
   const clock = new RunClock(system);
-  // The built-in workloads generate all their values, whereas a test records whatever its service returns.
-  const hasUserData = plan.workload.isTest === true;
+  const hasUserData = extensions.some((each) => each.recordsUserData);
   const recorder = await openRecorder({
     path: directory.history,
     header: buildHeader(plan, setup.context.workload),
@@ -78,9 +81,10 @@ export async function recordRun(system: System, run: RunToRecord): Promise<Recor
     plan,
     system,
     workload,
+    extensions,
     clock,
     recorder,
-    follower:
+    onlineChecker:
       run.isGuest && !options.stopOnViolation
         ? undefined
         : new OnlineChecker(recorder.history.header),
@@ -119,9 +123,10 @@ export async function recordRun(system: System, run: RunToRecord): Promise<Recor
     removeAbortListener();
     delay.disable();
     await Promise.allSettled([recorder.close(), events.close()]);
+    // A value may have been recognized as a secret only after earlier events with it were written.
     if (hasUserData)
       await attempts.try('masking secrets in the history', () =>
-        rewriteRecording(directory.history, redactHistory(recorder.history)),
+        writeAtomically(directory.history, formatRecording(redactHistory(recorder.history))),
       );
   }
 }

@@ -61,7 +61,7 @@ async function driveMap(
   plan: Plan,
   map: Partial<MapOptions> = {},
   before?: (system: MapSystem, drive: Runner) => void,
-  more: Pick<RunnerOptions, 'follower' | 'stopOnViolation'> = {},
+  more: Pick<RunnerOptions, 'onlineChecker' | 'stopOnViolation'> = {},
   tamper?: (system: MapSystem) => void,
 ) {
   const system = new MapSystem({ seed: plan.seed, nodes: 3, ...map });
@@ -117,14 +117,14 @@ describe('a run with an online check', () => {
   };
 
   test("runs to the end without a violation, and reports the check's progress", async () => {
-    const more = { follower: new OnlineChecker(), stopOnViolation: true };
+    const more = { onlineChecker: new OnlineChecker(), stopOnViolation: true };
     const { runRecord, looks } = await driveMap(planOf(), {}, undefined, more);
     expect(runRecord).toMatchObject({ violation: undefined, notes: [] });
     expect(looks[0]?.().followed).toEqual({ checked: 800, waiting: 0, left: 0 });
   });
 
   test('stops at the first violation on request, and names the operation', async () => {
-    const more = { follower: new OnlineChecker(), stopOnViolation: true };
+    const more = { onlineChecker: new OnlineChecker(), stopOnViolation: true };
     const { runRecord, history } = await driveMap(
       planOf({ ops: 4000 }),
       {},
@@ -140,7 +140,7 @@ describe('a run with an online check', () => {
   });
 
   test('otherwise continues and reports the violation', async () => {
-    const more = { follower: new OnlineChecker() };
+    const more = { onlineChecker: new OnlineChecker() };
     const { runRecord } = await driveMap(planOf(), {}, undefined, more, forget);
     expect(runRecord.tally.invoked).toBe(400);
     expect(runRecord.violation).toMatchObject({ stopped: false });

@@ -9,7 +9,7 @@ import {
 } from '../../cluster/lab.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../fuzz-run.ts';
-import { prepareTest } from '../setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 const state = usePrivateStateDirectory();
 const store = testDirectory();

@@ -8,7 +8,7 @@ import {
   parseAddresses,
   openUnmanaged,
 } from '../../cluster/open-unmanaged.ts';
-import type { Layout } from '../../cluster/compose/layout.ts';
+import type { Layout } from '../../cluster/roles/layout.ts';
 import type { DryRun } from '../../cluster/dry-run.ts';
 import type { Survey } from '../../cluster/kubernetes/survey.ts';
 import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
@@ -26,7 +26,7 @@ import { observeGroups } from './observe-groups.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isOnKubernetes, type PlanRequest } from '../plan/plan-request.ts';
 import type { Subject } from '../plan/subject.ts';
-import { COMMANDS_NODE } from '../../extensions/suite/plan-suite.ts';
+import type { ComposeSettings } from '../../cluster/compose/compose-runtime.ts';
 
 export interface OpenOptions {
   /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
@@ -55,11 +55,13 @@ export interface Deployment {
   readonly nodes: readonly NodeName[] | undefined;
   /** The services of a Compose project. */
   readonly services?: Plan['services'];
-  readonly exact?: Plan['exact'];
   open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
   /** Returns other groups than the planned ones if the run's started cluster shows that those are wrong. */
   readonly observeGroups?: (run: string) => Promise<NodeGroups['groups'] | undefined>;
 }
+
+/** The clients of a project without endpoints belong to this node. Their operations run inside the services. */
+const COMMANDS_NODE = 'commands';
 
 /** The survey travels with the request, so that the workers of a hunt need neither stdin nor another confirmation. */
 type SurveyedRequest = PlanRequest & DryRun & { readonly survey?: Survey };
@@ -76,18 +78,18 @@ export async function resolveDeployment(
   request: SurveyedRequest,
   { target: probe, simulator }: Subject,
   workload: Workload,
+  {
+    runtime,
+    companion,
+  }: { readonly runtime?: Runtime | undefined; readonly companion?: string | undefined },
 ): Promise<Deployment> {
-  if (request.exact === true) {
-    const [runtime, exact] = (
-      await import('../../extensions/exact/exact-runtime.ts')
-    ).createExactRuntime(request);
-    return { ...(await deployOn(runtime, probe)), exact };
-  }
+  if (runtime !== undefined) return deployOn(runtime, probe);
   if (request.survey !== undefined) {
     const { kubernetesRuntime } = await import('../../cluster/kubernetes/kubernetes-runtime.ts');
     return deployLayout(...kubernetesRuntime(request.survey, request), probe);
   }
-  if (request.compose !== undefined) return composeCluster(request, request.compose, probe);
+  if (request.compose !== undefined)
+    return composeCluster({ ...request, compose: request.compose, companion }, probe);
   if (request.address !== undefined) return externalCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
   if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
@@ -134,13 +136,9 @@ async function newCluster(request: PlanRequest, target: Target): Promise<Deploym
   return deployOn(runtime, target);
 }
 
-async function composeCluster(
-  request: PlanRequest,
-  compose: readonly string[],
-  target: Target,
-): Promise<Deployment> {
+async function composeCluster(request: ComposeSettings, target: Target): Promise<Deployment> {
   const { composeRuntime } = await import('../../cluster/compose/compose-runtime.ts');
-  const { runtime, layout, evidence, copied } = await composeRuntime({ ...request, compose });
+  const { runtime, layout, evidence, copied } = await composeRuntime(request);
   return {
     ...(await deployLayout(runtime, layout, target, copied)),
     observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),

@@ -11,15 +11,12 @@ import { isOnKubernetes, type PlanRequest, withoutSecrets } from '../plan/plan-r
 import { usedOperations } from '../plan/plan-workload.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
-import { findSuiteMode, SUITE_TARGET } from '../../extensions/suite/plan-suite.ts';
 
 /** The `--target` names that select the built-in store. `replica` occurs in older plans. */
 export const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
 
 export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   const { system, protocol, client, address } = request;
-  if (findSuiteMode(request) === 'commands')
-    return wrapTarget({ value: SUITE_TARGET, module: undefined }, request);
   if (system !== undefined && !BUILT_IN_STORE.includes(system))
     return wrapTarget(await loadTarget(system, request.objects), request);
   rejectServerFlags(request);
@@ -44,7 +41,7 @@ export async function resolveSubject(request: PlanRequest): Promise<Subject> {
       `${request.compose ? '--compose' : 'a test on Kubernetes'} needs a URL in --address, whose scheme selects the client.`,
       "For example: --address 'postgres://app@db*:5432/shop'. With --client or --target, give service:port instead.",
     );
-  return (await loadBuiltInStore()).createSubject(request);
+  return (await loadBuiltInStore<Subject>()).createSubject(request);
 }
 
 export function wrapTarget(loaded: Loaded<Target>, request: PlanRequest): Subject {

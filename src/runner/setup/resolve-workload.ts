@@ -7,16 +7,16 @@ import { type LoadedWorkload, loadWorkload, WORKLOADS } from './user-modules.ts'
 import { applyCheckFlags } from './workload-checks.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 import type { Subject } from '../plan/subject.ts';
-import { SUITE_WORKLOAD } from '../../extensions/suite/suite-workload.ts';
-import { findSuiteMode } from '../../extensions/suite/plan-suite.ts';
+import type { Extension } from './extension.ts';
 
 /** Returns the workload of a run, with the checks that the request selects. */
 export async function resolveWorkload(
   request: PlanRequest,
   subject: Subject,
+  extensions: readonly Extension[],
 ): Promise<LoadedWorkload> {
-  if (findSuiteMode(request) === 'commands') return { value: SUITE_WORKLOAD, module: undefined };
-  return applyCheckFlags(await selectWorkload(request, subject), request);
+  const own = extensions.find((each) => each.resolveWorkload)?.resolveWorkload?.(request);
+  return own ?? applyCheckFlags(await selectWorkload(request, subject, extensions), request);
 }
 
 /**
@@ -24,16 +24,20 @@ export async function resolveWorkload(
  * operation causes a `UserError` unless `--mix` is given, because silently dropping half of a workload would overstate
  * what was tested.
  */
-async function selectWorkload(request: PlanRequest, subject: Subject): Promise<LoadedWorkload> {
+async function selectWorkload(
+  request: PlanRequest,
+  subject: Subject,
+  extensions: readonly Extension[],
+): Promise<LoadedWorkload> {
   const bugWorkloads = planBugs(request.bugs ?? [], subject).flatMap(
     ({ run }) => run?.workload ?? [],
   );
   const name = request.workload ?? bugWorkloads[0] ?? subject.target.usualWorkload;
   if (subject.strictWorkloads !== true)
-    return loadWorkload(name ?? (WORKLOADS[0] as string), request.objects);
+    return loadWorkload(name ?? (WORKLOADS[0] as string), request.objects, extensions);
   const isSupported = (f: string): boolean => subject.target.operations.includes(f);
   if (name === undefined) return firstSupported(isSupported);
-  const workload = await loadWorkload(name, request.objects);
+  const workload = await loadWorkload(name, request.objects, extensions);
   const missing = workload.value.needs.filter((f) => !isSupported(f));
   if (missing.length === 0 || request.mix !== undefined) return workload;
   const supported = (await listSupported(isSupported)).map(({ value }) => value.name);

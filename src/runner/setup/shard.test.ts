@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { prepareTest } from './test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { parseShard, selectShardSeeds, shardInfo } from './shard.ts';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => 5 + i);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { prepareTest } from './test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 
 test('--client with --address assumes nothing about the nodes', async () => {
   const { context } = await prepareTest({ client: process.execPath, address: '127.0.0.1:1' });

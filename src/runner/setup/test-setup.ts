@@ -9,7 +9,6 @@ import { UserError } from '../../base/user-error.ts';
 import type { Build, Runtime, RuntimeOptions, Upgrade } from '../../cluster/runtime.ts';
 import type { DryRun } from '../../cluster/dry-run.ts';
 import type { Nemesis } from '../../nemesis/fault.ts';
-import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from './build-info.ts';
@@ -30,19 +29,15 @@ import { isUrl } from '../../cluster/target/address.ts';
 import { getSpec } from '../../cluster/target/target-spec.ts';
 import { isTemplate } from '../../cluster/target/url-target.ts';
 import type { Subject } from '../plan/subject.ts';
-import { listNodes } from '../../nemesis/groups.ts';
-import { type LoadedTest, loadTest } from '../../extensions/test-file/load-test.ts';
-import {
-  resolveTestSubject,
-  resolveTestWorkload,
-} from '../../extensions/test-file/resolve-test.ts';
-import { findSuiteMode, rejectSuiteConflicts } from '../../extensions/suite/plan-suite.ts';
+import { type OpenRun, openRun } from '../run/run-extension.ts';
+import type { Extension, ExtensionFactory } from './extension.ts';
 
 export interface TestSetup {
   readonly request: PlanRequest;
   readonly context: PlanContext;
   /** Starts a new cluster, or attaches to the running one that the request names. */
-  open(plan: Plan, options: OpenOptions): Promise<System>;
+  open(plan: Plan, options: OpenOptions): Promise<OpenRun>;
+  readonly extensions: readonly Extension[];
   readonly observeGroups?: Deployment['observeGroups'];
   /** Whether several runs may use one cluster, concurrently or in turn. */
   readonly isolatesRuns: boolean;
@@ -51,34 +46,33 @@ export interface TestSetup {
 }
 
 /** Resolves the target, workload and runtime of a request. Throws a `UserError` for unknown names. */
-export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSetup> {
+export async function prepareSetup(
+  request: PlanRequest & DryRun,
+  factories: readonly ExtensionFactory[],
+): Promise<TestSetup> {
   rememberSecrets(process.env);
   rejectMaskedSecrets([
     isUrl(request.address) && request.system === undefined ? '' : request.address,
     request.setup,
     ...(request.args ?? []),
   ]);
-  rejectSuiteConflicts(request);
+  const extensions: Extension[] = [];
+  for (const create of factories) {
+    const extension = await create(request);
+    if (extension !== undefined) extensions.push(extension);
+    request = { ...request, ...extension?.options };
+  }
   const build = await buildInfo();
   const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
-  const test =
-    request.loadedTest ?? (request.test === undefined ? undefined : await loadTest(request.test));
-  const subject = await resolveWithCluster(request, clusterFlags, test);
+  const subject = await resolveWithCluster(request, clusterFlags, extensions);
   rejectUnusedFlags(request, subject);
   rejectUnplacedNodes(request);
-  const workload = await (test
-    ? resolveTestWorkload(request, test)
-    : resolveWorkload(request, subject));
-  if (request.define !== undefined && workload.script === undefined)
-    throw new UserError(
-      '--define sets a variable of a SQL file, but the workload is not one.',
-      'Add --workload FILE.sql, or remove --define.',
-    );
-  // The roles of the services depend on whether the subject is a store or an application.
-  if (test !== undefined)
-    request = { ...request, test: request.test ?? test.module?.path ?? test.name };
+  const workload = await resolveWorkload(request, subject, extensions);
   request = await withSurvey(request);
-  const deployment = await resolveDeployment(request, subject, workload.value);
+  const deployment = await resolveDeployment(request, subject, workload.value, {
+    runtime: extensions.find((each) => each.runtime)?.runtime,
+    companion: extensions.find((each) => each.companion)?.companion,
+  });
   if (
     deployment.services === undefined &&
     (request.aim !== undefined || request.spare !== undefined || request.groups !== undefined)
@@ -102,7 +96,7 @@ export async function prepareTest(request: PlanRequest & DryRun): Promise<TestSe
     clusterFlags,
     program,
     client,
-    test,
+    extensions,
   };
   // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may have the
   // same process id.
@@ -114,26 +108,30 @@ async function createSetup(
   resolved: ResolvedRequest,
   suffix: string,
 ): Promise<TestSetup> {
-  const { workload, subject, deployment, client, clusterFlags, test } = resolved;
+  const { workload, subject, deployment, client, clusterFlags, extensions } = resolved;
   const { starter } = deployment;
   const upgrade = await resolveUpgrade(request, subject, starter);
   const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
   return {
     request,
     context,
+    extensions,
     // A client program chooses its own key names, and a deployment that hermes did not create cannot be replaced.
     isolatesRuns:
       subject.isolatesRuns === true &&
       starter !== undefined &&
       client === undefined &&
-      // A process reports each assertion only once.
-      findSuiteMode(request) === undefined &&
+      !extensions.some((each) => each.needsOwnCluster) &&
       !deployment.services?.kubernetes?.existing,
     async derive(other) {
-      const derived = await resolveWithCluster(other, clusterFlags);
+      const derived = await resolveWithCluster(other, clusterFlags, extensions);
       return createSetup(
         other,
-        { ...resolved, subject: derived, workload: await resolveWorkload(other, derived) },
+        {
+          ...resolved,
+          subject: derived,
+          workload: await resolveWorkload(other, derived, extensions),
+        },
         suffix,
       );
     },
@@ -161,27 +159,15 @@ async function createSetup(
         plan.client === undefined
           ? runTarget
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
-      const open = async (target: Target): Promise<System> => {
-        const settings = { ...options, run, sharedWith, upgrade: replacement };
-        const system = await deployment.open(plan, target, settings);
-        const { suite } = plan;
-        if (suite === undefined) return system;
-        const { attachSuite } = await import('../../extensions/suite/open-suite.ts');
-        return attachSuite(system, { ...plan, suite }, settings);
-      };
-      if (test !== undefined) {
-        const { openWithTest } = await import('../../extensions/test-file/open-test.ts');
-        const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
-        const flags = { ...clusterFlags, ...given(request) };
-        const proxies = services.filter((name) => plan.services?.reasons?.[name] === 'proxy');
-        return openWithTest({ test: test.value, flags, services, proxies }, clientTarget, open);
-      }
-      if (workload.script === undefined) return open(clientTarget);
-      return (await import('../../extensions/sql/sql-run.ts')).openWithScript(
-        workload.script,
-        plan.workload.variables ?? {},
+      const settings = { ...options, run, sharedWith, upgrade: replacement };
+      const flags = { ...clusterFlags, ...given(request) };
+      const attached = await Promise.all(
+        extensions.map(async (each) => each.attach?.({ plan, flags, workload, options: settings })),
+      );
+      return openRun(
+        attached.filter((each) => each !== undefined),
         clientTarget,
-        open,
+        (target) => deployment.open(plan, target, settings),
       );
     },
   };
@@ -190,7 +176,7 @@ async function createSetup(
 function resolveWithCluster(
   request: PlanRequest,
   clusterFlags: ClusterFlags,
-  test?: LoadedTest,
+  extensions: readonly Extension[],
 ): Promise<Subject> {
   const complete = {
     ...request,
@@ -198,7 +184,10 @@ function resolveWithCluster(
     system: request.system ?? clusterFlags.system,
     protocol: request.protocol ?? clusterFlags.protocol,
   };
-  return test === undefined ? resolveSubject(complete) : resolveTestSubject(complete, test);
+  return (
+    extensions.find((each) => each.resolveSubject)?.resolveSubject?.(complete) ??
+    resolveSubject(complete)
+  );
 }
 
 interface ResolvedRequest {
@@ -209,7 +198,7 @@ interface ResolvedRequest {
   readonly clusterFlags: ClusterFlags;
   readonly program: Build | undefined;
   readonly client: string | undefined;
-  readonly test: LoadedTest | undefined;
+  readonly extensions: readonly Extension[];
 }
 
 async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Promise<PlanContext> {
@@ -228,6 +217,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     subject,
     capabilities: deployment.capabilities,
     workload: workload.value,
+    extensions: resolved.extensions,
     nemeses: new Map([...nemeses].map(([path, { value }]) => [path, value])),
     warnings: [workload, ...nemeses.values()].flatMap(({ warnings = [] }) => warnings),
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
@@ -243,10 +233,8 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
       failoverMs,
       module: workload.module,
       checkFiles: workload.checkFiles,
-      test: resolved.test,
       nodes: deployment.nodes,
       services: deployment.services,
-      exact: deployment.exact,
       regions,
     }),
   };

@@ -5,7 +5,6 @@ import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../../nemesis/fault.ts';
-import type { Script } from '../../extensions/sql/script.ts';
 import type { Target } from '../../cluster/target.ts';
 import {
   type GivenObjects,
@@ -53,12 +52,20 @@ export const TARGETS: readonly string[] = [
   'nats',
 ];
 
-/** `script` is the parsed file of a SQL workload. */
-export type LoadedWorkload = Loaded<Workload> & CheckFiles & { readonly script?: Script };
+export type LoadedWorkload = Loaded<Workload> & CheckFiles;
 
-export async function loadWorkload(name: string, objects?: GivenObjects): Promise<LoadedWorkload> {
-  if (/\.sql$/i.test(name))
-    return (await import('../../extensions/sql/sql-workload.ts')).loadSqlWorkload(name);
+/** Returns undefined if the file is not of the loader's kind. */
+export type WorkloadLoader = (path: string) => Promise<LoadedWorkload> | undefined;
+
+export async function loadWorkload(
+  name: string,
+  objects?: GivenObjects,
+  extensions: readonly { readonly loadWorkload?: WorkloadLoader }[] = [],
+): Promise<LoadedWorkload> {
+  for (const extension of extensions) {
+    const loading = extension.loadWorkload?.(name);
+    if (loading !== undefined) return loading;
+  }
   if (WORKLOADS.includes(name)) {
     const url = new URL(`../../../workloads/${name}${extname(import.meta.url)}`, import.meta.url);
     const { default: value } = (await import(url.href)) as { default: Workload };

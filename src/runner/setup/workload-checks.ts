@@ -1,7 +1,5 @@
 /** Loads and validates the checkers and the model of a workload. */
-import { resolve } from 'node:path';
-import { given } from '../../base/given.ts';
-import { isPath, type Loaded } from '../../base/modules/user-module.ts';
+import type { Loaded } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';
 import { loadChecks } from '../../checkers/analyze/user-modules.ts';
 import {
@@ -60,14 +58,6 @@ export async function applyCheckFlags<L extends Loaded<Workload> & CheckFiles>(
     value,
     warnings: [...(loaded.warnings ?? []), ...flags.warnings],
     ...(flags.files.length > 0 && { checkFiles: [...(loaded.checkFiles ?? []), ...flags.files] }),
-  };
-}
-
-export function planCheckFlags({ checkers, model }: CheckFlags): Pick<Plan, 'checkFlags'> {
-  if (checkers === undefined && model === undefined) return {};
-  const toAbsolute = (name: string): string => (isPath(name) ? resolve(name) : name);
-  return {
-    checkFlags: given({ checkers: checkers?.map(toAbsolute), model: model && toAbsolute(model) }),
   };
 }
 

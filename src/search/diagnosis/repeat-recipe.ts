@@ -1,7 +1,7 @@
 /** Repeats a stored recipe with new seeds until it shows its symptom. */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
-import type { FuzzResult } from '../../runner/fuzz-run.ts';
+import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Recipe } from './recipe.ts';
 import { classifyTrial, type RecipeRunOptions, runRecipe, type TrialResult } from './run-trial.ts';
 

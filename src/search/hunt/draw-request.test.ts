@@ -176,15 +176,15 @@ test('a fault with a caveat is drawn only if the user names it or a guarantee', 
 });
 
 test.each([
-  'hunt/draw-request',
-  'hunt/search-space',
-  'hunt/draw-round',
+  'search/hunt/draw-request',
+  'search/hunt/search-space',
+  'search/hunt/draw-round',
   'nemesis/adaptive-schedule',
-  'runner/reactions',
+  'runner/run/reactions',
   'nemesis/fitted-schedule',
-  'plan/fitted-faults',
+  'runner/plan/fitted-faults',
 ])('%s names no bug, finding or target', (file) => {
-  const source = readFileSync(new URL(`../${file}.ts`, import.meta.url), 'utf8');
+  const source = readFileSync(new URL(`../../${file}.ts`, import.meta.url), 'utf8');
   const names = [
     ...[...listBugs(), ...FINDINGS].map(({ name }) => name),
     ...TARGETS,

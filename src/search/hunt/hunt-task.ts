@@ -10,7 +10,7 @@ import type { ClassifiedRun, WastedRun } from './classify-run.ts';
 import type { Round } from './draw-round.ts';
 import type { Example, Shrunk } from './hunt-result.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-run.ts';
+import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import type { RunRecord } from '../../runner/run/run-record.ts';
 import type { ShrinkTools } from '../shrink/shrink-search.ts';
 

@@ -17,7 +17,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
 import { canRunInParallel } from '../shrink/shrink-parallel.ts';
@@ -26,6 +26,7 @@ import { writeAtomically } from '../../history/write-atomically.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
 import { WorkerPool } from './worker-pool.ts';
 import { MIN_TEST_RUNS } from './draw-test.ts';
+import type { TestSetup } from '../../runner/setup/test-setup.ts';
 
 export interface HuntOptions extends Pick<
   LoopOptions,
@@ -74,7 +75,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
   // Planning one run reports invalid flags before anything starts.
   const trial = drawRequest(seed, space);
   makePlan(trial, seed, (await prepareTest(trial)).context);
-  const jobs = chooseJobs(options.jobs, setup.context);
+  const jobs = chooseJobs(options.jobs, setup);
   const initialJobs =
     space.simulated || request.exact
       ? jobs
@@ -181,11 +182,11 @@ function describeSystem({ bugs }: PlanRequest, { system, build }: PlanContext): 
 }
 
 /** A simulation or a guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
-function chooseJobs(requested: number | undefined, context: PlanContext): number {
+function chooseJobs(requested: number | undefined, { request, context }: TestSetup): number {
   if (canRunInParallel(context))
     return (
       requested ??
-      (context.runtime === 'sim' || context.exact
+      (context.runtime === 'sim' || request.exact
         ? availableParallelism()
         : Math.min(MAX_DEFAULT_JOBS, 3 * availableParallelism()))
     );

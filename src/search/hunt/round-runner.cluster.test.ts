@@ -5,8 +5,8 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { createRunIn } from '../../history/store.ts';
 import { usePrivateStateDirectory } from '../../cluster/lab.case.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
-import type { FuzzResult } from '../../runner/fuzz-run.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
+import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { RoundRunner } from './round-runner.ts';
 
 const state = usePrivateStateDirectory();

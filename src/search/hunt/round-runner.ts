@@ -4,15 +4,14 @@ import { setLongTimeout } from '../../base/long-timers.ts';
 import { type checkFile, FileChecker } from '../../checkers/analyze/check-in-worker.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { KeyedMutex } from '../../cluster/keyed-mutex.ts';
-import type { SharedSystem } from '../../cluster/open-cluster.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
-import { type FuzzResult, type FuzzRunOptions, fuzzRun } from '../../runner/fuzz-run.ts';
+import { fuzzRun } from '../../runner/fuzz-run.ts';
+import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { SharedNemesis } from '../../runner/run/shared-nemesis.ts';
 import { canRunInParallel } from '../shrink/shrink-parallel.ts';
-import type { System } from '../../cluster/system.ts';
-import { WarmCluster } from './warm-cluster.ts';
+import { type SharedRun, WarmCluster } from './warm-cluster.ts';
 
 export interface RoundRun {
   readonly setup: TestSetup;
@@ -28,7 +27,7 @@ export interface RoundOptions extends FuzzRunOptions {
   readonly fresh?: boolean;
 }
 
-type JoinedRun = RoundRun & { readonly system: SharedSystem };
+type JoinedRun = RoundRun & { readonly opened: SharedRun };
 
 export class RoundRunner {
   /** The resources that could not be removed. */
@@ -49,7 +48,7 @@ export class RoundRunner {
    */
   async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
     const { setup, directory } = runs[0] as RoundRun;
-    if (!setup.isolatesRuns || setup.context.exact || options.fresh === true) {
+    if (!setup.isolatesRuns || setup.request.exact || options.fresh === true) {
       if (!canRunInParallel(setup.context)) await this.stopCluster();
       this.wasShared = false;
       return [await runAlone(setup, { ...options, directory })];
@@ -81,10 +80,10 @@ export class RoundRunner {
       // Pods that were already running outlive the hunt, and so would its data.
       const isExisting = setup.context.services?.kubernetes?.existing === true;
       const removals =
-        isReusable || isExisting ? joined.map(({ system }) => system.removeData()) : [];
+        isReusable || isExisting ? joined.map(({ opened }) => opened.system.removeData()) : [];
       const left = await Promise.all(removals);
       if (isExisting) this.left.push(...left.flat());
-      await Promise.all(joined.map(({ system }) => system.stop()));
+      await Promise.all(joined.map(({ opened }) => opened.stop()));
       if (!isReusable) await this.stopCluster();
     }
   }
@@ -117,7 +116,7 @@ function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> 
   const limit = new AbortController();
   const onRunning = (): void => {
     // A guest's clock is not the host's, and interrupting it would not be repeatable.
-    if (setup.request.adaptive === true && !setup.context.exact && limitMs !== undefined)
+    if (setup.request.adaptive === true && !setup.request.exact && limitMs !== undefined)
       setLongTimeout(() => limit.abort(), limitMs).unref();
   };
   return fuzzRun(setup, seed, { ...options, interrupt: limit.signal }, { onRunning });
@@ -132,7 +131,7 @@ async function join(
   return {
     ...run,
     setup,
-    system: await cluster.join(setup, planRun(setup, options), options.abort),
+    opened: await cluster.join(setup, planRun(setup, options), options.abort),
   };
 }
 
@@ -144,16 +143,17 @@ async function runTogether(
 ): Promise<{ readonly results: (FuzzResult | Error)[]; readonly isHealed: boolean }> {
   const first = runs[0] as JoinedRun;
   const { faults, adaptive } = planRun(first.setup, options);
-  const nemesis = new SharedNemesis(first.system, faults, runs.length);
+  const { system } = first.opened;
+  const nemesis = new SharedNemesis(system, faults, runs.length);
   if (adaptive && options.limitMs !== undefined)
-    first.system.at(first.system.nowNs() + options.limitMs * 1e6, () => nemesis.stop());
+    system.at(system.nowNs() + options.limitMs * 1e6, () => nemesis.stop());
   // Only the first run searches the logs, which are the same for all.
   const copyLogs = await cluster.linkLogs(first.directory.nodes);
   const perform = (
-    { setup, system, directory }: JoinedRun,
+    { setup, opened, directory }: JoinedRun,
     i: number,
   ): Promise<FuzzResult | Error> => {
-    const open = async (): Promise<System> => system;
+    const open = async (): Promise<SharedRun> => opened;
     const shared = {
       createNemesis: nemesis.join.bind(nemesis, i),
       checkFile: check,

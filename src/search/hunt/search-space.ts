@@ -22,8 +22,9 @@ import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
 import { selectKnobs } from './knobs.ts';
 import type { Skipped } from './hunt-result.ts';
-import { findSuiteMode } from '../../extensions/suite/plan-suite.ts';
+import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';
+import { isSqlFile } from '../../extensions/sql/extension.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -39,7 +40,7 @@ type SurveyedMode = ModeChoice & {
 /** Throws a `UserError` if no workload can check the system. */
 export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise<Survey> {
   const { context, isolatesRuns } = setup;
-  if (context.test !== undefined || findSuiteMode(setup.request) === 'commands')
+  if (setup.request.test !== undefined || findSuiteMode(setup.request) === 'commands')
     return surveyTest(setup.request, context, budgetMs);
   const { checkers, model, workload: named } = setup.request;
   // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
@@ -61,10 +62,10 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
     else if (request.nemesis === undefined) skipped.push(...choice.skipped);
   const workloads: WorkloadChoice[] = [];
   for (const name of request.workload === undefined ? WORKLOADS : [request.workload]) {
-    const { value: workload, script } = await loadWorkload(name);
+    const { value: workload } = await loadWorkload(name, undefined, setup.extensions);
     const { target } = context.subject;
     const withSql = modes.filter(
-      ({ mode }) => script && ((mode && target.inMode?.(mode.name)) ?? target).sql,
+      ({ mode }) => isSqlFile(name) && ((mode && target.inMode?.(mode.name)) ?? target).sql,
     );
     const usable = withSql.length > 0 ? withSql : modes;
     for (const each of modes.filter((mode) => !usable.includes(mode)))

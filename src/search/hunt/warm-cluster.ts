@@ -12,11 +12,14 @@ import { neededDisks } from '../../runner/setup/deployment.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { usedOperations } from '../../runner/plan/plan-workload.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
-import { type FuzzResult, runName } from '../../runner/fuzz-run.ts';
+import { runName } from '../../runner/fuzz-run.ts';
+import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { explainStartError } from '../../runner/run/start-hints.ts';
 import { nodeLogs } from '../../runner/run/run-logs.ts';
-import type { System } from '../../cluster/system.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
+import type { OpenRun } from '../../runner/run/run-extension.ts';
+
+export type SharedRun = OpenRun & { readonly system: SharedSystem };
 
 /** The age limit bounds the size of the logs, which every round searches for panics. */
 const MAX_AGE_MS = 600_000;
@@ -26,7 +29,7 @@ export class WarmCluster {
   /** The groups of services that the cluster's connections show, if they differ from the planned ones. */
   groups: NonNullable<Plan['services']>['groups'] | undefined;
   rounds = 0;
-  readonly #system: System;
+  readonly #opened: OpenRun;
   readonly #name: string;
   readonly #logDir: string;
   readonly #startedAt = performance.now();
@@ -36,13 +39,13 @@ export class WarmCluster {
   #hadFault = false;
   #hadCaveat = false;
 
-  private constructor(system: System, name: string, logDir: string, setup: TestSetup, plan: Plan) {
-    this.#system = system;
+  private constructor(opened: OpenRun, name: string, logDir: string, setup: TestSetup, plan: Plan) {
+    this.#opened = opened;
     this.#name = name;
     this.#logDir = logDir;
     this.#settings = this.#describeSettings(setup, plan);
     this.#disks = neededDisks(plan, setup.context.subject.target);
-    system.onEvent(({ type }) => (this.#hadExit ||= type === 'exit' || type === 'gone'));
+    opened.system.onEvent(({ type }) => (this.#hadExit ||= type === 'exit' || type === 'gone'));
   }
 
   /** Starts a cluster for the plan, whose logs go to a temporary directory in `parent`. */
@@ -54,16 +57,16 @@ export class WarmCluster {
   ): Promise<WarmCluster> {
     const run = runName();
     const logDir = await mkdtemp(join(parent, '.cluster-'));
-    let system: System | undefined;
+    let opened: OpenRun | undefined;
     try {
-      system = await setup.open(plan, { run, logDir, trace: false, onPhase: () => {}, signal });
+      opened = await setup.open(plan, { run, logDir, trace: false, onPhase: () => {}, signal });
       // A log that appeared later would not be linked into the runs.
       for (const node of plan.nodes) await appendFile(join(logDir, `${node}.log`), '');
-      const cluster = new WarmCluster(system, run, logDir, setup, plan);
+      const cluster = new WarmCluster(opened, run, logDir, setup, plan);
       cluster.groups = await setup.observeGroups?.(run);
       return cluster;
     } catch (error) {
-      await system?.stop();
+      await opened?.stop();
       const explained = explainStartError(error, plan, setup.context, logDir);
       await rm(logDir, { recursive: true, force: true });
       throw explained;
@@ -82,14 +85,14 @@ export class WarmCluster {
       (!this.#hadCaveat || plan.caveat !== undefined) &&
       performance.now() - this.#startedAt < MAX_AGE_MS;
     if (!isSuitable || this.#hadExit) return false;
-    const { settled } = this.#system;
+    const { settled } = this.#opened.system;
     return (
       !settled || new Promise((resolve) => settled(SETTLE_MS, (why) => resolve(why === undefined)))
     );
   }
 
   /** Sets up the data of one run. */
-  async join(setup: TestSetup, plan: Plan, signal: AbortSignal): Promise<SharedSystem> {
+  async join(setup: TestSetup, plan: Plan, signal: AbortSignal): Promise<SharedRun> {
     const options = {
       run: runName(),
       logDir: this.#logDir,
@@ -98,7 +101,7 @@ export class WarmCluster {
       signal,
     };
     const opening = setup.open(plan, { ...options, sharedWith: this.#name });
-    return (await raceAbort(opening, signal)) as SharedSystem;
+    return (await raceAbort(opening, signal)) as SharedRun;
   }
 
   /** Makes the growing logs appear in a run's directory. The returned function replaces them with copies. */
@@ -136,7 +139,7 @@ export class WarmCluster {
 
   /** Returns the resources that could not be removed. */
   async stop(): Promise<readonly string[]> {
-    const { left } = await this.#system.stop();
+    const { left } = await this.#opened.stop();
     await rm(this.#logDir, { recursive: true, force: true });
     return left;
   }
@@ -145,7 +148,7 @@ export class WarmCluster {
   #describeSettings({ context: { subject, workload, services } }: TestSetup, plan: Plan): string {
     const target = subject.createTarget(plan, { name: this.#name, workload, traceDir: undefined });
     const start = { bootstrap: true, founders: plan.nodes };
-    const nodes = services === undefined ? this.#system.infos : [];
+    const nodes = services === undefined ? this.#opened.system.infos : [];
     return JSON.stringify([plan.nodes, nodes?.map((node) => target.program?.(node, start))]);
   }
 }

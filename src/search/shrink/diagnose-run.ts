@@ -14,7 +14,7 @@ import { JobLimit } from '../hunt/job-limit.ts';
 import { listKnobs, selectKnobs } from '../hunt/knobs.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import type { FuzzResult } from '../../runner/fuzz-run.ts';
+import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { JobQueue } from './job-queue.ts';
 import { replaceRecipes } from './replace-recipes.ts';

@@ -5,7 +5,7 @@ import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getSymptom } from '../diagnosis/symptom.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { restoreSetup } from '../../extensions/restore-setup.ts';
+import { restoreSetup } from '../../extensions/extensions.ts';
 import { diagnoseRun } from './diagnose-run.ts';
 import { canRunInParallel, type Failure, shrinkInParallel } from './shrink-parallel.ts';
 import type { ExplicitPlan } from './shrink-plan.ts';

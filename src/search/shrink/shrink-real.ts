@@ -13,7 +13,8 @@ import { keepSnapshot } from '../../extensions/exact/exact-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
-import { type FuzzResult, fuzzRun } from '../../runner/fuzz-run.ts';
+import { fuzzRun } from '../../runner/fuzz-run.ts';
+import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { copyRun } from './copy-run.ts';
 import { type Failure, followEvidence } from './shrink-parallel.ts';
 import {
@@ -108,7 +109,7 @@ export class RealTrial implements Trial {
     const maxTries =
       this.#failed === undefined
         ? this.#options.tries * FIRST_PLAN_FACTOR
-        : this.#options.setup.context.exact
+        : this.#options.setup.request.exact
           ? 1
           : this.#options.tries;
     const failed = await this.#firstFailure([...plans.values()], tries ?? maxTries);

@@ -15,7 +15,7 @@ import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { readDocument, readRun } from '../../runner/run/read-run.ts';
-import { requireReplayable } from '../../extensions/restore-setup.ts';
+import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf, withRecordedFaults } from './shrink-plan.ts';
 import { type Found, mainAnomaly, type Search, type ShrinkRequest } from './shrink-search.ts';

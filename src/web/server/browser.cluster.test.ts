@@ -9,7 +9,7 @@ import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import { pageText } from '../../kv/scene/page-text.ts';
-import { prepareTest } from '../../runner/setup/test-setup.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
 import { unpackRuns } from './archive.ts';
 import { listen, type RunningServer } from './listen.ts';
 

@@ -10,12 +10,14 @@ import type { Plan } from '../../../runner/plan/plan.ts';
 import type { TestSetup } from '../../../runner/setup/test-setup.ts';
 import { LogWatcher } from '../../../runner/run/log-times.ts';
 import { recordRun } from '../../../runner/run/record-run.ts';
-import { restoreSetup } from '../../restore-setup.ts';
+import { restoreSetup } from '../../extensions.ts';
 import type { Progress } from '../../../runner/run/run-record.ts';
 import type { System } from '../../../cluster/system.ts';
 import type { BootMessage, RunMessage } from '../protocol.ts';
 import { FileSender, header, pause, readMessage, send } from './devices.ts';
 import { runShell } from './shell.ts';
+import { formatRecording } from '../../../history/recorder.ts';
+import { redactHistory } from '../../../history/redact-history.ts';
 
 const CLUSTER = 'guest';
 const REPORT_MS = 500;
@@ -42,7 +44,7 @@ try {
   const request = { ...setup.request, ...WARM_UP, mode: settings.mode?.name };
   const { workload: _, ...cluster } = settings;
   const plan = { ...makePlan(request, 0, setup.context), ...cluster };
-  const system = await setup.open(plan, { ...opening, run: CLUSTER, disks });
+  const { system } = await setup.open(plan, { ...opening, run: CLUSTER, disks });
   await joinBridge();
   if (setup.isolatesRuns) await warmUp(setup, plan);
   pause();
@@ -64,9 +66,9 @@ async function joinBridge(): Promise<void> {
 /** Compiling code is slow under emulation, so it is done once, before the snapshot. */
 async function warmUp(setup: TestSetup, plan: Plan): Promise<void> {
   onPhase('warming up the cluster for its snapshot');
-  const system = await setup.open(plan, { ...opening, run: 'warm-up', sharedWith: CLUSTER });
-  await recordRun(system, { ...recording, setup, plan, directory: runDirectory('/run') });
-  await system.stop();
+  const opened = await setup.open(plan, { ...opening, run: 'warm-up', sharedWith: CLUSTER });
+  await recordRun(opened, { ...recording, setup, plan, directory: runDirectory('/run') });
+  await opened.stop();
 }
 
 async function perform(first: TestSetup, cluster: System): Promise<void> {
@@ -80,7 +82,7 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     : await first.derive({ ...first.request, ...plan.checkFlags, workload });
   // A target that does not isolate its runs was set up before the snapshot, under the cluster's name.
   const run = setup.isolatesRuns ? 'run' : CLUSTER;
-  const system = await setup.open(plan, { ...opening, run, sharedWith: CLUSTER });
+  const opened = await setup.open(plan, { ...opening, run, sharedWith: CLUSTER });
   const logWatcher = new LogWatcher(directory, LOG_POLL_MS);
   let look: (() => Progress) | undefined;
   const report = (): void => {
@@ -94,7 +96,7 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     look = getProgress;
     report();
   };
-  const { runRecord } = await recordRun(system, {
+  const { runRecord } = await recordRun(opened, {
     ...recording,
     setup,
     plan,
@@ -102,7 +104,8 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     logWatcher,
     observer: { onPhase, onRunning },
     options: { ...options, stopOnViolation },
-    beforeEvent: (index, history) => index === header[1] && stop(cluster, history),
+    beforeEvent: (index, history) =>
+      index === header[1] && stop(cluster, plan.workload.isTest ? redactHistory(history) : history),
   });
   clearInterval(timer);
   report();
@@ -114,10 +117,7 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
 
 /** Completes the history file, whose last lines are still buffered, and opens the shell. */
 function stop(cluster: System, history: History): never {
-  const { header: first, events, nemesis, final = [], observer = [] } = history;
-  const all = [...events, ...nemesis, ...final, ...observer];
-  const lines = [first, ...all.toSorted((a, b) => a.index - b.index)];
-  const text = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  const text = Buffer.from(formatRecording(history).join(''));
   writeFileSync(directory.history, text);
   send({ type: 'stopped', history: text.toString('utf8', files.sentBytes('history.jsonl')) });
   return runShell(directory, cluster.infos ?? [], findDriver());

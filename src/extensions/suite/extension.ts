@@ -1,16 +1,19 @@
-/** Plans what is particular to a run with `--suite` or `--assertions`. */
+/** Runs the commands and collects the assertions of a suite inside the services (`--suite` and `--assertions`). */
+import { extname } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { SUITE, type SuiteMode } from '../../checkers/suite/suite-events.ts';
 import { PLAN_OPTIONS } from '../../runner/options/option-table.ts';
-import { COMMANDS_PER_SECOND } from './suite-workload.ts';
+import { COMMANDS_PER_SECOND, SUITE_WORKLOAD } from './suite-workload.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { requirePositive } from '../../runner/plan/plan-numbers.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { planFailover } from '../../runner/plan/plan-nemesis.ts';
+import type { Extension } from '../../runner/setup/extension.ts';
+import { wrapTarget } from '../../runner/setup/resolve-subject.ts';
 
-/** The only node of a suite on its own. Each command runs in the service that contains it. */
-export const COMMANDS_NODE = 'commands';
-
+/** The short-lived commands of a suite may hold no connection that another kind could affect. */
+const DEFAULT_KINDS = ['partition', 'pause', 'kill'];
 const DEFAULT_TIMEOUT_S = 120;
 /** These defaults give about eight faults, so that each kind has several chances to meet the sparse traffic of commands. */
 const DEFAULT_TIME_LIMIT_S = 40;
@@ -32,23 +35,51 @@ const CLIENT_OPTIONS = [
 ] as const;
 
 /** The services have no address that hermes knows, so there is no client. */
-export const SUITE_TARGET: Target = {
+const SUITE_TARGET: Target = {
   name: SUITE,
   operations: [],
   ready: async () => {},
   connect: () => Promise.reject(new Error('a suite has no client')),
 };
 
+export function createSuiteExtension(request: PlanRequest): Extension | undefined {
+  rejectSuiteConflicts(request);
+  const mode = findSuiteMode(request);
+  if (mode === undefined) return undefined;
+  const common: Extension = {
+    // A process reports each assertion only once.
+    needsOwnCluster: true,
+    companion: new URL(`./suite-host${extname(import.meta.url)}`, import.meta.url).href,
+    ...(request.suite && { defaultKinds: DEFAULT_KINDS, findsClients: true }),
+    amendPlan: (plan, flags, context) => ({
+      ...plan,
+      checks: [...(plan.checks ?? []), SUITE],
+      suite: planSuite(mode, flags, planFailover(flags, context)),
+    }),
+    async attach({ plan, options }) {
+      const { suite } = plan;
+      const { attachSuite } = await import('./open-suite.ts');
+      return suite && attachSuite({ ...plan, suite }, options);
+    },
+  };
+  if (mode !== 'commands') return common;
+  return {
+    ...common,
+    resolveSubject: async (flags) => wrapTarget({ value: SUITE_TARGET, module: undefined }, flags),
+    resolveWorkload: async () => ({ value: SUITE_WORKLOAD, module: undefined }),
+    withDefaults: withSuiteDefaults,
+    fillsTimeLimit: true,
+  };
+}
+
 export function findSuiteMode(request: PlanRequest): SuiteMode | undefined {
-  const { suite, assertions, address, test, loadedTest } = request;
+  const { suite, assertions, address, test } = request;
   if (suite !== true) return assertions === true ? 'assertions' : undefined;
-  return address === undefined && test === undefined && loadedTest === undefined
-    ? 'commands'
-    : 'combined';
+  return address === undefined && test === undefined ? 'commands' : 'combined';
 }
 
 /** Throws a `UserError` if the options of a suite conflict with others. */
-export function rejectSuiteConflicts(request: PlanRequest): void {
+function rejectSuiteConflicts(request: PlanRequest): void {
   const mode = findSuiteMode(request);
   const option = (['template', 'suiteTimeoutS'] as const).find((field) => request[field]);
   if (option !== undefined && request.suite !== true)
@@ -66,16 +97,18 @@ export function rejectSuiteConflicts(request: PlanRequest): void {
     );
 }
 
-export function withSuiteDefaults(request: PlanRequest): PlanRequest {
-  if (findSuiteMode(request) !== 'commands') return request;
+function withSuiteDefaults(request: PlanRequest): PlanRequest {
   const { timeLimitS = DEFAULT_TIME_LIMIT_S, rate = String(COMMANDS_PER_SECOND) } = request;
   const { failoverS = DEFAULT_FAILOVER_S } = request;
   return { ...request, timeLimitS, rate, failoverS, skipInitialCheck: true };
 }
 
-export function planSuite(request: PlanRequest, failoverMs = 0): Plan['suite'] {
-  const mode = findSuiteMode(request);
+function planSuite(
+  mode: SuiteMode,
+  request: PlanRequest,
+  failoverMs = 0,
+): NonNullable<Plan['suite']> {
   const timeoutS = requirePositive('--suite-timeout', request.suiteTimeoutS ?? DEFAULT_TIMEOUT_S);
   const recoveryMs = Math.max(MIN_RECOVERY_MS, failoverMs);
-  return mode && { mode, timeoutMs: timeoutS * 1000, recoveryMs };
+  return { mode, timeoutMs: timeoutS * 1000, recoveryMs };
 }

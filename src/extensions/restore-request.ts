@@ -1,4 +1,4 @@
-/** Restores the setup that a recorded plan describes, so that the plan can run again. */
+/** Restores the request that a recorded plan describes, so that the plan can run again. */
 import { UserError } from '../base/user-error.ts';
 import { usesImages } from '../cluster/runtimes.ts';
 import { UNKNOWN_SYSTEM } from '../runner/setup/client-program.ts';
@@ -7,7 +7,7 @@ import type { Plan } from '../runner/plan/plan.ts';
 import { toScope } from '../cluster/roles/scope.ts';
 import { isUrl } from '../cluster/target/address.ts';
 import { TARGETS } from '../runner/setup/user-modules.ts';
-import { prepareTest, type TestSetup } from '../runner/setup/test-setup.ts';
+import type { PlanRequest } from '../runner/plan/plan-request.ts';
 
 /** The part of a plan that determines its setup. Without a workload, the target's usual one is used. */
 export type SetupPlan = Pick<
@@ -30,15 +30,8 @@ export type SetupPlan = Pick<
   readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module' | 'isTest'>>;
 };
 
-/**
- * Restores the setup of a recorded plan. `system` overrides the plan's target. Throws a `UserError` if the cluster is
- * down or the target's file is unknown.
- */
-export async function restoreSetup(
-  plan: SetupPlan,
-  system: string | undefined,
-  yes?: boolean,
-): Promise<TestSetup> {
+/** `system` overrides the plan's target. Throws a `UserError` if the target's file is unknown. */
+export function restoreRequest(plan: SetupPlan, system: string | undefined): PlanRequest {
   // A URL selects the client, and a running Compose project remembers its own.
   const isSuite = plan.suite?.mode === 'commands';
   const hasClient =
@@ -62,7 +55,7 @@ export async function restoreSetup(
       'Give the path, for example --target ./target.ts.',
     );
   const [, deploymentKind, name] = /^(cluster|address) (.+)$/.exec(plan.runtime) ?? [];
-  return prepareTest({
+  return {
     ...(plan.protocol !== '' && { protocol: plan.protocol }),
     ...(deploymentKind === undefined ? { runtime: plan.runtime } : { [deploymentKind]: name }),
     hosts: plan.hosts,
@@ -80,11 +73,10 @@ export async function restoreSetup(
     }),
     ...plan.flags,
     ...plan.checkFlags,
-    yes,
     ...(plan.services && toScope(plan.services)),
     // The plan already contains its faults.
     nemesis: ['none'],
-  });
+  };
 }
 
 /** Throws a `UserError` if the plan lacks code that its run used. `system` may replace a target that was an object. */

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { makePlan } from '../runner/plan/make-plan.ts';
-import { restoreSetup } from './restore-setup.ts';
-import { prepareTest } from '../runner/setup/test-setup.ts';
+import { restoreSetup } from './extensions.ts';
+import { prepareTest } from './extensions.ts';
 
 test("repeats a run of a user's target without being given its path", async () => {
   const system = fileURLToPath(new URL('../../examples/counter/target.ts', import.meta.url));

@@ -1,4 +1,4 @@
-/** Opens a system whose clients run a test's actions, and which injects its custom faults and observes its keys. */
+/** Takes a test through one run: its set-up, its clients, its custom faults, its observations and its teardown. */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, WorkloadError } from '../../base/client-error.ts';
@@ -8,7 +8,7 @@ import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultReport } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
-import type { System, SystemEvent } from '../../cluster/system.ts';
+import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import { CustomFaults } from './custom-faults.ts';
@@ -25,6 +25,8 @@ import { describeAddress } from './test-target.ts';
 import type { Address, UserClient } from './user-client.ts';
 import { catchStrayErrors, isMistake } from './user-code.ts';
 import { given } from '../../base/given.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Injector, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
 export interface TestRunOptions {
   readonly test: Test;
@@ -38,34 +40,33 @@ export interface TestRunOptions {
 const TEARDOWN_TIMEOUT_MS = 60_000;
 const CONNECT_RETRY_MS = 250;
 
-export async function openWithTest(
-  options: TestRunOptions,
-  base: Target,
-  open: (target: Target) => Promise<System>,
-): Promise<System> {
-  const run = new TestRun({ ...options, address: await describeAddress(options.flags) }, base);
-  try {
-    return run.attach(await open(run.target));
-  } catch (error) {
-    await run.close();
-    throw error;
-  }
+export async function attachTest(options: TestRunOptions): Promise<RunExtension> {
+  return new TestRun(options, await describeAddress(options.flags));
 }
 
-class TestRun {
-  readonly target: Target;
-  readonly #options: TestRunOptions & { readonly address: Address };
+class TestRun implements RunExtension {
+  readonly recordsUserData = true;
+  readonly firstId: number | undefined;
+  readonly #options: TestRunOptions;
+  readonly #address: Address;
   readonly #proxies: Proxies;
-  readonly #listeners: ((event: SystemEvent) => void)[] = [];
-  readonly #notes = new Set<string>();
   readonly #stopCatching = catchStrayErrors((error) => this.#takeStrayError(error));
+  #system!: System;
   #clients: TestClients | undefined;
   #faults: CustomFaults | undefined;
+  #run: RunControls | undefined;
+  #monitor: TestMonitor | undefined;
+  #hasStrayError = false;
   #closed: Promise<string[]> | undefined;
 
-  constructor(options: TestRunOptions & { readonly address: Address }, base: Target) {
+  constructor(options: TestRunOptions, address: Address) {
     this.#options = options;
+    this.#address = address;
     this.#proxies = new Proxies(options.proxies);
+    this.firstId = isAlreadyRunning(options.flags) ? randomInt(1, 2000) * 1e6 + 1 : undefined;
+  }
+
+  wrapTarget(base: Target): Target {
     // The replicas can be compared only by the keys of the built-in workloads.
     const { peek: _, ...rest } = base;
     const hooks: Pick<Target, 'setup' | 'connect' | 'teardown'> = {
@@ -76,30 +77,19 @@ class TestRun {
       connect: async (node) => (this.#clients as TestClients).connect(node),
       teardown: async (nodes, signal) => base.teardown?.(nodes, signal),
     };
-    this.target = withSpec({ ...rest, ...hooks }, getSpec(base), getSecret(base));
+    return withSpec({ ...rest, ...hooks }, getSpec(base), getSecret(base));
   }
 
-  attach(system: System): System {
-    const clients = this.#useClients(system.infos ?? []);
-    const { down } = clients.network;
-    const killed = new Map<number, readonly NodeName[]>();
-    const inject = system.inject.bind(system);
-    const undo = system.undo.bind(system);
-    const builtIn: Pick<System, 'inject' | 'undo'> = {
-      inject: (fault, done) =>
-        inject(fault, (report) => {
-          if (fault.kind === 'kill' && fault.shape !== 'rolling')
-            killed.set(fault.id, report.nodes);
-          for (const node of killed.get(fault.id) ?? []) down.add(node);
-          done(report);
-        }),
-      undo: (id, done) => {
-        for (const node of killed.get(id) ?? []) down.delete(node);
-        undo(id, done);
-      },
-    };
-    const { exec } = system;
-    const erase = isOnKubernetes(this.#options.flags) ? undefined : system.erase;
+  async prepare(system: System): Promise<void> {
+    this.#system = system;
+    this.#useClients(system.infos ?? []);
+  }
+
+  wrapInjector(injector: Injector): Injector {
+    const clients = this.#clients as TestClients;
+    const builtIn = trackKills(injector, clients.network.down);
+    const { exec } = this.#system;
+    const erase = isOnKubernetes(this.#options.flags) ? undefined : this.#system.erase;
     const faults = new CustomFaults({
       system: { ...builtIn, ...given({ exec, erase }) },
       clients,
@@ -107,9 +97,7 @@ class TestRun {
       onMistake: (error) => this.#reportMistake(error),
     });
     this.#faults = faults;
-    const onEvent = system.onEvent.bind(system);
-    const stop = system.stop.bind(system);
-    return Object.assign(system, {
+    return {
       inject: (fault, done) => {
         this.#proxies.startFault(fault.id);
         if (fault.kind === 'custom') void faults.inject(fault).then(done);
@@ -123,17 +111,28 @@ class TestRun {
         if (faults.has(id)) void faults.undo(id).then(end);
         else builtIn.undo(id, end);
       },
-      onEvent: (listener) => {
-        this.#listeners.push(listener);
-        onEvent(listener);
-      },
-      stop: async () => {
-        const left = await this.close();
-        return { left: [...left, ...(await stop()).left] };
-      },
-      ...(isAlreadyRunning(this.#options.flags) && { firstId: randomInt(1, 2000) * 1e6 + 1 }),
-      createObserver: (run) => new TestMonitor(run, system, clients),
-    } satisfies Partial<System>);
+    };
+  }
+
+  start(run: RunControls): void {
+    this.#run = run;
+    this.#monitor = new TestMonitor(run, this.#system, this.#clients as TestClients);
+  }
+
+  onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
+    this.#monitor?.take(event, invocation);
+  }
+
+  get observe(): RunExtension['observe'] {
+    return this.#monitor?.observe;
+  }
+
+  conclude(done: () => void): void {
+    this.#monitor?.checkRecovery(done);
+  }
+
+  finish(): void {
+    this.#monitor?.close();
   }
 
   /** Heals the custom faults, calls `teardown` and closes every connection. Returns whatever remains. */
@@ -149,8 +148,12 @@ class TestRun {
   }
 
   #useClients(nodes: readonly NodeInfo[]): TestClients {
-    const { test, address } = this.#options;
-    return (this.#clients ??= new TestClients(test, nodes, address, this.#proxies));
+    return (this.#clients ??= new TestClients(
+      this.#options.test,
+      nodes,
+      this.#address,
+      this.#proxies,
+    ));
   }
 
   async #setUp(clients: TestClients, signal: AbortSignal): Promise<void> {
@@ -188,18 +191,30 @@ class TestRun {
     this.#clients?.reportAssert(error, 'a callback');
     const text = `the test's code or one of its clients left an error uncaught: ${describeError(error)}`;
     // One note suffices, because a lost connection makes every client report the same.
-    if (this.#notes.size === 0) this.#emit({ type: 'note', text });
-    this.#notes.add(text);
+    if (!this.#hasStrayError) this.#run?.emit({ type: 'note', text });
+    this.#hasStrayError = true;
   }
 
   #reportMistake({ message, hint }: UserError): void {
-    const error = new WorkloadError(redact(message), hint);
-    this.#emit({ type: 'client-error', node: '', hook: 'invoke', error });
+    this.#run?.abort(new WorkloadError(redact(message), hint));
   }
+}
 
-  #emit(event: SystemEvent): void {
-    for (const listener of this.#listeners) listener(event);
-  }
+/** Keeps the nodes that are killed in `down`. */
+function trackKills({ inject, undo }: Injector, down: Set<NodeName>): Injector {
+  const killed = new Map<number, readonly NodeName[]>();
+  return {
+    inject: (fault, done) =>
+      inject(fault, (report) => {
+        if (fault.kind === 'kill' && fault.shape !== 'rolling') killed.set(fault.id, report.nodes);
+        for (const node of killed.get(fault.id) ?? []) down.add(node);
+        done(report);
+      }),
+    undo: (id, done) => {
+      for (const node of killed.get(id) ?? []) down.delete(node);
+      undo(id, done);
+    },
+  };
 }
 
 /** Retries `connect`, because a database may reject logins for a while after it has opened its port. */

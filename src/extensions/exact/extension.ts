@@ -1,0 +1,16 @@
+/** Performs the runs of `--exact` in an emulated guest, where they repeat exactly. */
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { Extension } from '../../runner/setup/extension.ts';
+
+export async function createExactExtension(request: PlanRequest): Promise<Extension | undefined> {
+  if (request.exact !== true) return undefined;
+  const [runtime, exact] = (await import('./exact-runtime.ts')).createExactRuntime(request);
+  return {
+    runtime,
+    amendPlan: (plan) => ({ ...plan, exact }),
+    record: async (run) => (await import('./record-in-guest.ts')).recordInGuest(run),
+    addResults: async (...args) => ({
+      exact: await (await import('./verify-run.ts')).verifyRun(...args),
+    }),
+  };
+}

@@ -1,0 +1,207 @@
+/** Checks a recorded run, stops its system and writes its results. */
+import { raceAbort } from '../base/aborted.ts';
+import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
+import { joinVerdicts } from '../checkers/check.ts';
+import type { Verdict } from '../checkers/verdict.ts';
+import { writeAtomically } from '../history/write-atomically.ts';
+import type { BestEffort } from './run/best-effort.ts';
+import { checkRecording } from './run/check-recording.ts';
+import type { RunRecord } from './run/run-record.ts';
+import type { Recording } from './run/record-run.ts';
+import { findLongOutage } from './run/long-outage.ts';
+import { beyondPromise, damagedNodes } from './run/damaged-nodes.ts';
+import { excuseDistortedWaits } from './run/distorted-waits.ts';
+import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
+import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
+import { DEFAULT_PANIC_PATTERNS, type Panic } from './run/panics.ts';
+import { readLogExcerpt } from './run/log-excerpt.ts';
+import { explainVerdict } from './run/start-hints.ts';
+import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
+import { getShapeSpec } from '../nemesis/kinds.ts';
+import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
+import { formatRepeatCommand } from './plan/plan-request.ts';
+import { readSamples } from './run/read-samples.ts';
+import { makeResults, type Results } from './run/results.ts';
+import { listUntestedFaults } from './run/untested-faults.ts';
+
+import type { ChartInput, FuzzResult, StartedRun } from './fuzz-types.ts';
+import type { OpenRun } from './run/run-extension.ts';
+
+/** `opened` is absent if an extension has performed the run elsewhere. */
+export async function concludeRun(
+  recorded: Recording,
+  run: StartedRun,
+  opened: OpenRun | undefined,
+): Promise<FuzzResult> {
+  const { plan, directory, options, observer } = run;
+  const { runRecord, history, loopDelay, beganUs, attempts, traceHash } = recorded;
+  observer.onChecking?.();
+  // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
+  const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
+  const tails = logTails(directory.nodes);
+  // Shrinking runs many stored plans, and needs only their verdicts.
+  const explained = await attempts.try('searching for a schedule', async () =>
+    options.plan === undefined
+      ? opened?.extensions.find((each) => each.explain)?.explain?.(history, options.interrupt)
+      : undefined,
+  );
+  const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
+    attempts.try(
+      'stopping the cluster',
+      () => options.shared?.release().then(() => undefined) ?? opened?.stop(),
+    );
+  const earlyStop = options.keep === 'never' ? stop() : undefined;
+  const checked = await raceAbort(checkRecording(recorded, run), options.abort);
+  const historyVerdict =
+    checked.valid === false && explained !== undefined
+      ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
+      : checked;
+  const decide = (logs: readonly Verdict[]): Verdict =>
+    decideVerdict(joinVerdicts([historyVerdict, ...logs]), recorded, panics ?? [], run);
+  // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
+  const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;
+  if (early !== undefined) observer.onVerdict?.(early);
+  await earlyStop;
+  await attempts.try('timestamping the logs', () => run.logWatcher?.save());
+  await attempts.try('masking secrets in the logs', () => redactLogs(directory.nodes));
+  const logs = await checkNodeLogs(directory.history, options.logPatterns);
+  const verdict = early ?? decide(logs);
+  const { context, extensions } = run.setup;
+  if (
+    opened &&
+    (options.keep === 'always' || (options.keep === 'on-failure' && verdict.valid !== true))
+  )
+    await attempts.try('keeping the cluster', async () => opened.system.keep?.());
+  const stopResult = await (earlyStop ?? stop());
+  // A simulated run writes its trace as it goes.
+  if ((options.trace ?? false) !== false && plan.sim === undefined) {
+    await attempts.try('gathering the trace', async () =>
+      run.setup.context.subject.gatherTrace?.(directory, { name: run.name, beganUs, history }),
+    );
+  }
+  const { draw, page } = options;
+  const needsSamples = draw !== undefined || page !== undefined;
+  const samples = needsSamples ? await readSamples(directory.events).catch(() => []) : [];
+  const chartInput: ChartInput = { plan, history, samples };
+  const results = makeResults({
+    plan,
+    verdict,
+    runRecord,
+    events: history.events,
+    // There is no event loop delay in virtual time.
+    loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
+    traceHash,
+    directory,
+    again:
+      options.plan === undefined
+        ? formatRepeatCommand(
+            run.setup.request,
+            plan.seed,
+            options,
+            extensions.find((each) => each.impliedOptions)?.impliedOptions,
+          )
+        : `hermes replay ${directory.dir}`,
+    left: stopResult?.left ?? [],
+    logs: isNotRecovered(verdict) ? tails : undefined,
+    untested:
+      verdict.valid === true
+        ? listUntestedFaults(plan, runRecord.faults, context.capabilities)
+        : undefined,
+  });
+  const needsReplay =
+    verdict.valid === false &&
+    (options.needsReplay?.(verdict.anomalies) ?? options.plan === undefined);
+  const added = await extensions
+    .find((each) => each.addResults)
+    ?.addResults?.(run, needsReplay, attempts);
+  const finalResults = await writeRun({ ...results, ...added }, chartInput, run, attempts);
+  return { plan, results: finalResults, verdict, history, directory };
+}
+
+/** Combines the verdict of the checkers with what else happened in the run. */
+function decideVerdict(
+  checked: Verdict,
+  { runRecord, history }: Recording,
+  panics: readonly Panic[],
+  { plan, options, setup: { context } }: StartedRun,
+): Verdict {
+  const runVerdict = decideRunVerdict(checked, runRecord, {
+    allowMissingFaults: options.allowMissingFaults || options.several === true,
+    mustServe: mustServe(plan),
+    panics,
+    services: plan.services,
+    outage: findLongOutage(plan, history.events, runRecord.faults),
+    outlastMs: plan.outlastMs,
+    // With one operation per key, the user relies on the faults alone.
+    needsContention:
+      context.workload.needsContention === true &&
+      (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
+    canFailOver:
+      (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
+      context.subject.target.fixedLeader !== true,
+  });
+  // With --expect, the user names the guarantee, so it does not matter what the system promises.
+  const promised =
+    context.subject.target.detectsCorruption === true || plan.expect !== undefined
+      ? runVerdict
+      : beyondPromise(runVerdict, runRecord);
+  return explainVerdict(
+    excuseDistortedWaits(promised, runRecord, context.subject.target),
+    plan,
+    context,
+  );
+}
+
+const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
+
+function isNotRecovered(verdict: Verdict): boolean {
+  if (verdict.valid === 'unknown') return NOT_RECOVERED.has(verdict.reason);
+  return !verdict.valid && verdict.anomalies.some(({ type }) => type === NO_RECOVERY);
+}
+
+async function collectPanics(
+  { plan, setup, directory }: StartedRun,
+  { faults }: RunRecord,
+): Promise<Panic[]> {
+  const patterns =
+    plan.panicPatterns === undefined
+      ? (setup.context.panicPatterns ?? DEFAULT_PANIC_PATTERNS)
+      : compilePatterns(plan.panicPatterns);
+  const diskErrors = faults
+    .filter(({ fault, startNs }) => startNs !== undefined && getShapeSpec(fault)?.mayCrash === true)
+    .flatMap(({ nodes }) => nodes);
+  const panics = await findPanics(directory.nodes, patterns, diskErrors);
+  return panics.filter(({ node }) => !damagedNodes(faults).includes(node));
+}
+
+/**
+ * Writes the chart, the report and the results. The notes of the returned results list any file that could not be
+ * written.
+ */
+async function writeRun(
+  initial: Results,
+  chartInput: ChartInput,
+  { directory, options: { draw, page } }: StartedRun,
+  attempts: BestEffort,
+): Promise<Results> {
+  const files: Record<string, string> = { ...initial.files };
+  const results = (): Results => ({
+    ...initial,
+    files,
+    notes: [...initial.notes, ...attempts.failed],
+  });
+  const write = async (name: 'throughput' | 'report' | 'results', text: () => string) => {
+    files[name] = directory[name];
+    const writeFile = async (): Promise<void> => writeAtomically(directory[name], [text()]);
+    if (!(await attempts.succeeds(`writing ${directory[name]}`, writeFile))) delete files[name];
+  };
+  if (draw !== undefined) await write('throughput', () => draw(chartInput));
+  if (page !== undefined) {
+    const logs = await attempts.try("reading the nodes' logs", () =>
+      readLogExcerpt(directory, chartInput, initial),
+    );
+    await write('report', () => page({ ...chartInput, results: results(), logs }));
+  }
+  await write('results', () => `${JSON.stringify(results(), null, 2)}\n`);
+  return results();
+}

@@ -1,0 +1,137 @@
+/** Follows the nodes of a run: their states, their crashes, and whatever else the system reports. */
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import { redact } from '../../base/secrets.ts';
+import type { Reaction, System, SystemEvent } from '../../cluster/system.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
+import { LostHosts } from './lost-hosts.ts';
+import { NodeChanges, type TimedChange } from './node-changes.ts';
+import type { RunClock } from './run-clock.ts';
+import type {
+  Crash,
+  InternalViolation,
+  RunRecord,
+  SupervisorExit,
+  TimedReaction,
+} from './run-record.ts';
+import type { RunNemesis } from './shared-nemesis.ts';
+
+export interface MonitoredRun {
+  readonly system: System;
+  readonly clock: RunClock;
+  readonly recorder: Recorder;
+  readonly nemesis: Pick<RunNemesis, 'damaged' | 'explains' | 'isFollower'>;
+  hasOperations(): boolean;
+  isDone(): boolean;
+  note(text: string): void;
+  sample(line: Readonly<Record<string, unknown>>): void;
+  /** Ends the workload and the faults, after which the run continues with its final phases. */
+  stopWork(): void;
+  /** Ends the run at once. */
+  giveUp(): void;
+}
+
+const MS = 1e6;
+const SAMPLE_NS = 100 * MS;
+
+export class ClusterMonitor {
+  readonly status = new Map<NodeName, NodeStatus | undefined>();
+  /** The last status that each node actually reported. */
+  readonly lastReported = new Map<NodeName, NodeStatus>();
+  readonly crashes: Crash[] = [];
+  /** The nodes that exited after their files were damaged. */
+  readonly stoppedByDamage: NodeName[] = [];
+  readonly lost = new LostHosts();
+  readonly #run: MonitoredRun;
+  readonly #leader: LeaderPoll;
+  readonly #statusChanges = new NodeChanges();
+  readonly #changes: TimedChange[] = [];
+  readonly #reactions: TimedReaction[] = [];
+  #supervisorExit: SupervisorExit | undefined;
+  #broken: InternalViolation | undefined;
+
+  constructor(run: MonitoredRun) {
+    this.#run = run;
+    this.#leader = new LeaderPoll(run.system);
+  }
+
+  /** The nodes that crashed, whose host is unreachable, or that exited after their files were damaged. */
+  get failedNodes(): NodeName[] {
+    return [...this.crashes.map(({ node }) => node), ...this.lost.nodes, ...this.stoppedByDamage];
+  }
+
+  start(hasFaults: boolean): void {
+    this.#sampleAll();
+    if (hasFaults && this.#run.nemesis.isFollower !== true) this.#leader.start();
+  }
+
+  stop(): Pick<
+    RunRecord,
+    'leaderChanges' | 'crashes' | 'lostHosts' | 'changes' | 'reactions' | 'gone' | 'broken'
+  > {
+    this.#leader.stop();
+    return {
+      leaderChanges: countReportedChanges(this.#changes) ?? this.#leader.changes,
+      crashes: this.crashes,
+      ...(this.lost.all.length > 0 && { lostHosts: this.lost.all }),
+      changes: this.#changes,
+      ...(this.#reactions.length > 0 && { reactions: this.#reactions }),
+      gone: this.#supervisorExit,
+      broken: this.#broken,
+    };
+  }
+
+  take(raw: Exclude<SystemEvent, { type: 'client-error' }>): void {
+    const run = this.#run;
+    const event = 'log' in raw ? { ...raw, log: raw.log.map(redact) } : raw;
+    run.sample({ ...event });
+    const timeNs = run.clock.nowNs();
+    if (event.type === 'note') run.note(event.text);
+    if (event.type === 'reaction') this.#recordReaction(event);
+    if (event.type === 'status') this.recordStatus(event.node, event.status);
+    if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };
+    if (event.type === 'broken') this.#broken = { ...event, timeNs };
+    if (event.type === 'gone' || event.type === 'broken') run.giveUp();
+    if (event.type !== 'exit' || this.lost.take(event, timeNs)) return;
+    if (run.nemesis.damaged(event.node)) return void this.stoppedByDamage.push(event.node);
+    if (run.nemesis.explains(event.node)) return;
+    // A node that crashes on every start is reported once.
+    if (!this.crashes.some(({ node }) => node === event.node))
+      this.crashes.push({ ...event, timeNs });
+    run.stopWork();
+  }
+
+  recordStatus(node: NodeName, status: NodeStatus | undefined): void {
+    const run = this.#run;
+    if (run.isDone()) return;
+    this.status.set(node, status);
+    if (status !== undefined) this.lastReported.set(node, status);
+    for (const change of this.#statusChanges.of(node, status)) {
+      this.#changes.push({ ...change, timeNs: run.clock.nowNs() });
+      run.sample({ ...change });
+    }
+    // Once all nodes report that the data is lost, no further operation can succeed.
+    const isLost = (name: NodeName): boolean => this.status.get(name)?.state === 'lost';
+    if (isLost(node) && run.system.nodes.every(isLost)) run.stopWork();
+  }
+
+  #recordReaction({ node, kind, text }: Reaction): void {
+    // The history's clock has not started during the initial check.
+    if (!this.#run.hasOperations()) return this.#run.note(text);
+    const value = { id: 0, nodes: [node], links: [], kind, text };
+    const { time } = this.#run.recorder.nemesis('reaction', value);
+    this.#reactions.push({ node, kind, text, timeMs: Math.round(time / MS) });
+  }
+
+  #sampleAll(): void {
+    const { system } = this.#run;
+    if (this.#run.isDone()) return;
+    for (const node of system.nodes) {
+      system.status(node, (status) => {
+        this.#run.sample({ type: 'status', node, status: status ?? null });
+        this.recordStatus(node, status);
+      });
+    }
+    system.at(system.nowNs() + SAMPLE_NS, () => this.#sampleAll());
+  }
+}

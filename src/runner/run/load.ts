@@ -1,0 +1,138 @@
+/** The load of a run: the workload, its keys, and the clients that perform its operations. */
+import { random } from '../../base/random.ts';
+import type { System } from '../../cluster/system.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import { scheduleEndNs } from '../../nemesis/fault-schedule.ts';
+import {
+  type Adapter,
+  adaptCounters,
+  type ClientSystem,
+  withAdapters,
+} from '../clients/adapter.ts';
+import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
+import { guardWorkload } from '../clients/guard-workload.ts';
+import { KeyPool } from '../clients/key-pool.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Plan } from '../plan/plan.ts';
+import { type WriteTemplate, writeTemplate } from './final-write.ts';
+import type { OwnLoad, RunExtension } from './run-extension.ts';
+import { Tally } from './tally.ts';
+
+export interface LoadOptions extends Required<
+  Pick<ClientPoolOptions, 'onEvent' | 'onDone' | 'isFaulty'>
+> {
+  readonly plan: Plan;
+  readonly system: System;
+  readonly workload: Workload;
+  readonly recorder: Recorder;
+  readonly extensions: readonly RunExtension[];
+  /** Receives the exceptions of a user's workload. */
+  readonly onMistake: (error: Error) => void;
+}
+
+export class Load {
+  readonly tally = new Tally();
+  /** The operations and clients of an extension, if they replace those of the workload. */
+  readonly own: OwnLoad | undefined;
+  readonly workload: Workload;
+  readonly state: unknown;
+  readonly keys: KeyPool;
+  /** The system as the workload's clients and the final reads use it. */
+  readonly system: ClientSystem;
+  readonly clients: ClientPool;
+  readonly #createAdapter: (() => Adapter) | undefined;
+  #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
+
+  constructor(options: LoadOptions) {
+    const { plan, extensions } = options;
+    const { keys, mix, valueBytes, txnLength, shortValues, revision } = plan.workload;
+    const firstId = extensions.find((each) => each.firstId !== undefined)?.firstId;
+    const settings = {
+      keys,
+      ops: plan.ops,
+      firstId,
+      mix,
+      valueBytes,
+      txnLength,
+      shortValues,
+      revision,
+    };
+    this.own = extensions.find((each) => each.load)?.load;
+    const workload = selectWorkload(options, this.own);
+    this.workload = workload;
+    this.keys = new KeyPool(plan.workload);
+    this.state = workload.init(settings);
+    this.#createAdapter =
+      workload.adapter?.bind(workload, settings) ?? adaptCounters(workload, mix);
+    const extended = extendSessions(options, this.own);
+    this.system = this.#createAdapter ? withAdapters(extended, this.#createAdapter) : extended;
+    this.clients = new ClientPool({
+      ...options,
+      ...plan.clients,
+      system: this.system,
+      workload,
+      state: this.state,
+      keys: this.keys,
+      slots: keys,
+      clients: plan.clients.count,
+      ops: plan.operations?.length ?? plan.ops,
+      operations: plan.operations,
+      faults: plan.faults,
+      endNs: scheduleEndNs(plan.faults),
+      random: random(plan.seed).split('clients'),
+      onEvent: (event, invocation) => {
+        this.tally.take(event, invocation);
+        if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
+        options.onEvent(event, invocation);
+      },
+    });
+  }
+
+  /** The template for the final write, if the workload wrote anything. */
+  get write(): WriteTemplate | undefined {
+    return this.#write?.template;
+  }
+
+  /** The first process id that the clients have not used. */
+  get nextProcess(): number {
+    return Math.max(0, ...this.clients.workers.map(({ process }) => process)) + this.clients.count;
+  }
+
+  /**
+   * Remembers an invocation as the template for the final write. Some clients cannot create a key by compare-and-set,
+   * so any other write is preferred.
+   */
+  #noteWrite({ f, key, value }: HistoryEvent): void {
+    if (this.#write !== undefined && (this.#write.f !== 'cas' || f === 'cas')) return;
+    const op = { f, key: key as number, value };
+    const template = writeTemplate(this.#createAdapter?.().request(op) ?? op);
+    if (template !== undefined) this.#write = { f, template };
+  }
+}
+
+function selectWorkload(
+  { plan, workload, onMistake }: LoadOptions,
+  own: OwnLoad | undefined,
+): Workload {
+  if (own !== undefined) return { ...workload, next: (_, at) => own.next(at) };
+  const isBuiltIn = plan.workload.module === undefined && plan.workload.isTest === undefined;
+  return isBuiltIn ? workload : guardWorkload(workload, onMistake);
+}
+
+function extendSessions(
+  { plan, system, extensions }: LoadOptions,
+  own: OwnLoad | undefined,
+): ClientSystem {
+  if (extensions.length === 0) return system;
+  return {
+    nodes: own === undefined ? system.nodes : plan.nodes,
+    nowNs: () => system.nowNs(),
+    at: (ns, fn) => system.at(ns, fn),
+    session: (node, client) =>
+      extensions.reduce(
+        (inner, each) => each.wrapSession?.(inner, client) ?? inner,
+        own?.openSession() ?? system.session(node),
+      ),
+  };
+}

@@ -1,0 +1,114 @@
+/** The interface through which an extension takes part in one run. Its members are in the order in which they are used. */
+import type { NodeName, Op } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import type { Session, System, SystemEvent } from '../../cluster/system.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { KeyPool } from '../clients/key-pool.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Phase } from './run-record.ts';
+
+export type Injector = Pick<System, 'inject' | 'undo'>;
+
+export interface RunExtension {
+  wrapTarget?(target: Target): Target;
+  /** Called once the system has started, and before the faults are final. */
+  prepare?(system: System): Promise<void>;
+  /** The services that only exercise the system, which faults are not aimed at. */
+  readonly clientServices?: readonly NodeName[] | undefined;
+  /** Whether the history holds arbitrary data of the system, whose secrets must be masked. */
+  readonly recordsUserData?: boolean;
+  /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
+  readonly firstId?: number | undefined;
+  /** Replaces the workload's operations and the system's clients. The extension then ends its operations itself. */
+  readonly load?: OwnLoad | undefined;
+  /** Wraps the session of one of the workload's clients, which are numbered from 0, or of a final read. */
+  wrapSession?(session: Session, client: number | undefined): Session;
+  wrapInjector?(injector: Injector): Injector;
+  /** Called just before the first operation. */
+  start?(run: RunControls): void;
+  /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
+  onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
+  /** Called when no further operation may start. It must be idempotent. */
+  stopLoad?(): void;
+  /** Inspects the recovered system, in place of the final reads and the final write. */
+  readonly observe?: ((done: () => void) => void) | undefined;
+  /** Runs the extension's last phase, which may change or destroy data. */
+  conclude?(done: () => void): void;
+  /** Called when the run ends, which may be in any phase. Nothing may be recorded afterwards. */
+  finish?(): void;
+  /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
+  explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
+  /** Called before the system stops, or if it fails to start. Returns whatever could not be removed. It must be idempotent. */
+  close?(): Promise<readonly string[]>;
+}
+
+export interface OwnLoad {
+  readonly next: (at: {
+    readonly threads?: number;
+    readonly random: Random;
+  }) => Op | 'wait' | 'done';
+  readonly openSession: () => Session;
+  /** Whether the services generate the only load themselves, so that the run lasts until its time limit. */
+  readonly isSelfDriven: boolean;
+}
+
+/** The run as its extensions see it. */
+export interface RunControls {
+  readonly plan: Plan;
+  readonly recorder: Pick<Recorder, 'observe' | 'history'>;
+  readonly keys: Pick<KeyPool, 'retire'>;
+  /** Returns the time on the history's clock. */
+  nowNs(): number;
+  /** Returns whether the workload is done with a key. */
+  isRetired(key: number): boolean;
+  /** Returns whether the run must end without waiting for the system, because it was interrupted or is already invalid. */
+  isHurried(): boolean;
+  hasCrash(): boolean;
+  isFaulty(): boolean;
+  /** Heals the active faults, and postpones the others until the returned function is called. */
+  suspendFaults(): () => void;
+  enter(phase: Phase): void;
+  /** Handles an event, such as a note, as if the system had reported it. */
+  emit(event: SystemEvent): void;
+  /** Stops the workload and the faults. */
+  stop(): void;
+  /** Reports that the run is invalid, if possible with the key and the last invocation that are involved. */
+  reportViolation(cause?: { readonly key: number; readonly invoke: HistoryEvent }): void;
+  /** Ends the run because of a mistake in the user's code. */
+  abort(error: Error): void;
+}
+
+/** A started system together with the extensions of its run. */
+export interface OpenRun {
+  readonly system: System;
+  readonly extensions: readonly RunExtension[];
+  /** Closes the extensions, and then stops the system. It is safe to call this more than once. */
+  stop: System['stop'];
+}
+
+/** Starts a system through `open`, and prepares the extensions in turn. Everything is closed if that fails. */
+export async function openRun(
+  extensions: readonly RunExtension[],
+  target: Target,
+  open: (target: Target) => Promise<System>,
+): Promise<OpenRun> {
+  let system: System | undefined;
+  const stop = async (): Promise<{ readonly left: readonly string[] }> => {
+    const left: string[] = [];
+    for (const extension of extensions) left.push(...((await extension.close?.()) ?? []));
+    return { left: [...left, ...((await system?.stop())?.left ?? [])] };
+  };
+  try {
+    system = await open(
+      extensions.reduce((inner, each) => each.wrapTarget?.(inner) ?? inner, target),
+    );
+    for (const extension of extensions) await extension.prepare?.(system);
+    return { system, extensions, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}

@@ -1,0 +1,57 @@
+/** The interface of everything that a user can attach to a run. The runner calls extensions without knowing any of them. */
+import type { Runtime } from '../../cluster/runtime.ts';
+import type { PlanHooks } from '../plan/plan-context.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Subject } from '../plan/subject.ts';
+import type { BestEffort } from '../run/best-effort.ts';
+import type { Recording, RunToRecord } from '../run/record-run.ts';
+import type { Results } from '../run/results.ts';
+import type { RunExtension } from '../run/run-extension.ts';
+import type { OpenOptions } from './deployment.ts';
+import type { LoadedWorkload, WorkloadLoader } from './user-modules.ts';
+
+/** Returns the extension if the request asks for it. Throws a `UserError` if its options conflict with others. */
+export type ExtensionFactory = (
+  request: PlanRequest,
+) => Promise<Extension | undefined> | Extension | undefined;
+
+/** An extension serves all runs of a request. If several define a member that replaces something, the first one wins. */
+export interface Extension extends PlanHooks {
+  /** These are added to the request, and the later extensions see them. */
+  readonly options?: PlanRequest;
+  /** The options that the extension's own file sets, which the command that repeats a run leaves out. */
+  readonly impliedOptions?: object;
+  /** Whether each run needs a new cluster. */
+  readonly needsOwnCluster?: boolean;
+  /** Whether it finds `clientServices` once the system runs. The faults and their warnings are final only then. */
+  readonly findsClients?: boolean;
+  /** Replaces the system that `--target` and the related flags select. */
+  resolveSubject?(request: PlanRequest): Promise<Subject>;
+  /** Replaces the workload that `--workload` selects. */
+  resolveWorkload?(request: PlanRequest): Promise<LoadedWorkload>;
+  /** Adds a kind of file that `--workload` accepts. */
+  readonly loadWorkload?: WorkloadLoader;
+  /** Replaces the runtime that would start the nodes. */
+  readonly runtime?: Runtime;
+  /** The URL of a module that runs in the supervisor of a Compose project (`cluster/compose/companion.ts`). */
+  readonly companion?: string;
+  /** Joins a run before its system starts. */
+  attach?(run: Attachment): Promise<RunExtension | undefined>;
+  /** Performs the run elsewhere, in place of starting its system and recording it here. */
+  record?(run: RunToRecord): Promise<Recording>;
+  /** Returns further members of a finished run's results. `needsReplay` is set if it is a failure worth confirming. */
+  addResults?(
+    run: RunToRecord,
+    needsReplay: boolean,
+    attempts: BestEffort,
+  ): Promise<Partial<Results>>;
+}
+
+export interface Attachment {
+  readonly plan: Plan;
+  /** The request, together with the flags with which a running cluster was started. */
+  readonly flags: PlanRequest;
+  readonly workload: LoadedWorkload;
+  readonly options: OpenOptions;
+}
