@@ -3,7 +3,7 @@ import type { NodeName } from '../base/operation.ts';
 import { random } from '../base/random.ts';
 import { cut } from './draw.ts';
 import { FAULT_KINDS, type Fault } from './fault.ts';
-import { type FaultSupport, buildSchedule } from './fault-schedule.ts';
+import { type FaultSupport, buildSchedule } from './schedules/default-schedule.ts';
 import { parseNemesis } from './nemesis.ts';
 import { killsNodes, findViolation, REJOIN_NS } from './constraints.ts';
 

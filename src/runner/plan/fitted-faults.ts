@@ -9,7 +9,7 @@ import {
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault, FaultKind, Schedule } from '../../nemesis/fault.ts';
-import { partitionBySupport } from '../../nemesis/fault-schedule.ts';
+import { partitionBySupport } from '../../nemesis/schedules/default-schedule.ts';
 import type { FaultChoice } from '../../nemesis/nemesis.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';

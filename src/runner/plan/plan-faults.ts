@@ -2,8 +2,8 @@
 import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { Schedule } from '../../nemesis/fault.ts';
-import { ASSUMED_TIMEOUT_MS } from '../../nemesis/fault-schedule.ts';
-import { separateFaults } from '../../nemesis/upgrade-schedule.ts';
+import { ASSUMED_TIMEOUT_MS } from '../../nemesis/schedules/default-schedule.ts';
+import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
 import type { InjectableBug } from './subject.ts';
 import type { Plan } from './plan.ts';

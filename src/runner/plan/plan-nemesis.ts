@@ -3,19 +3,23 @@ import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeAdaptive } from '../../nemesis/adaptive-schedule.ts';
+import { makeAdaptive } from '../../nemesis/schedules/adaptive-schedule.ts';
 import type { FaultKind, Nemesis, Schedule } from '../../nemesis/fault.ts';
-import { customSchedule, buildSchedule, stretchFaults } from '../../nemesis/fault-schedule.ts';
-import { buildCombinedSchedule } from '../../nemesis/combined-schedule.ts';
+import {
+  customSchedule,
+  buildSchedule,
+  stretchFaults,
+} from '../../nemesis/schedules/default-schedule.ts';
+import { buildCombinedSchedule } from '../../nemesis/schedules/combined-schedule.ts';
 import {
   buildFittedSchedule,
   buildSweepSchedule,
   type FittedOptions,
-} from '../../nemesis/fitted-schedule.ts';
+} from '../../nemesis/schedules/fitted-schedule.ts';
 import { aimAtGroups, placeholderNodes } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../../nemesis/nemesis.ts';
-import { addUpgradeSteps, RANDOM_UPGRADE } from '../../nemesis/upgrade-schedule.ts';
+import { addUpgradeSteps, RANDOM_UPGRADE } from '../../nemesis/schedules/upgrade-schedule.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
 import {

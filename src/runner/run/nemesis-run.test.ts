@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { NemesisEvent } from '../../history/event.ts';
-import { addUpgradeSteps } from '../../nemesis/upgrade-schedule.ts';
+import { addUpgradeSteps } from '../../nemesis/schedules/upgrade-schedule.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
 

@@ -179,9 +179,9 @@ test.each([
   'search/hunt/draw-request',
   'search/hunt/search-space',
   'search/hunt/draw-round',
-  'nemesis/adaptive-schedule',
+  'nemesis/schedules/adaptive-schedule',
   'runner/run/reactions',
-  'nemesis/fitted-schedule',
+  'nemesis/schedules/fitted-schedule',
   'runner/plan/fitted-faults',
 ])('%s names no bug, finding or target', (file) => {
   const source = readFileSync(new URL(`../../${file}.ts`, import.meta.url), 'utf8');

@@ -2,16 +2,16 @@
  * Builds the schedules of `--nemesis combined`, which inject a fault while the system is still dealing with the previous
  * one. Independent draws rarely do that, because they choose another node and wait for the cluster to recover.
  */
-import type { NodeName } from '../base/operation.ts';
-import type { Random } from '../base/random.ts';
-import { UserError } from '../base/user-error.ts';
-import { killsNodes, REJOIN_NS } from './constraints.ts';
-import type { Fault, FaultKind } from './fault.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import { killsNodes, REJOIN_NS } from '../constraints.ts';
+import type { Fault, FaultKind } from '../fault.ts';
 import { type FittedOptions, WAIT_FAILOVERS } from './fitted-schedule.ts';
-import { getSelector } from './kinds.ts';
-import { allowsShape, type FaultChoice, formatChoice } from './nemesis.ts';
-import { retarget } from './retarget.ts';
-import type { Selection } from './selection.ts';
+import { getSelector } from '../kinds.ts';
+import { allowsShape, type FaultChoice, formatChoice } from '../nemesis.ts';
+import { retarget } from '../retarget.ts';
+import type { Selection } from '../selection.ts';
 
 export interface CombinedOptions extends FittedOptions {
   /** The nodes among which the target of the faults is drawn. */

@@ -11,14 +11,14 @@
  * The faults are then adjusted to satisfy the safety constraints (see `enforce-constraints.ts`). Which nodes a kill
  * affects, and whether it happens at all, depends on which other nodes are unavailable at the time.
  */
-import type { NodeName } from '../base/operation.ts';
-import type { Random } from '../base/random.ts';
-import { UserError } from '../base/user-error.ts';
-import type { Fault, Nemesis, NemesisOptions, Schedule } from './fault.ts';
-import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
-import { formatChoice, type FaultChoice } from './nemesis.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Fault, Nemesis, NemesisOptions, Schedule } from '../fault.ts';
+import { type FaultKind, KINDS, getSelector, getShapeSpec } from '../kinds.ts';
+import { formatChoice, type FaultChoice } from '../nemesis.ts';
 import { enforceConstraints, type Slot } from './enforce-constraints.ts';
-import type { Selection } from './selection.ts';
+import type { Selection } from '../selection.ts';
 import { pickSwarm, pickPace, withStrength } from './swarm.ts';
 
 /** For each kind of fault, true if the runtime supports it, or else the reason why not. */

@@ -4,13 +4,13 @@
  * A step of a protocol, such as a vote or a view change, lasts about a millisecond, so a fault that starts at a random
  * time almost never interrupts it. These faults wait for the step instead, or prolong it by losing its messages.
  */
-import type { NodeName } from '../base/operation.ts';
-import type { Random } from '../base/random.ts';
-import { allLinks, linkSelection } from './draw.ts';
-import type { Fault, MessageTrigger, MessageTypes } from './fault.ts';
-import { getSelector } from './kinds.ts';
-import { allowsShape, type FaultChoice } from './nemesis.ts';
-import type { Selection } from './selection.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { allLinks, linkSelection } from '../draw.ts';
+import type { Fault, MessageTrigger, MessageTypes } from '../fault.ts';
+import { getSelector } from '../kinds.ts';
+import { allowsShape, type FaultChoice } from '../nemesis.ts';
+import type { Selection } from '../selection.ts';
 
 export interface MessageScheduleOptions {
   readonly durationNs: number;

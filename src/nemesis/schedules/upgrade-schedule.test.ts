@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { cases } from '../base/cases.case.ts';
-import { fromKeys } from '../base/from-keys.ts';
-import { random } from '../base/random.ts';
-import { buildSchedule } from './fault-schedule.ts';
-import { FAULT_KINDS } from './kinds.ts';
-import { parseNemesis } from './nemesis.ts';
+import { cases } from '../../base/cases.case.ts';
+import { fromKeys } from '../../base/from-keys.ts';
+import { random } from '../../base/random.ts';
+import { buildSchedule } from './default-schedule.ts';
+import { FAULT_KINDS } from '../kinds.ts';
+import { parseNemesis } from '../nemesis.ts';
 import { addUpgradeSteps } from './upgrade-schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];

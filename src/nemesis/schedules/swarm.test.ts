@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { random } from '../base/random.ts';
-import { FAULT_KINDS, type Fault } from './fault.ts';
-import { KINDS } from './kinds.ts';
-import { type FaultSupport, buildSchedule } from './fault-schedule.ts';
-import { formatNemesis, parseNemesis } from './nemesis.ts';
+import { random } from '../../base/random.ts';
+import { FAULT_KINDS, type Fault } from '../fault.ts';
+import { KINDS } from '../kinds.ts';
+import { type FaultSupport, buildSchedule } from './default-schedule.ts';
+import { formatNemesis, parseNemesis } from '../nemesis.ts';
 import { withStrength } from './swarm.ts';
 
 const support = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;

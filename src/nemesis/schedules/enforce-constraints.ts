@@ -4,11 +4,11 @@
  * node are unchanged. One fault of each kind is guaranteed to take effect (`certain`), so kills must leave some of its
  * nodes alive.
  */
-import type { NodeName } from '../base/operation.ts';
-import type { Random } from '../base/random.ts';
-import type { Fault } from './fault.ts';
-import { KINDS, getShapeSpec } from './kinds.ts';
-import { findViolationBy, killsNodes, recoveryEndNs } from './constraints.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Fault } from '../fault.ts';
+import { KINDS, getShapeSpec } from '../kinds.ts';
+import { findViolationBy, killsNodes, recoveryEndNs } from '../constraints.ts';
 
 /** The earliest start and the maximum duration of a fault. */
 export interface Slot {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { random } from '../base/random.ts';
-import { UserError } from '../base/user-error.ts';
-import { FAULT_KINDS, type Fault } from './fault.ts';
-import { type FaultSupport, buildSchedule, scheduleEndNs } from './fault-schedule.ts';
-import { formatFault, formatSchedule } from './fault-text.ts';
-import { parseNemesis } from './nemesis.ts';
-import { findViolation } from './constraints.ts';
-import { shapeNames } from './kinds.ts';
+import { random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import { FAULT_KINDS, type Fault } from '../fault.ts';
+import { type FaultSupport, buildSchedule, scheduleEndNs } from './default-schedule.ts';
+import { formatFault, formatSchedule } from '../fault-text.ts';
+import { parseNemesis } from '../nemesis.ts';
+import { findViolation } from '../constraints.ts';
+import { shapeNames } from '../kinds.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const DEFAULT = { durationNs: undefined, intervalNs: undefined };

@@ -4,15 +4,15 @@
  * A schedule consists of a few independent sequences of faults. Each has its own shapes, pace and trigger, so that one
  * run repeats a combination many times and another run leaves it out. The faults of different sequences overlap.
  */
-import type { NodeName, OpName } from '../base/operation.ts';
-import type { Random } from '../base/random.ts';
-import { killsNodes, REJOIN_NS } from './constraints.ts';
-import { allLinks, linkSelection } from './draw.ts';
-import type { Fault, MessageTypes } from './fault.ts';
-import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { killsNodes, REJOIN_NS } from '../constraints.ts';
+import { allLinks, linkSelection } from '../draw.ts';
+import type { Fault, MessageTypes } from '../fault.ts';
+import { type FaultKind, KINDS, getSelector, getShapeSpec } from '../kinds.ts';
 import { drawChain, drawDuplicates, drawSelectiveLosses } from './message-schedule.ts';
-import { allowsShape, type FaultChoice } from './nemesis.ts';
-import type { Selection } from './selection.ts';
+import { allowsShape, type FaultChoice } from '../nemesis.ts';
+import type { Selection } from '../selection.ts';
 import { withStrength } from './swarm.ts';
 
 export interface FittedOptions {

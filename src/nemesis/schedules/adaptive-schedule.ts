@@ -1,7 +1,7 @@
 /** Implements `--adaptive` in a schedule. `runner/reactions.ts` decides at run time when each fault is healed. */
-import type { Random } from '../base/random.ts';
-import type { Fault } from './fault.ts';
-import { getShapeSpec } from './kinds.ts';
+import type { Random } from '../../base/random.ts';
+import type { Fault } from '../fault.ts';
+import { getShapeSpec } from '../kinds.ts';
 
 /**
  * The shares of its planned length for which a fault lasts if clients do not notice it. Some last for all of it, because

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { cases } from '../base/cases.case.ts';
-import { random } from '../base/random.ts';
-import type { Fault } from './fault.ts';
+import { cases } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
+import type { Fault } from '../fault.ts';
 import { buildFittedSchedule, buildSweepSchedule, type FittedOptions } from './fitted-schedule.ts';
-import { parseNemesis } from './nemesis.ts';
+import { parseNemesis } from '../nemesis.ts';
 
 const CHOICES = parseNemesis(['partition:[one,restart],pause:one,kill:[one,all],disk,power:all']);
 const OPTIONS = {

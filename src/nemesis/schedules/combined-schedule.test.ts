@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { random } from '../base/random.ts';
+import { random } from '../../base/random.ts';
 import { buildCombinedSchedule, type CombinedOptions } from './combined-schedule.ts';
-import type { Fault } from './fault.ts';
-import { parseNemesis } from './nemesis.ts';
+import type { Fault } from '../fault.ts';
+import { parseNemesis } from '../nemesis.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const OPTIONS: CombinedOptions = {

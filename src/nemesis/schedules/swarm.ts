@@ -3,9 +3,9 @@
  * exposes, so each seed picks the kinds, their shapes, their intensity and their frequency. Each kind has its own
  * random generator.
  */
-import type { Random } from '../base/random.ts';
-import type { Fault } from './fault.ts';
-import type { FaultChoice } from './nemesis.ts';
+import type { Random } from '../../base/random.ts';
+import type { Fault } from '../fault.ts';
+import type { FaultChoice } from '../nemesis.ts';
 
 const STRENGTHS = [0.4, 1, 1, 1.5] as const;
 const PACES = [0.5, 1, 1, 2.5] as const;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { random } from '../base/random.ts';
+import { random } from '../../base/random.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
-import type { Fault } from './fault.ts';
+import type { Fault } from '../fault.ts';
 
 const FAULTS = [
   { kind: 'kill', shape: 'one', atNs: 5.5e9, recoveryNs: 1 },

@@ -1,6 +1,6 @@
 /** Builds the schedules whose faults wait for each other: rolling upgrades, and runs on Kubernetes. */
-import type { NodeName } from '../base/operation.ts';
-import type { Fault } from './fault.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault } from '../fault.ts';
 
 /** The word in `--nemesis` with which the leader may be upgraded before its followers. */
 export const RANDOM_UPGRADE = 'upgrade:random';
