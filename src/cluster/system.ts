@@ -3,7 +3,8 @@
  * instead of returning promises, which keeps the simulator deterministic and fast.
  */
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
-import type { Fault, FaultKind, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
+import type { Fault, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
+import type { FaultSupport } from '../nemesis/support.ts';
 import type { Peek } from './target.ts';
 import type { NodeInfo } from './target/node-info.ts';
 
@@ -76,11 +77,7 @@ export interface Session {
   close(): void;
 }
 
-/** For each kind of fault, true if it can be injected into the system, or else the reason why not. */
-export type Capabilities = Readonly<Record<FaultKind, true | string>> & {
-  /** The reasons why individual shapes of a supported kind, such as `link:corrupt`, are unsupported. */
-  readonly [shape: `${FaultKind}:${string}`]: string;
-};
+export type Capabilities = FaultSupport;
 
 export type SystemEvent =
   | ({ readonly type: 'reaction' } & Reaction)

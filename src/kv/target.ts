@@ -1,6 +1,6 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
 import { findViolation, killsNodes } from '../nemesis/constraints.ts';
-import { stretchFaults } from '../nemesis/schedules/default-schedule.ts';
+import { stretchFaults } from '../nemesis/fault.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import { regionTimeScale } from '../cluster/regions/regions.ts';
 import type { RunContext, Subject } from '../runner/plan/subject.ts';

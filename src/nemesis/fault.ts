@@ -51,6 +51,31 @@ export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string
   return kind === 'custom' ? shape : kind;
 }
 
+/** Numbers the faults in their given order. Until then, a generated fault has the id 0. */
+export function numberFaults(faults: readonly Fault[]): Fault[] {
+  return faults.map((fault, i) => ({ ...fault, id: i + 1 }));
+}
+
+export function sortByStart(faults: readonly Fault[]): Fault[] {
+  return faults.toSorted((a, b) => a.atNs - b.atNs);
+}
+
+/** Multiplies the start and the duration of each fault by `factor`. */
+export function stretchFaults(faults: readonly Fault[], factor: number): readonly Fault[] {
+  if (factor === 1) return faults;
+  const stretch = (ns: number): number => Math.round(ns * factor);
+  return faults.map((fault) => ({
+    ...fault,
+    atNs: stretch(fault.atNs),
+    forNs: stretch(fault.forNs),
+  }));
+}
+
+/** Returns the end of the last fault, relative to the first operation. */
+export function scheduleEndNs(faults: readonly Fault[]): number {
+  return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
+}
+
 /** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */
 export interface MessageTrigger {
   /** The type of the message, such as `VOTE`. */

@@ -85,10 +85,10 @@ export function aimAtGroups(
     (counts.get(group) ?? 0) / group.length -
     (group.some((node) => layout.data?.includes(node)) ? 0.02 : 0) -
     (group.some((node) => endpoints.includes(node)) ? 0.01 : 0);
-  return faults.map((fault) => {
+  return faults.map((fault, i) => {
     // The leader and its group are known only when the fault starts.
     if (fault.nodes === 'leader') return fault;
-    const source = random.split(`${fault.kind} ${fault.id}`);
+    const source = random.split(`${fault.kind} ${i + 1}`);
     const order = source.shuffle(groups).toSorted((a, b) => rank(a) - rank(b));
     const moves = order.map((group) => moveFault(source, fault, group, layout));
     const index = Math.max(

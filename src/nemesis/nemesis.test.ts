@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { shapeNames } from './kinds.ts';
 import { formatNemesis, parseNemesis } from './nemesis.ts';
 
-const text = (...words: string[]): string => formatNemesis(parseNemesis(words));
+const text = (...words: string[]): string => formatNemesis(parseNemesis(words)).join();
 
 describe('the grammar of --nemesis', () => {
   test('parses kinds, shapes and brackets in any order', () => {

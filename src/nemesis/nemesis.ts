@@ -48,13 +48,11 @@ export function parseNemesis(texts: readonly string[]): FaultChoice[] {
   return merge([...explicit, ...(items.includes('swarm') ? swarmChoices : [])]);
 }
 
-/** Formats choices as a `--nemesis` value. */
-export function formatNemesis(choices: readonly FaultChoice[]): string {
-  if (choices.length === 0) return 'none';
-  const explicitChoices = choices.filter(({ swarm }) => swarm !== true).map(formatChoice);
-  return [...explicitChoices, ...(explicitChoices.length < choices.length ? ['swarm'] : [])].join(
-    ',',
-  );
+/** Formats choices as the arguments of `--nemesis`. */
+export function formatNemesis(choices: readonly FaultChoice[]): string[] {
+  if (choices.length === 0) return ['none'];
+  const named = choices.filter(({ swarm }) => swarm !== true).map(formatChoice);
+  return named.length < choices.length ? [...named, 'swarm'] : named;
 }
 
 /** Formats one kind for `--nemesis`, with the shapes that the user named. */
@@ -64,6 +62,10 @@ export function formatChoice({ kind, shapes, shapesNamed }: FaultChoice): string
 }
 
 /** Splits at the commas outside brackets. */
+export function splitNemesis(text: string): string[] {
+  return text.split(/,(?![^[]*\])/);
+}
+
 function splitItems(text: string): string[] {
   if ((text.match(/\[/g) ?? []).length !== (text.match(/\]/g) ?? []).length) {
     throw new UserError(
@@ -71,8 +73,7 @@ function splitItems(text: string): string[] {
       "List several shapes in brackets and quote them: 'partition:[one-way,bridge]'.",
     );
   }
-  return text
-    .split(/,(?![^[]*\])/)
+  return splitNemesis(text)
     .map((item) => item.trim())
     .filter((item) => item !== '');
 }

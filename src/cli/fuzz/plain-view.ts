@@ -5,7 +5,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
-import { scheduleEndNs } from '../../nemesis/schedules/default-schedule.ts';
+import { scheduleEndNs } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';

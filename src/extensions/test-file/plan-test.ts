@@ -59,8 +59,9 @@ function needsSoloCalls({ actions, generator }: Test, { faults, workload }: Plan
 function planOwnFaults(
   test: Test,
   request: PlanRequest,
-  { context, nodes, random }: FaultPlanning,
+  planning: FaultPlanning,
 ): DrawnFaults | undefined {
+  const { context, nodes, random } = planning;
   if (request.nemesis !== undefined || request.upgradeTo !== undefined) return undefined;
   const { failoverS, nemesisIntervalS } = request;
   const schedule = planTestFaults(test, {
@@ -72,7 +73,7 @@ function planOwnFaults(
     intervalMs: nemesisIntervalS && nemesisIntervalS * 1000,
     random: random.split('test faults'),
     draw: (word, source) =>
-      planNemesis({ failoverS, nemesis: [word] }, [], context, nodes, 1, source).schedule.faults,
+      planNemesis({ failoverS, nemesis: [word] }, { ...planning, random: source }).schedule.faults,
   });
   if (schedule === undefined) return undefined;
   const kinds = [...new Set(schedule.faults.map(({ kind }) => kind))];
@@ -80,17 +81,13 @@ function planOwnFaults(
 }
 
 /** Lets the clients race without faults first, as they do before a test's own faults. */
-function delayUsualFaults(
-  request: PlanRequest,
-  { context, drawUsual }: FaultPlanning,
-): DrawnFaults {
+function delayUsualFaults(request: PlanRequest, planning: FaultPlanning): DrawnFaults {
   // A user's nemesis times its own faults, and an adaptive schedule may have one that spans the whole run.
-  if (context.nemeses.size > 0 || request.adaptive === true) return drawUsual(request);
+  if (planning.context.nemeses.size > 0 || request.adaptive === true)
+    return planNemesis(request, planning);
   const delayS = openingMs(measureLoadMs(request)) / 1000;
-  const { words, schedule } = drawUsual({
-    ...request,
-    timeLimitS: request.timeLimitS && request.timeLimitS - delayS,
-  });
+  const timeLimitS = request.timeLimitS && request.timeLimitS - delayS;
+  const { words, schedule } = planNemesis({ ...request, timeLimitS }, planning);
   const faults = schedule.faults.map((fault) => ({
     ...fault,
     atNs: fault.atNs + Math.round(delayS * 1e9),

@@ -3,7 +3,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { cut } from '../../nemesis/draw.ts';
-import type { Fault, FaultKind, Schedule } from '../../nemesis/fault.ts';
+import { type Fault, type FaultKind, numberFaults, type Schedule } from '../../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import { requireName } from '../../runner/setup/module-members.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
@@ -90,12 +90,12 @@ function repeat(
 function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] {
   const { durationMs = Infinity, intervalMs } = options;
   let atNs = openingMs(durationMs) * 1e6;
-  const faults = steps.map(({ gapMs = GAP_MS, ...step }, i): Fault => {
-    const fault = { ...step, id: i + 1, atNs, sequence: 0, recoveryNs: RECOVERY_NS };
+  const faults = steps.map(({ gapMs = GAP_MS, ...step }): Fault => {
+    const fault = { ...step, id: 0, atNs, sequence: 0, recoveryNs: RECOVERY_NS };
     atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;
     return fault;
   });
-  return faults.filter((fault) => fault.atNs < durationMs * 1e6);
+  return numberFaults(faults.filter((fault) => fault.atNs < durationMs * 1e6));
 }
 
 function toSteps(

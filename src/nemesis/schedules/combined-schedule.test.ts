@@ -13,7 +13,6 @@ const OPTIONS: CombinedOptions = {
   external: true,
   real: true,
   triggers: ['write'],
-  candidates: ['n2'],
   hasLeader: true,
 };
 
@@ -22,8 +21,13 @@ function schedules(
   kinds = 'kill,power,partition,pause,disk',
   nodes = NODES,
 ) {
+  const services = { groups: [nodes], aimed: ['n2'], spared: [] };
   return Array.from({ length: 200 }, (_, seed) =>
-    buildCombinedSchedule(random(seed), parseNemesis([kinds]), nodes, { ...OPTIONS, ...options }),
+    buildCombinedSchedule(random(seed), parseNemesis([kinds]), nodes, {
+      ...OPTIONS,
+      services,
+      ...options,
+    }),
   );
 }
 

@@ -8,14 +8,15 @@ import { UserError } from '../../base/user-error.ts';
 import { killsNodes, REJOIN_NS } from '../constraints.ts';
 import type { Fault, FaultKind } from '../fault.ts';
 import { type FittedOptions, WAIT_FAILOVERS } from './fitted-schedule.ts';
+import type { NodeGroups } from '../groups.ts';
 import { getSelector } from '../kinds.ts';
 import { allowsShape, type FaultChoice, formatChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
 import type { Selection } from '../selection.ts';
 
 export interface CombinedOptions extends FittedOptions {
-  /** The nodes among which the target of the faults is drawn. */
-  readonly candidates: readonly NodeName[];
+  /** If there are services, the faults are aimed at one of them, preferably at one that stores data. */
+  readonly services?: NodeGroups | undefined;
   readonly hasLeader: boolean;
 }
 
@@ -48,10 +49,13 @@ const WAITS = [0.03, 0.1, 0.3, 1, WAIT_FAILOVERS, WAIT_FAILOVERS];
 export function buildCombinedSchedule(
   random: Random,
   allowed: readonly FaultChoice[],
-  nodes: readonly NodeName[],
+  members: readonly NodeName[],
   options: CombinedOptions,
 ): Fault[] {
-  const { durationNs, candidates, durable } = options;
+  const { durationNs, services, durable } = options;
+  const nodes = services?.groups.flat() ?? members;
+  const dataNodes = services?.aimed.filter((node) => services.data?.includes(node)) ?? [];
+  const candidates = dataNodes.length > 0 ? dataNodes : (services?.aimed ?? nodes);
   const usable = allowed.flatMap((choice) => restrictToOneNode(choice, nodes));
   if (usable.length === 0) return [];
   // A slow disk prolongs recovery and the time for which data is unsynced. Other disk faults would overwrite its setting.
@@ -64,10 +68,8 @@ export function buildCombinedSchedule(
   const draw = { ...options, random, choices, nodes, target: random.pick(candidates) };
   const params = { delayMs: random.between(20, 200) };
   const slowDisk = { ...SLOW_DISK, nodes: [draw.target], links: [], params, sequence: 2 };
-  return [
-    ...(isSlow ? [{ ...slowDisk, atNs: 0, forNs: durationNs }] : []),
-    ...drawSequence(draw),
-  ].map((fault, i) => ({ ...fault, id: i + 1 }));
+  const background = isSlow ? [{ ...slowDisk, atNs: 0, forNs: durationNs, id: 0 }] : [];
+  return [...background, ...drawSequence(draw)];
 }
 
 function restrictToOneNode(choice: FaultChoice, nodes: readonly NodeName[]): FaultChoice[] {

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { FAULT_KINDS, type Fault } from '../fault.ts';
-import { type FaultSupport, buildSchedule, scheduleEndNs } from './default-schedule.ts';
+import { type Fault, FAULT_KINDS, scheduleEndNs } from '../fault.ts';
+import type { FaultSupport } from '../support.ts';
+import { buildSchedule } from './default-schedule.case.ts';
 import { formatFault, formatSchedule } from '../fault-text.ts';
 import { parseNemesis } from '../nemesis.ts';
 import { findViolation } from '../constraints.ts';

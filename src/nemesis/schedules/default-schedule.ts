@@ -1,5 +1,5 @@
 /**
- * Builds the fault schedule from a seed and the chosen kinds. The same seed always gives the same faults at the same
+ * Builds the default schedule from a seed and the chosen kinds. The same seed always gives the same faults at the same
  * times.
  *
  * Time is divided into slots with gaps between them. Each kind uses its own generator to draw a priority for each slot
@@ -13,21 +13,15 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { UserError } from '../../base/user-error.ts';
-import type { Fault, Nemesis, NemesisOptions, Schedule } from '../fault.ts';
-import { type FaultKind, KINDS, getSelector, getShapeSpec } from '../kinds.ts';
-import { formatChoice, type FaultChoice } from '../nemesis.ts';
+import { type Fault, type Schedule, sortByStart } from '../fault.ts';
+import { KINDS, getSelector, getShapeSpec } from '../kinds.ts';
+import type { FaultChoice } from '../nemesis.ts';
+import { ASSUMED_FAILOVER_MS } from './assumed-failover.ts';
 import { enforceConstraints, type Slot } from './enforce-constraints.ts';
 import type { Selection } from '../selection.ts';
 import { pickSwarm, pickPace, withStrength } from './swarm.ts';
 
-/** For each kind of fault, true if the runtime supports it, or else the reason why not. */
-export type FaultSupport = Readonly<Record<FaultKind, true | string>> & {
-  /** The reasons why individual shapes of a supported kind are unsupported. */
-  readonly [shape: `${FaultKind}:${string}`]: true | string;
-};
-
-export interface ScheduleOptions {
+export interface DefaultOptions {
   /**
    * The time at which the last fault ends, relative to the first operation. The default is 6 to 10 faults in about 12
    * s.
@@ -50,8 +44,6 @@ export interface ScheduleOptions {
 }
 
 const MS = 1e6;
-/** The length that is assumed for the leases and timeouts of a third-party system that states no failover time. */
-export const ASSUMED_TIMEOUT_MS = 2500;
 const DEFAULT_DURATION_NS = 10.5e9;
 const DEFAULT_MIN_FAULTS = 6;
 const DEFAULT_MAX_FAULTS = 10;
@@ -62,19 +54,14 @@ const EFFECT_DELAY_NS = 500 * MS;
 /** With this many kinds or more, half of the slots go to two kinds. */
 const MANY_KINDS = 6;
 
-/**
- * Builds a run's schedule. An unsupported kind causes a `UserError` if it was named explicitly, and is listed in
- * `skipped` if it came from `all`.
- */
-export function buildSchedule(
+/** Returns the faults in time order. Every shape in `choices` must be possible on these nodes. */
+export function buildDefaultSchedule(
   random: Random,
-  mix: readonly FaultChoice[],
+  choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
-  support: FaultSupport,
-  options: ScheduleOptions,
+  options: DefaultOptions,
 ): Schedule {
-  const { usable: possible, skipped } = partitionBySupport(mix, nodes, support, options);
-  const usable = pickSwarm(random, possible);
+  const usable = pickSwarm(random, choices);
   const slots = makeSlots(random.split('slots'), options, pickPace(random, usable));
   const outlastsFailover = (options.failoverNs ?? 0) > 0;
   const generated = usable.length === 0 ? [] : assign(random, usable, nodes, slots, options);
@@ -84,7 +71,7 @@ export function buildSchedule(
     (fault) => options.unknownSystem === true || isUnconstrained(fault, options),
   );
   const constrainedFaults = truncatedFaults.filter((fault) => !unconstrainedFaults.includes(fault));
-  const faults = [
+  const faults = sortByStart([
     ...unconstrainedFaults,
     ...enforceConstraints(random.split('promises'), constrainedFaults, nodes, {
       slots,
@@ -92,14 +79,12 @@ export function buildSchedule(
       certain,
       headNs: outlastsFailover ? EFFECT_DELAY_NS : Infinity,
     }),
-  ]
-    .sort((a, b) => a.atNs - b.atNs)
-    .map((fault, i) => ({ ...fault, id: i + 1 }));
-  return { faults, skipped: [...skipped, ...unscheduledKinds(usable, faults, nodes, options)] };
+  ]);
+  return { faults, skipped: unscheduledKinds(usable, faults, nodes, options) };
 }
 
 /** The constraints protect data in memory and the bounds of leases, which faults from outside deliberately ignore. */
-function isUnconstrained(fault: Fault, { external }: ScheduleOptions): boolean {
+function isUnconstrained(fault: Fault, { external }: DefaultOptions): boolean {
   if (getShapeSpec(fault)?.onlyByName) return true;
   const { needs } = KINDS[fault.kind];
   return needs === 'faultPoints'
@@ -112,7 +97,7 @@ function unscheduledKinds(
   usable: readonly FaultChoice[],
   faults: readonly Fault[],
   nodes: readonly NodeName[],
-  { durationNs }: ScheduleOptions,
+  { durationNs }: DefaultOptions,
 ): Schedule['skipped'] {
   const unscheduled = usable.filter(({ kind }) => !faults.some((fault) => fault.kind === kind));
   const time = durationNs === undefined ? '' : ` in ${Math.round(durationNs / 1e8) / 10} s`;
@@ -127,131 +112,7 @@ function truncateFault(fault: Fault, durationNs: number | undefined): Fault {
   return fault.forNs <= leftNs ? fault : { ...fault, forNs: leftNs };
 }
 
-/** Returns the faults of a user's nemesis, numbered and in time order. */
-export function customSchedule(
-  nemesis: Nemesis,
-  random: Random,
-  nodes: readonly NodeName[],
-  options: NemesisOptions,
-): Fault[] {
-  const planned = nemesis.schedule(random.split(`nemesis ${nemesis.name}`), nodes, options);
-  return [...planned].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
-}
-
-/** Multiplies the start and the duration of each fault by `factor`. */
-export function stretchFaults(faults: readonly Fault[], factor: number): readonly Fault[] {
-  if (factor === 1) return faults;
-  const stretch = (ns: number): number => Math.round(ns * factor);
-  return faults.map((fault) => ({
-    ...fault,
-    atNs: stretch(fault.atNs),
-    forNs: stretch(fault.forNs),
-  }));
-}
-
-/** Returns the end of the last fault, relative to the first operation. */
-export function scheduleEndNs(faults: readonly Fault[]): number {
-  return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
-}
-
-/** Separates the shapes that are possible from the others. Throws a `UserError` if the user named an impossible one. */
-export function partitionBySupport(
-  mix: readonly FaultChoice[],
-  nodes: readonly NodeName[],
-  support: FaultSupport,
-  { external }: Pick<ScheduleOptions, 'external'>,
-): { usable: FaultChoice[]; skipped: Schedule['skipped'] } {
-  const usable: FaultChoice[] = [];
-  const skipped: { kind: FaultKind; reason: string }[] = [];
-  for (const choice of mix) {
-    const { kind } = choice;
-    const usableShapes = choice.shapes.filter(
-      (shape) =>
-        unsupportedReason(support, kind, shape) === undefined &&
-        getSelector({ kind, shape }, external)?.(DUMMY_RANDOM, nodes) !== undefined,
-    );
-    const reason =
-      support[kind] === true
-        ? explainNoShapes(choice, usableShapes, nodes, support)
-        : (support[kind] ?? 'the cluster was started by an earlier version of hermes');
-    if (reason === undefined) {
-      usable.push({ ...choice, shapes: usableShapes });
-      skipped.push(...unsupportedShapes(choice, support));
-    } else if (choice.asked)
-      throw new UserError(
-        `--nemesis ${formatChoice(choice)} is not supported here: ${reason}.`,
-        supportedKindsHint(support),
-      );
-    else skipped.push({ kind: choice.kind, reason });
-  }
-  return { usable, skipped };
-}
-
-/** Returns the unsupported shapes of a kind that is otherwise supported, grouped by reason. */
-function unsupportedShapes(
-  { kind, shapes }: FaultChoice,
-  support: FaultSupport,
-): Schedule['skipped'] {
-  const reasons = new Map<string, string[]>();
-  for (const shape of shapes) {
-    const reason = unsupportedReason(support, kind, shape);
-    if (reason !== undefined) reasons.set(reason, [...(reasons.get(reason) ?? []), shape]);
-  }
-  return [...reasons].map(([reason, list]) => ({
-    kind,
-    reason: `${list.join(', ')} not supported: ${reason}`,
-  }));
-}
-
-/** Returns the reason why a shape of a supported kind is unsupported, if any. */
-function unsupportedReason(
-  support: FaultSupport,
-  kind: FaultKind,
-  shape: string,
-): string | undefined {
-  const entry = support[`${kind}:${shape}`];
-  return typeof entry === 'string' ? entry : undefined;
-}
-
-function explainNoShapes(
-  choice: FaultChoice,
-  usableShapes: readonly string[],
-  nodes: readonly NodeName[],
-  support: FaultSupport,
-): string | undefined {
-  if (
-    usableShapes.length === 0 ||
-    (choice.shapesNamed && usableShapes.length < choice.shapes.length)
-  ) {
-    const missing = choice.shapes.find((shape) => !usableShapes.includes(shape));
-    return (
-      unsupportedReason(support, choice.kind, missing ?? '') ??
-      `${choice.kind}:${missing} is not possible with ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`
-    );
-  }
-  return undefined;
-}
-
-/** A dummy generator for testing whether a shape is possible at all. Its output is discarded. */
-const DUMMY_RANDOM: Random = {
-  next: () => 0,
-  below: () => 0,
-  between: (low) => low,
-  chance: () => false,
-  pick: (items) => items[0] as (typeof items)[number],
-  shuffle: (items) => [...items],
-  split: () => DUMMY_RANDOM,
-  state: () => [0, 0, 0, 0],
-};
-
-function supportedKindsHint(support: FaultSupport): string {
-  const kinds = Object.entries(support).flatMap(([kind, supported]) =>
-    supported === true ? [kind] : [],
-  );
-  return `Supported faults: ${kinds.length === 0 ? 'none' : kinds.join(', ')}.`;
-}
-
-function makeSlots(random: Random, options: ScheduleOptions, pace: number): Slot[] {
+function makeSlots(random: Random, options: DefaultOptions, pace: number): Slot[] {
   const slots: Slot[] = [];
   let at = gapNs(random, options.intervalNs) * pace;
   for (;;) {
@@ -268,7 +129,7 @@ function lengthNs(random: Random, failoverNs: number | undefined): number {
   return random.chance(1, 8) ? 3000 * MS : random.between(300, 1200) * MS;
 }
 
-function isEnough(count: number, atNs: number, forNs: number, options: ScheduleOptions): boolean {
+function isEnough(count: number, atNs: number, forNs: number, options: DefaultOptions): boolean {
   if (options.durationNs !== undefined)
     return atNs + forNs > options.durationNs && (count > 0 || atNs > options.durationNs);
   const minFaults = options.failoverNs ? MIN_LONG_FAULTS : DEFAULT_MIN_FAULTS;
@@ -285,11 +146,11 @@ function assign(
   mix: readonly FaultChoice[],
   nodes: readonly NodeName[],
   slots: readonly Slot[],
-  { failoverNs = 0, unknownSystem = false, external }: ScheduleOptions,
+  { failoverNs = 0, unknownSystem = false, external }: DefaultOptions,
 ): { readonly fault: Fault; readonly certain: boolean }[] {
   const outlastsFailover = failoverNs > 0;
   const minPauseNs =
-    external === true ? Math.round(1.2 * (failoverNs || ASSUMED_TIMEOUT_MS * MS)) : 0;
+    external === true ? Math.round(1.2 * (failoverNs || ASSUMED_FAILOVER_MS.thirdParty * MS)) : 0;
   const priorities = mix.map((choice) =>
     slots.map((_, i) => random.split(`${choice.kind} wish ${i}`).next()),
   );

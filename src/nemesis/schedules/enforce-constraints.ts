@@ -6,7 +6,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import type { Fault } from '../fault.ts';
+import { type Fault, sortByStart } from '../fault.ts';
 import { KINDS, getShapeSpec } from '../kinds.ts';
 import { findViolationBy, killsNodes, recoveryEndNs } from '../constraints.ts';
 
@@ -40,7 +40,7 @@ export function enforceConstraints(
   nodes: readonly NodeName[],
   { slots, open, certain, headNs }: EnforceOptions,
 ): Fault[] {
-  const order = [...generated].sort((a, b) => a.atNs - b.atNs);
+  const order = sortByStart(generated);
   const settled = order.filter((fault) => !killsNodes(fault));
   const plan: Plan = { nodes, settled, certain, headNs };
   const dropped: Fault[] = [];
@@ -64,7 +64,7 @@ export function enforceConstraints(
     if (placed !== undefined) settled.push(placed);
     else if (!kindIsScheduled) displaceOthers(rng, unplaced, candidateSlots, plan);
   }
-  return settled.sort((a, b) => a.atNs - b.atNs);
+  return sortByStart(settled);
 }
 
 /** The schedule so far, with which a new fault must be compatible. */

@@ -22,8 +22,8 @@ function schedules(options: Pick<FittedOptions, 'durable' | 'external'>): Fault[
 
 const endNs = ({ atNs, forNs }: Fault) => atNs + forNs;
 const overlaps = (faults: readonly Fault[]) =>
-  faults.flatMap((a) =>
-    faults.filter((b) => a.id < b.id && b.atNs < endNs(a)).map((b) => [a, b] as const),
+  faults.flatMap((a, i) =>
+    faults.filter((b, j) => i < j && b.atNs < endNs(a)).map((b) => [a, b] as const),
   );
 
 test('faults end within the run, and overlap only across sequences', () => {

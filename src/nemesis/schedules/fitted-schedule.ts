@@ -8,7 +8,7 @@ import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from '../constraints.ts';
 import { allLinks, linkSelection } from '../draw.ts';
-import type { Fault, MessageTypes } from '../fault.ts';
+import { type Fault, type MessageTypes, sortByStart } from '../fault.ts';
 import { type FaultKind, KINDS, getSelector, getShapeSpec } from '../kinds.ts';
 import { drawChain, drawDuplicates, drawSelectiveLosses } from './message-schedule.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
@@ -88,10 +88,9 @@ export function buildFittedSchedule(
         ]
       : [drawLoss(random.split('loss'), choices, nodes, options.durationNs)]),
   ];
-  return sequences
-    .flatMap((faults, i) => faults.map((fault) => ({ ...fault, sequence: i + 1 })))
-    .sort((a, b) => a.atNs - b.atNs)
-    .map((fault, i) => ({ ...fault, id: i + 1 }));
+  return sortByStart(
+    sequences.flatMap((faults, i) => faults.map((fault) => ({ ...fault, sequence: i + 1 }))),
+  );
 }
 
 /**
@@ -117,10 +116,9 @@ export function buildSweepSchedule(
     });
     return next;
   };
-  return drawSequence(random, nextShape, nodes, options).map((fault, i) => ({
+  return drawSequence(random, nextShape, nodes, options).map((fault) => ({
     ...fault,
     sequence: 1,
-    id: i + 1,
   }));
 }
 

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { FAULT_KINDS, type Fault } from '../fault.ts';
 import { KINDS } from '../kinds.ts';
-import { type FaultSupport, buildSchedule } from './default-schedule.ts';
+import type { FaultSupport } from '../support.ts';
+import { buildSchedule } from './default-schedule.case.ts';
 import { formatNemesis, parseNemesis } from '../nemesis.ts';
 import { withStrength } from './swarm.ts';
 
@@ -38,8 +39,8 @@ test('is deterministic for a seed', () => {
 test('includes explicitly named kinds for every seed', () => {
   for (let seed = 0; seed < 30; seed++)
     expect(getKinds(getFaults(seed, 'swarm,pause'))).toContain('pause');
-  expect(formatNemesis(parseNemesis(['swarm,pause:one']))).toBe('pause:one,swarm');
-  expect(parseNemesis([formatNemesis(parseNemesis(['swarm']))])).toEqual(parseNemesis(['swarm']));
+  expect(formatNemesis(parseNemesis(['swarm,pause:one']))).toEqual(['pause:one', 'swarm']);
+  expect(parseNemesis(formatNemesis(parseNemesis(['swarm'])))).toEqual(parseNemesis(['swarm']));
 });
 
 test('skips unsupported kinds instead of picking them', () => {

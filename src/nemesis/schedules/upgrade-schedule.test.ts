@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { random } from '../../base/random.ts';
-import { buildSchedule } from './default-schedule.ts';
+import { buildSchedule } from './default-schedule.case.ts';
+import { numberFaults } from '../fault.ts';
 import { FAULT_KINDS } from '../kinds.ts';
 import { parseNemesis } from '../nemesis.ts';
 import { addUpgradeSteps } from './upgrade-schedule.ts';
@@ -16,7 +17,7 @@ test('upgrades each node once, keeps every fault in order, and overlaps nothing'
     const drawn = buildSchedule(random(seed), parseNemesis(['all']), NODES, support, options);
     const faults = drawn.faults.slice(0, seed % 12);
     const nodes = NODES.slice(seed % 5);
-    const schedule = addUpgradeSteps(faults, nodes);
+    const schedule = numberFaults(addUpgradeSteps(faults, { nodes }));
     const steps = schedule.filter(({ kind }) => kind === 'upgrade');
     expect(steps.flatMap((step) => step.nodes)).toEqual(nodes);
     expect(schedule.filter((fault) => !steps.includes(fault))).toMatchObject(
@@ -24,7 +25,7 @@ test('upgrades each node once, keeps every fault in order, and overlaps nothing'
     );
     for (const [i, fault] of schedule.entries()) {
       const { atNs = 0, forNs = 0 } = schedule[i - 1] ?? {};
-      expect(fault).toMatchObject({ id: i + 1, sequence: 0 });
+      expect(fault).toMatchObject({ sequence: 0 });
       expect(fault.atNs).toBeGreaterThan(atNs + forNs);
     }
     // Every mix of the builds gets a fault, if there are enough.

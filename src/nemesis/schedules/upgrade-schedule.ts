@@ -2,8 +2,13 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from '../fault.ts';
 
-/** The word in `--nemesis` with which the leader may be upgraded before its followers. */
-export const RANDOM_UPGRADE = 'upgrade:random';
+export interface UpgradeOptions {
+  /** The nodes, in the order of their upgrades. */
+  readonly nodes: readonly NodeName[];
+  readonly failoverMs?: number | undefined;
+  /** Whether the steps trade nodes during the run so that the leader comes last, because faults can change the leader. */
+  readonly leaderLast?: boolean;
+}
 
 /** The old build runs alone for this long, so that it leaves data for the new one to read. */
 const WARM_UP_NS = 2e9;
@@ -17,13 +22,11 @@ const RECOVERY_NS = 10e9;
 /**
  * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
  * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the steps, where the cluster
- * runs both builds. With `leaderLast`, the steps trade nodes during the run, because faults can change the leader.
+ * runs both builds.
  */
 export function addUpgradeSteps(
   faults: readonly Fault[],
-  nodes: readonly NodeName[],
-  failoverMs = 0,
-  leaderLast = false,
+  { nodes, failoverMs = 0, leaderLast }: UpgradeOptions,
 ): Fault[] {
   const params = {
     watchMs: Math.max(MIN_WATCH_MS, failoverMs),
@@ -58,11 +61,11 @@ export function separateFaults(faults: readonly Fault[]): Fault[] {
 /** Makes each fault wait until the previous one has been healed. Each keeps the gap that it has in `faults`. */
 function toSequence(order: readonly Fault[], faults: readonly Fault[], minGapNs: number): Fault[] {
   let endNs = WARM_UP_NS - minGapNs;
-  return order.map(({ preemptsAfterNs: _, ...fault }, position) => {
+  return order.map(({ preemptsAfterNs: _, ...fault }) => {
     const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);
     const gapNs = previous === undefined ? 0 : fault.atNs - previous.atNs - previous.forNs;
     const atNs = endNs + Math.max(minGapNs, gapNs);
     endNs = atNs + fault.forNs;
-    return { ...fault, id: position + 1, atNs, sequence: 0 };
+    return { ...fault, atNs, sequence: 0 };
   });
 }

@@ -9,22 +9,10 @@ import {
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault, FaultKind, Schedule } from '../../nemesis/fault.ts';
-import { partitionBySupport } from '../../nemesis/schedules/default-schedule.ts';
+import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.ts';
 import type { FaultChoice } from '../../nemesis/nemesis.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
-
-/** The word in `--nemesis` that selects fitted schedules. */
-export const FITTED = 'fitted';
-/** The word that selects schedules in which the same faults follow each other on one node. */
-export const COMBINED = 'combined';
-/** The word that selects schedules which inject each of the same faults in turn. */
-export const SWEEP = 'sweep';
-
-export interface FittedFaults {
-  readonly usable: readonly FaultChoice[];
-  readonly skipped: Schedule['skipped'];
-}
 
 /**
  * Returns the faults to draw from. The kinds in `named` replace the default of all kinds, and a shape that the user
@@ -35,7 +23,7 @@ export function selectFittedFaults(
   request: Pick<PlanRequest, 'mode' | 'expect'>,
   nodes: readonly NodeName[],
   context: PlanContext,
-): FittedFaults {
+): SelectedFaults {
   // With --expect, the user names the guarantee. What a Compose project promises depends on its configuration.
   const mode =
     request.expect === undefined && context.services === undefined
@@ -67,7 +55,7 @@ export function selectFittedFaults(
     return [{ ...choice, shapes: tolerated ?? shapes }];
   });
   const external = context.subject.target.faults === undefined;
-  const supported = partitionBySupport(choices, nodes, context.capabilities, { external });
+  const supported = partitionBySupport(choices, nodes, context.capabilities, external);
   return { usable: supported.usable, skipped: [...supported.skipped, ...skipped] };
 }
 

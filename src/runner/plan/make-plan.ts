@@ -7,7 +7,6 @@ import { random } from '../../base/random.ts';
 import { listObjectFlags } from '../options/given-objects.ts';
 import { defaultNodeCount, regionOptions, regionTimeScale } from '../../cluster/regions/regions.ts';
 import { listChecks } from './history-header.ts';
-import { FITTED } from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { planBugs, withBugDefaults } from './plan-bugs.ts';
 import { planCaveat, planExpectations, planPanicPatterns } from './plan-checks.ts';
@@ -47,7 +46,13 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
   );
   const count = planClientCount(request, context, nodes.length);
-  const nemesis = planFaults(request, bugs, context, nodes, count, seed);
+  const nemesis = planFaults(request, {
+    context,
+    bugs,
+    nodes,
+    clients: count,
+    random: random(seed),
+  });
   const { faults } = nemesis;
   const pacing = planPacing(request, context, nemesis);
   checkNeeds(workload, context);
@@ -111,6 +116,6 @@ function planSimulation(
   nemesis: Plan['nemesis'],
 ): Pick<Plan, 'sim'> {
   if (runtime !== 'sim' || simulator === undefined) return {};
-  const isFitted = nemesis.includes(FITTED);
+  const isFitted = nemesis.includes('fitted');
   return { sim: simulator.drawConditions(random(seed).split('sim'), nodes, isFitted) };
 }

@@ -8,7 +8,7 @@ import type { Regions } from '../../cluster/regions/regions.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Plan } from './plan.ts';
-import type { Subject } from './subject.ts';
+import type { InjectableBug, Subject } from './subject.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
@@ -62,7 +62,7 @@ export interface PlanHooks {
   withDefaults?(request: PlanRequest): PlanRequest;
   /** Limits the default faults to these kinds. */
   readonly defaultKinds?: readonly string[];
-  /** Replaces the schedule of faults. */
+  /** Replaces the schedule of faults, which `planNemesis` draws otherwise. */
   planFaults?(request: PlanRequest, planning: FaultPlanning): DrawnFaults;
   /** Returns the default rate of the operations. */
   opsPerSecond?(hasFaults: boolean): number;
@@ -75,11 +75,11 @@ export interface PlanHooks {
 
 export interface FaultPlanning {
   readonly context: PlanContext;
+  readonly bugs: readonly InjectableBug[];
   /** The nodes that clients connect to. */
   readonly nodes: readonly NodeName[];
+  readonly clients: number;
   readonly random: Random;
-  /** Draws the schedule that a request would get without the extension. */
-  drawUsual(request: PlanRequest): DrawnFaults;
 }
 
 export interface DrawnFaults {

@@ -1,13 +1,10 @@
 /** Plans the faults of a run, from an extension or the flags, and whether the load waits for them. */
-import type { NodeName } from '../../base/operation.ts';
-import { random } from '../../base/random.ts';
-import type { Schedule } from '../../nemesis/fault.ts';
-import { ASSUMED_TIMEOUT_MS } from '../../nemesis/schedules/default-schedule.ts';
+import { numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
-import type { InjectableBug } from './subject.ts';
 import type { Plan } from './plan.ts';
-import type { DrawnFaults, PlanContext } from './plan-context.ts';
+import type { FaultPlanning, PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -18,21 +15,12 @@ export interface PlannedFaults extends Schedule {
   readonly untilHealed: boolean;
 }
 
-export function planFaults(
-  request: PlanRequest,
-  bugs: readonly InjectableBug[],
-  context: PlanContext,
-  nodes: readonly NodeName[],
-  clients: number,
-  seed: number,
-): PlannedFaults {
+export function planFaults(request: PlanRequest, planning: FaultPlanning): PlannedFaults {
+  const { context } = planning;
   const { extensions } = context;
-  const drawUsual = (flags: PlanRequest): DrawnFaults =>
-    planNemesis(flags, bugs, context, nodes, clients, random(seed));
-  const planning = { context, nodes, random: random(seed), drawUsual };
   const { words, schedule } =
     extensions.find((each) => each.planFaults)?.planFaults?.(request, planning) ??
-    drawUsual(request);
+    planNemesis(request, planning);
   const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
@@ -40,7 +28,7 @@ export function planFaults(
     (hasPods || extensions.some((each) => each.endsWithFaults)) && drawn.length > 0 && !hasLimit;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
-  const faults = untilHealed && hasPods && !isTimed ? separateFaults(drawn) : drawn;
+  const faults = untilHealed && hasPods && !isTimed ? numberFaults(separateFaults(drawn)) : drawn;
   return { words, faults, skipped: schedule.skipped, untilHealed };
 }
 
@@ -48,5 +36,5 @@ export function planFaults(
 export function planOutlast(request: PlanRequest, context: PlanContext): Pick<Plan, 'outlastMs'> {
   const { subject, runtime } = context;
   if (subject.target.faults !== undefined || runtime === 'sim') return {};
-  return { outlastMs: planFailover(request, context) ?? ASSUMED_TIMEOUT_MS };
+  return { outlastMs: planFailover(request, context) ?? ASSUMED_FAILOVER_MS.thirdParty };
 }

@@ -1,6 +1,6 @@
 /** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
 import type { Pacing } from '../clients/pacing.ts';
-import { scheduleEndNs } from '../../nemesis/schedules/default-schedule.ts';
+import { scheduleEndNs } from '../../nemesis/fault.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { OPS_PER_SECOND } from './plan-clients.ts';
 import type { PlanContext } from './plan-context.ts';

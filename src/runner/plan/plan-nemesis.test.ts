@@ -8,13 +8,18 @@ import { planNemesis } from './plan-nemesis.ts';
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
 
+function draw(word: string, context: PlanContext, nodes: readonly string[], seed: number) {
+  return planNemesis(
+    { nemesis: [word] },
+    { context, bugs: [], nodes, clients: 5, random: random(seed) },
+  );
+}
+
 /** Plans the faults of a third-party system. */
 function plan(nemesis: string, seed: number, unsupported: object = {}, nodes = NODES) {
   const capabilities = { ...fromKeys(FAULT_KINDS, () => true), ...unsupported };
   const context = { capabilities, nemeses: new Map(), subject: { target: {} } };
-  const request = { nemesis: [nemesis] };
-  return planNemesis(request, [], context as unknown as PlanContext, nodes, 5, random(seed))
-    .schedule.faults;
+  return draw(nemesis, context as unknown as PlanContext, nodes, seed).schedule.faults;
 }
 
 test.each(['all', 'swarm'])(
@@ -55,14 +60,7 @@ test('combined faults stay on one data node of a Compose project', () => {
     services: { groups, aimed: groups.flat(), spared: [], data: groups[0] },
   } as unknown as PlanContext;
   const targets = SEEDS.map((seed) => {
-    const { schedule } = planNemesis(
-      { nemesis: ['combined'] },
-      [],
-      context,
-      ['db1'],
-      5,
-      random(seed),
-    );
+    const { schedule } = draw('combined', context, ['db1'], seed);
     return [...new Set(schedule.faults.flatMap(({ nodes }) => nodes))].join();
   });
   expect(new Set(targets)).toEqual(new Set(groups[0]));
@@ -79,10 +77,28 @@ test.each([
     subject,
     upgrade: {},
   } as unknown as PlanContext;
-  const { words, schedule } = planNemesis({ nemesis: [word] }, [], context, NODES, 5, random(1));
+  const { words, schedule } = draw(word, context, NODES, 1);
   expect(words).toEqual([word]);
   expect(schedule.faults.map(({ params }) => params['leaderLast'])).toEqual(
     NODES.map(() => leaderLast),
   );
   expect(() => plan('upgrade:random', 1)).toThrow('sets the order of a rolling upgrade');
+});
+
+test.each(['all', 'fitted', 'sweep', 'combined'])('%s numbers its faults in time order', (word) => {
+  const context = {
+    capabilities: fromKeys(FAULT_KINDS, () => true),
+    nemeses: new Map(),
+    modes: [],
+    subject: { target: {} },
+    operations: ['write'],
+    workload: { needs: ['write'], mix: {} },
+  } as unknown as PlanContext;
+  for (const seed of SEEDS) {
+    const { faults } = draw(word, context, NODES, seed).schedule;
+    expect(faults).not.toEqual([]);
+    expect(faults.toSorted((a, b) => a.atNs - b.atNs).map(({ id }) => id)).toEqual(
+      faults.map((_, i) => i + 1),
+    );
+  }
 });

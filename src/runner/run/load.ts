@@ -3,7 +3,7 @@ import { random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { scheduleEndNs } from '../../nemesis/schedules/default-schedule.ts';
+import { scheduleEndNs } from '../../nemesis/fault.ts';
 import {
   type Adapter,
   adaptCounters,

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import { type Fault, type FaultReport, numberFaults } from '../../nemesis/fault.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import { addUpgradeSteps } from '../../nemesis/schedules/upgrade-schedule.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
@@ -229,7 +229,7 @@ test.each([
   const run = new NemesisRun({
     system: { ...system, listLeaders: async () => remaining.splice(0, 1) },
     recorder: { nemesis: () => {} },
-    faults: addUpgradeSteps([], ['n1', 'n2', 'n3'], 0, true),
+    faults: numberFaults(addUpgradeSteps([], { nodes: ['n1', 'n2', 'n3'], leaderLast: true })),
     onDone: () => {},
   });
   run.start();

@@ -7,7 +7,7 @@ import { getSignature } from '../../checkers/signature.ts';
 import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { scheduleEndNs } from '../../nemesis/schedules/default-schedule.ts';
+import { scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Target } from '../../cluster/target.ts';
 import { readSteps } from './read-steps.ts';

@@ -2,7 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import { type Fault, type Link, numberFaults } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
 import { listRepeated, overlaps, type Recipe, type Step, withDuration } from './recipe.ts';
@@ -31,9 +31,7 @@ export function planTrial(recipe: Recipe, seed: number): Plan {
     faults.push(...repetition.faults.map((fault) => rotate(fault, peers, turn)));
     atNs = repetition.endNs;
   }
-  const numbered = faults
-    .filter(({ atNs }) => atNs < endNs)
-    .map((fault, i) => ({ ...fault, id: i + 1 }));
+  const numbered = numberFaults(faults.filter(({ atNs }) => atNs < endNs));
   return { ...plan, seed, faults: applyExclusions(numbered, plan.services?.exclusions) };
 }
 

@@ -1,0 +1,9 @@
+/** The failover times that are assumed if neither the user nor the target states one. Each determines the schedules of seeds. */
+export const ASSUMED_FAILOVER_MS = {
+  /** This is the unit of time of the fitted schedules. */
+  fitted: 1000,
+  /** At least one stall of a third-party system must last this long, to outlast its leases and timeouts. */
+  thirdParty: 2500,
+  /** A cluster of services, in Compose or Kubernetes, is treated as if it had stated this time. */
+  services: 3000,
+} as const;

@@ -1,0 +1,111 @@
+/** Selects the faults of the default schedule: those that `--nemesis` names or the injected bugs need, or else the usual ones. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { type FaultKind, KINDS } from '../../nemesis/kinds.ts';
+import { type FaultChoice, formatNemesis, parseNemesis } from '../../nemesis/nemesis.ts';
+import type { GeneratorOptions } from '../../nemesis/schedules/generators.ts';
+import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.ts';
+import { explainRestartRisk } from './fitted-faults.ts';
+import type { FaultPlanning, PlanContext } from './plan-context.ts';
+import type { InjectableBug } from './subject.ts';
+
+/** The default kinds of faults. Those that the runtime does not support are omitted. */
+export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
+
+/** The default faults for a single durable node. */
+const SINGLE_NODE_NEMESIS = ['pause:all', 'kill:all'] as const;
+
+/** Also returns the `--nemesis` arguments that select the same faults. */
+export function selectDefaultFaults(
+  names: readonly string[] | undefined,
+  nodes: readonly NodeName[],
+  { context, bugs, random }: FaultPlanning,
+  options: GeneratorOptions,
+): SelectedFaults & { readonly words: readonly string[] } {
+  const mix =
+    names === undefined
+      ? fitToDuration(defaultMix(bugs, context, nodes), options, random)
+      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes));
+  const choices = context.services === undefined ? mix : mix.map(forServices);
+  const support = { ...context.capabilities, ...disableUnnamed(mix, context) };
+  const words = formatNemesis(mix);
+  return { ...partitionBySupport(choices, nodes, support, options.external), words };
+}
+
+/**
+ * Returns the kinds of faults that run only if the user names them, each with the reason. Disk and clock faults are among
+ * them so that `all` and `swarm` keep their schedules.
+ */
+function disableUnnamed(mix: readonly FaultChoice[], context: PlanContext): Record<string, string> {
+  const reasons: Record<string, string> = {};
+  for (const { kind } of mix.filter(({ asked }) => !asked)) {
+    const risk = explainRestartRisk(kind, context);
+    if (risk !== undefined && context.capabilities[kind] === true)
+      reasons[kind] = `${risk}; it runs only if --nemesis names it`;
+    if (KINDS[kind].needs === 'faultPoints' && context.subject.target.faults === undefined)
+      reasons[kind] = 'on a third-party system, it runs only if --nemesis names it';
+  }
+  return reasons;
+}
+
+/** In a Compose project, the shapes that depend on the state of the services run only if the user names them. */
+function forServices(choice: FaultChoice): FaultChoice {
+  const shapes = choice.shapes.filter((shape) => shape !== 'leader' && shape !== 'rolling');
+  return choice.shapesNamed ? choice : { ...choice, shapes };
+}
+
+/** Keeps only as many kinds of faults as fit into the run, given that each must outlast a failover. */
+function fitToDuration(
+  mix: FaultChoice[],
+  { durationNs, failoverNs }: GeneratorOptions,
+  random: Random,
+): FaultChoice[] {
+  if (!failoverNs || durationNs === undefined) return mix;
+  const maxKinds = Math.max(1, Math.floor(durationNs / (2.5 * failoverNs)));
+  const selectedKinds = random.split('kinds').shuffle(mix).slice(0, maxKinds);
+  return mix.filter((choice) => selectedKinds.includes(choice));
+}
+
+/** Lets the kill fault kill the only node of a cluster, provided that the system keeps its data on disk. */
+function adaptToSingleNode(
+  choice: FaultChoice,
+  { subject }: PlanContext,
+  nodes: readonly NodeName[],
+): FaultChoice {
+  const isDefaultKill = choice.kind === 'kill' && !choice.shapesNamed;
+  return isDefaultKill && nodes.length === 1 && subject.volatile !== true
+    ? { ...choice, shapes: ['all'] }
+    : choice;
+}
+
+/** Returns the faults that the injected bugs need, or else the supported default kinds. */
+function defaultMix(
+  bugs: readonly InjectableBug[],
+  { capabilities, subject, services, extensions }: PlanContext,
+  nodes: readonly NodeName[],
+): FaultChoice[] {
+  const requiredFaults = bugs.flatMap(({ run }) =>
+    run?.nemesis === undefined ? [] : [run.nemesis],
+  );
+  if (requiredFaults.length > 0) {
+    const faultNames = requiredFaults.filter((text) => text !== 'none');
+    return parseNemesis(faultNames.length === 0 ? ['none'] : faultNames);
+  }
+  const defaults =
+    nodes.length > 1
+      ? DEFAULT_NEMESIS.filter((kind) =>
+          extensions.every((each) => each.defaultKinds?.includes(kind) ?? true),
+        )
+      : subject.volatile === true
+        ? ['pause:all']
+        : SINGLE_NODE_NEMESIS;
+  if (services?.kubernetes !== undefined) {
+    // What a cluster forbids is not obvious, so it is listed as skipped instead of being omitted.
+    const words = [...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)), 'delete'];
+    return parseNemesis(words).map((choice) => ({ ...choice, asked: false }));
+  }
+  const kinds = defaults.filter(
+    (word) => capabilities[word.split(':', 1)[0] as FaultKind] === true,
+  );
+  return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
+}
