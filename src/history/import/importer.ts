@@ -20,7 +20,7 @@ import { readEtcdReport } from './tools/etcd-report.ts';
 
 export { createColumnarImport } from './columnar/columnar-import.ts';
 export { OutOfOrderRow } from './columnar/operation-rows.ts';
-export { type Order, OutOfOrder } from './normalize/reorder.ts';
+export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
 export type { ChooseTies, Ordering };
 

@@ -11,7 +11,7 @@ import type { Row } from '../rows/order-by-time.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
 import { withDefaultChecker } from './default-checkers.ts';
 import { EventNormalizer } from './event-normalizer.ts';
-import { type Order, OutOfOrder, reorder } from './reorder.ts';
+import { type Order, OutOfOrder, reorder } from '../rows/reorder.ts';
 
 type Json = Record<string, unknown>;
 

@@ -10,7 +10,7 @@ import { normalizeOperationName, parseEventType } from '../../conventions/vocabu
 import { NameSet } from '../../name-set.ts';
 import { numberIn } from '../../conventions/canonical-text.ts';
 import { isMicros, MICRO_OPERATION_NAMES, withCasPair } from '../../conventions/value-forms.ts';
-import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from './untimed.ts';
+import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from '../rows/untimed.ts';
 import type { LocatedRecord } from '../../record-importer.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../../timed-out.ts';
 import { contradicts } from '../../written.ts';

@@ -15,7 +15,7 @@ import {
 } from '../rows/fields.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
 import { LocalizedNumbers, THOUSANDS } from '../../formats/localized-numbers.ts';
-import { parsePrinted } from './printed.ts';
+import { parsePrinted } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { isOperation, parseOutcome, parseEventType } from '../../conventions/vocabulary.ts';

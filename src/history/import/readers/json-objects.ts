@@ -10,7 +10,7 @@ import { unwrapEvents, holdsEvents, lacksClient } from './json-wrappers.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { PlainJson } from '../../formats/plain-json.ts';
-import { dataClassBracket, isPrinted, parsePrinted } from './printed.ts';
+import { dataClassBracket, isPrinted, parsePrinted } from '../rows/printed.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;

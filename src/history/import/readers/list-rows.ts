@@ -3,7 +3,7 @@
  * per line.
  */
 import { type ColumnMap, type FieldColumns, mappedColumns, columnIndex } from '../rows/fields.ts';
-import { parsePrinted } from './printed.ts';
+import { parsePrinted } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';

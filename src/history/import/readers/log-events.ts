@@ -7,7 +7,7 @@ import { type Edn, EdnError, EdnReader, ednValue } from '../../formats/edn.ts';
 import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
-import { parseWord } from './printed.ts';
+import { parseWord } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { isOperation } from '../../conventions/vocabulary.ts';
 import { isTimeoutError } from '../../timed-out.ts';

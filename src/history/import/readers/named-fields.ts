@@ -15,7 +15,7 @@ import {
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { MultipleRunDetector } from '../rows/multiple-runs.ts';
-import { type ParsedCall, fromArguments, withCall } from './call-syntax.ts';
+import { type ParsedCall, fromArguments, withCall } from '../rows/call-syntax.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;

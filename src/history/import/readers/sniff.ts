@@ -5,7 +5,7 @@ import { isCsv } from './csv-events.ts';
 import { type ColumnMap, mappedColumns, hasNonstandardNames } from '../rows/fields.ts';
 import { isLog } from './log-events.ts';
 import { isListRows } from './list-rows.ts';
-import { isPrinted } from './printed.ts';
+import { isPrinted } from '../rows/printed.ts';
 import { hasSnippet } from './snippet-events.ts';
 
 export type Format =

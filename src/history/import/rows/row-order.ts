@@ -1,6 +1,6 @@
 /** Sorts the parsed rows into events in time order. */
-import { asConcurrentEvents, knownOrderNote } from '../normalize/untimed.ts';
-import { inTimeOrder } from '../normalize/reorder.ts';
+import { asConcurrentEvents, knownOrderNote } from './untimed.ts';
+import { inTimeOrder } from './reorder.ts';
 import type { TimedRow } from './clock-wraparound.ts';
 import { type Operation, type SourceLocation, type Row, pairByTime } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps, sinceFirst } from './timestamps.ts';

@@ -3,7 +3,7 @@
  * operation.
  */
 import { plural } from '../../../base/format.ts';
-import { CLIENT_FIELD_HINT } from '../normalize/untimed.ts';
+import { CLIENT_FIELD_HINT } from './untimed.ts';
 import {
   type ColumnMap,
   type FieldColumns,
@@ -34,7 +34,7 @@ import { RowConventions } from './row-conventions.ts';
 import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
-import { parseCall, withCall } from '../readers/call-syntax.ts';
+import { parseCall, withCall } from './call-syntax.ts';
 import { isRead, normalizeOperationName, parseOutcome } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;

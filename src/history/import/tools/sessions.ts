@@ -1,7 +1,7 @@
 /** Converts sessions of read and write transactions, the input of isolation checkers such as dbcop, to events. */
 import type { SourceLocation } from '../rows/order-by-time.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
-import { asConcurrentEvents } from '../normalize/untimed.ts';
+import { asConcurrentEvents } from '../rows/untimed.ts';
 
 /** A read or write of a register. A read of null observed the initial state. */
 export type Access = readonly [f: 'r' | 'w', key: number | string, value: number | string | null];

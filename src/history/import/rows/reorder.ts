@@ -1,9 +1,9 @@
 /** Restores the order of events whose lines disagree with their indices or times. */
 import { getOrCreate } from '../../../base/get-or-create.ts';
-import { type Operation, type Row, orderByTime, pairByTime } from '../rows/order-by-time.ts';
+import { type Operation, type Row, orderByTime, pairByTime } from './order-by-time.ts';
 import type { ChooseTies, RecordSink } from '../../formats/record-sink.ts';
-import { TieCounter } from '../rows/tied-times.ts';
-import { type Timestamp, compareTimestamps, elapsedBetween } from '../rows/timestamps.ts';
+import { TieCounter } from './tied-times.ts';
+import { type Timestamp, compareTimestamps, elapsedBetween } from './timestamps.ts';
 
 /** Thrown at the first index or time that decreases, so that the file is read again and sorted. */
 export class OutOfOrder extends Error {}

@@ -2,7 +2,7 @@
  * Parses operations written as calls, with their arguments and result in one value: `get('x') -> 'y'` as in Porcupine's
  * visualization, `SET x 1`, or `["write", "x", 1]`.
  */
-import type { FieldColumns } from '../rows/fields.ts';
+import type { FieldColumns } from './fields.ts';
 import { parsePrinted, parseWord } from './printed.ts';
 import { isOperation } from '../../conventions/vocabulary.ts';
 
