@@ -12,6 +12,19 @@ function testRule(name: keyof typeof plugin.rules, valid: string[], invalid: str
   });
 }
 
+const filename = `${import.meta.dirname}/../src/runner/plan/new.ts`;
+new RuleTester().run('no-directory-cycle', plugin.rules['no-directory-cycle'], {
+  valid: [
+    { filename, code: "import '../options/option.ts'; import './plan.ts'; import 'node:fs'" },
+    { filename: filename.replace('.ts', '.test.ts'), code: "import '../run/runner.ts'" },
+  ],
+  invalid: [
+    "import type { Runner } from '../run/runner.ts'",
+    "export { TARGETS } from '../setup/user-modules.ts'",
+    "await import('../../extensions/sql/sql-run.ts')",
+  ].map((code) => ({ filename, code, errors: [{ message: /closes the cycle src\/runner/ }] })),
+});
+
 testRule(
   'no-literal-spread',
   ['x = { ...(a && { b }) }', 'x = [...(a ? [b] : [])]', 'x = [...[a, b].map(f)]'],

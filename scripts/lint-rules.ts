@@ -1,5 +1,7 @@
-/** The project's own lint rules. They reject constructs that save lines at the expense of the reader. */
+/** The project's own lint rules. They reject cycles of directories, and constructs that save lines at the reader's expense. */
+import { relative } from 'node:path';
 import type { RuleTester } from 'oxlint/plugins-dev';
+import { type DirectoryGraph, findCycle, readDirectoryGraph } from './directory-cycles.ts';
 
 type Rule = Parameters<RuleTester['run']>[1];
 
@@ -7,7 +9,25 @@ function forbid(selector: string, message: string): Rule {
   return { create: (context) => ({ [selector]: (node) => context.report({ node, message }) }) };
 }
 
+const ROOT = `${import.meta.dirname}/..`;
+let graph: DirectoryGraph | undefined;
+
+const noDirectoryCycle: Rule = {
+  create: (context) => ({
+    ':matches(ImportDeclaration, ImportExpression, ExportNamedDeclaration, ExportAllDeclaration) > Literal.source'(
+      node,
+    ) {
+      const { value } = node as { readonly value?: unknown };
+      graph ??= readDirectoryGraph(ROOT);
+      const cycle = findCycle(graph, relative(ROOT, context.filename), String(value));
+      if (cycle !== undefined)
+        context.report({ node, message: `This import closes the cycle ${cycle.join(' → ')}.` });
+    },
+  }),
+};
+
 const rules = {
+  'no-directory-cycle': noDirectoryCycle,
   'no-literal-spread': forbid(
     'SpreadElement > :matches(ObjectExpression, ArrayExpression)',
     'Write the members in place instead of spreading a literal.',
