@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -81,19 +81,22 @@ const REDUCED = [
 ].map((name) => `${name}.test.ts`);
 
 /**
- * The tests in these directories share a process, which saves loading and compiling their modules for each file. A
- * test that changes global state, or that measures threads or memory, must be listed in `NEEDS_ISOLATION`.
+ * Unit tests share a process, which saves loading and compiling their modules for each file. These get their own,
+ * because they change global state such as timers, the environment or the known secrets, or measure threads or memory.
  */
-const SHARED =
-  '{workloads,src/{base,checkers,history,maelstrom,report,nemesis,runner,cluster/wire,search/shrink,kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,table,trace}}}';
 const NEEDS_ISOLATION = [
-  'src/base/{invocation,secrets,modules/import-file}',
-  'src/checkers/online/memory',
+  '{bin,commands}/*',
+  'src/base/{invocation,secrets,*timers,modules/import-file}',
+  'src/checkers/{online/memory,analyze/{check-in-worker,user-modules}}',
+  'src/cli/{explain,hermes-command,main,fuzz/plain-view,repl/*}',
+  'src/cluster/{session,target/address,clock/clock-faults,netns/{fault-rules,probe},kubernetes/*}',
+  'src/cluster/docker/{engine,packet-features,image/{base-image,image-lock}}',
   'src/history/scratch-file',
-  'src/checkers/analyze/{check-in-worker,user-modules}',
-  'src/runner/setup/test-setup',
-  'src/kv/bugs/finding-arguments',
+  'src/kv/{bugs/finding-arguments,server/{client-server,response-delay}}',
   'src/report/markdown/bug-report',
+  'src/runner/{run/log-times,setup/test-setup}',
+  'src/search/hunt/hunt-loop',
+  'targets/url/*',
 ].map((name) => `${name}.test.ts`);
 
 /**
@@ -136,15 +139,12 @@ function selectTests(
     if (mode === 'rest') return isSlow(file) && !isNightly(file);
     return mode !== 'nightly' || isNightly(file) || reduced.includes(file);
   });
-  // The directory of `external.case.ts` is removed after the first file that imports it.
-  const canShare = (file: string): boolean =>
-    !readFileSync(new URL(file, import.meta.url), 'utf8').includes('/external.case.ts');
-  const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION).filter(canShare));
+  const isolated = new Set(find(NEEDS_ISOLATION));
   const unit = files.filter((file) => !isCluster(file));
   return {
-    isolated: unit.filter((file) => !shared.has(file) && !NEEDS_VITE.includes(file)),
+    isolated: unit.filter((file) => isolated.has(file)),
     transformed: unit.filter((file) => NEEDS_VITE.includes(file)),
-    shared: unit.filter((file) => shared.has(file)),
+    shared: unit.filter((file) => !isolated.has(file) && !NEEDS_VITE.includes(file)),
     cluster: files.filter(isCluster),
   };
 }
@@ -176,6 +176,8 @@ function isNightly(file: string): boolean {
 
 export default defineConfig(({ mode }) => {
   const { isolated, transformed, shared, cluster } = selectTests(mode);
+  // CI sets this to 1, so that it runs all the random cases of the quick tests too.
+  if (mode === 'quick') process.env['HERMES_CASES'] ??= '0.25';
   if (mode === 'quick' || mode === 'rest')
     process.env['HERMES_SEEDS'] ??= mode === 'quick' ? '10' : '24';
   else process.env['HERMES_THOROUGH'] ??= '1';
@@ -183,7 +185,7 @@ export default defineConfig(({ mode }) => {
     test: {
       disableConsoleIntercept: true,
       sequence: { sequencer: LongestFirst },
-      globalSetup: 'scripts/quick-starts.js',
+      globalSetup: 'scripts/global-setup.js',
       // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
       // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,
       // killed processes, browsers, containers and remote hosts cannot be measured, so code that runs only there is

@@ -134,7 +134,7 @@ describe.concurrent('the command', () => {
   test('outlives actions that hang, throw a string or leave handles open', async () => {
     const file = save(
       'unruly',
-      `timeout: '200ms', settle: '600ms',
+      `timeout: '1s', settle: '600ms',
        connect: () => void setInterval(() => {}, 1000),
        actions: { async append({ http, key, id }) {
          if (id % 10 === 1) await new Promise(() => {});
@@ -144,7 +144,7 @@ describe.concurrent('the command', () => {
        } },
        always: { complete: ${COMPLETE} },`,
     );
-    const { code, stdout } = await run(file, '--time-limit', '1', '--json', '--no-report');
+    const { code, stdout } = await run(file, '--ops', '100', '--json', '--no-report');
     expect(code, stdout).toBe(0);
     expect(JSON.parse(stdout).outcomes.info).toBeGreaterThan(1);
   });
@@ -164,7 +164,7 @@ describe.concurrent('the library', () => {
       appendTo('safe', {
         actions: { ...actions, signIn: ({ http }) => http.post('/echo', {}, signIn) },
       }),
-      SHORT,
+      { ...SHORT, ops: 200, timeLimit: 60 },
     );
     expect(verdict, explain(verdict)).toMatchObject({ valid: true });
     expect(verdict).not.toHaveProperty('weak', true);

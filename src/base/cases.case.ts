@@ -1,6 +1,6 @@
-/** Scales the number of random cases of a test by `HERMES_CASES`. */
-export function cases(count: number): number {
-  return count * Number(process.env['HERMES_CASES'] ?? 1);
+/** Scales the number of random cases of a test by `HERMES_CASES`. A test that must meet rare cases states a `minimum`. */
+export function cases(count: number, minimum = 1): number {
+  return Math.max(minimum, Math.ceil(count * Number(process.env['HERMES_CASES'] ?? 1)));
 }
 
 /** The seed of the randomized tests. It is fixed, so that a commit passes or fails repeatably; `npm run soak` varies it. */

@@ -6,6 +6,7 @@ import type { Model } from './checker.ts';
 import { parseTestHistory } from './history.case.ts';
 import type { CheckProgress } from './linearizable.ts';
 import { worst } from './verdict.ts';
+import { cases } from '../base/cases.case.ts';
 
 const GOOD = `
   0 invoke write 4
@@ -370,7 +371,7 @@ test('never throws on garbage and never returns valid without an operation', () 
       expect([true, false, 'unknown']).toContain(verdict.valid);
       if (verdict.valid === true) expect(verdict.operations).toBeGreaterThan(0);
     }),
-    { numRuns: 5000 },
+    { numRuns: cases(5000) },
   );
 });
 

@@ -121,7 +121,7 @@ async function countAccepted(
 }
 
 test.each(Object.entries(SAMPLES))('%s', async (_, sample) => {
-  const accepted = await countAccepted(sample, cases(200), (text) => {
+  const accepted = await countAccepted(sample, cases(200, 200), (text) => {
     textToColumns(text);
     normalizeHistory(parseHistory(text));
   });

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
 import { testDirectory } from './directory.case.ts';
 import { parseHistory, readHistory } from './read.ts';
+import { cases } from '../base/cases.case.ts';
 
 const HEADER = '{"hermes":1,"workload":"register"}';
 const invoke = (process: number, more = '') =>
@@ -171,7 +172,7 @@ test('arbitrary input gives a history or a UserError', () => {
         if (!(error instanceof UserError)) throw error;
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: cases(2000) },
   );
 });
 

@@ -95,7 +95,7 @@ test.each([...new Set([...OBJECTS.keys(), ...CONVERTIBLE])])(
       (await checkJob({ ...job, path })).verdict.valid;
     const original = join(store, 'original');
     const verdicts = new Set<unknown>();
-    for (let i = 0; i < cases(2); i++) {
+    for (let i = 0; i < cases(2, 2); i++) {
       write(original, i % 2 === 1, `convert/${i}`);
       const verdict = await check(original);
       verdicts.add(verdict);

@@ -1,16 +1,15 @@
 /** Helpers that check a string as if it were a history file from an external tool. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { parseColumnMap } from '../../history/import/rows/fields.ts';
 import type { CheckJob } from './check-types.ts';
 import { checkJob } from './check-job.ts';
 
-/** A temporary directory for the test files. */
-export const dir = mkdtempSync(join(tmpdir(), 'hermes-brought-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+/** A temporary directory for the test files. It outlives each of them, because those that share a process load this once. */
+export const dir = mkdtempSync(join(process.env['HERMES_TEST_SCRATCH'] ?? tmpdir(), 'external-'));
 
 type CheckTextOptions = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string };
 

@@ -14,7 +14,7 @@ import { toTxnColumns } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
 import type { KeyAssumption } from './version-order.ts';
 
-const CASES = cases(400);
+const CASES = cases(400, 400);
 
 interface Case {
   readonly kind: TxnKind;

@@ -194,6 +194,6 @@ function isWrong(all: readonly Call[]): boolean {
 }
 
 test('agrees with the reference implementation', () => {
-  const found = compareWithReference(kafka, generate, isWrong, cases(1500));
+  const found = compareWithReference(kafka, generate, isWrong, cases(1500, 1500));
   expect(found).toEqual(new Set(LOG_ANOMALIES));
 });

@@ -8,6 +8,7 @@ import { testDirectory } from '../directory.case.ts';
 import { parseHistory, readHistory } from '../read.ts';
 import { parseColumnMap } from '../import/rows/fields.ts';
 import { EdnReader, ednValue } from './edn.ts';
+import { cases } from '../../base/cases.case.ts';
 
 const value = (text: string) => {
   const form = new EdnReader(text).next();
@@ -157,7 +158,7 @@ test('returns a history or throws a UserError for arbitrary input', () => {
         expect(error).toBeInstanceOf(UserError);
       }
     }),
-    { numRuns: 3000 },
+    { numRuns: cases(3000) },
   );
 });
 

@@ -21,6 +21,7 @@ import { World } from '../sim/world.ts';
 import type { Effects, Machine } from './machine.ts';
 import { NO_EFFECTS } from './machine.ts';
 import { type Protocol, scaledTiming } from './protocol.ts';
+import { cases } from '../../base/cases.case.ts';
 
 export interface ConformanceOptions {
   /** The number of runs per mode. The default is 80, or `HERMES_SEEDS`. */
@@ -56,7 +57,7 @@ export function testConformance(
   });
 
   test('round-trips its states, messages and records', { timeout: 60_000 }, () => {
-    for (let seed = 1, steps = 0; steps < 4_000; seed++) {
+    for (let seed = 1, steps = 0; steps < cases(4_000); seed++) {
       const scenario = generateScenario(protocol, seed);
       const { world, failure } = simulate(withSerialization(protocol), scenario, { settle: false });
       expect(failure, `seed ${seed}`).toBeUndefined();
@@ -66,7 +67,7 @@ export function testConformance(
 
   test('never throws when decoding arbitrary bytes', () => {
     const rng = random(1);
-    for (let i = 0; i < 20_000; i++) {
+    for (let i = 0; i < cases(20_000); i++) {
       const bytes = Buffer.from(Array.from({ length: rng.below(40) }, () => rng.below(256)));
       const kind = 16 + rng.below(protocol.messages.kinds.length + 2);
       const message: unknown = protocol.messages.decode(kind, new Reader(bytes));

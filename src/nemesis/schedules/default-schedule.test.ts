@@ -8,6 +8,7 @@ import { formatFault, formatSchedule } from '../fault-text.ts';
 import { parseNemesis } from '../nemesis.ts';
 import { findViolation } from '../constraints.ts';
 import { shapeNames } from '../kinds.ts';
+import { cases } from '../../base/cases.case.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const DEFAULT = { durationNs: undefined, intervalNs: undefined };
@@ -24,7 +25,7 @@ const getFaults = (seed: number, nemesis: string): readonly Fault[] =>
 
 describe('the default schedule', () => {
   test('has 6 to 10 slots of 0.3 to 1.2 s or 3 s over about 12 s', () => {
-    for (let seed = 0; seed < 200; seed++) {
+    for (let seed = 0; seed < cases(200); seed++) {
       const faults = getFaults(seed, 'partition');
       expect(faults.length).toBeGreaterThanOrEqual(6);
       expect(faults.length).toBeLessThanOrEqual(10);
@@ -40,7 +41,7 @@ describe('the default schedule', () => {
   });
 
   test('includes every requested kind', () => {
-    for (let seed = 0; seed < 100; seed++) {
+    for (let seed = 0; seed < cases(100); seed++) {
       const kinds = new Set(
         getFaults(seed, 'partition,pause,disconnect,messages').map((f) => f.kind),
       );
@@ -50,7 +51,7 @@ describe('the default schedule', () => {
 });
 
 test('gives every kind a slot without a pause, and includes a partition that cuts link control', () => {
-  for (let seed = 0; seed < 200; seed++) {
+  for (let seed = 0; seed < cases(200); seed++) {
     const faults = getFaults(seed, 'partition,pause,disconnect,messages');
     const pauses = faults.filter(({ kind }) => kind === 'pause');
     const undisturbed = faults.filter(
@@ -64,7 +65,7 @@ test('gives every kind a slot without a pause, and includes a partition that cut
 });
 
 test('gives every kind a slot in which kills leave some of its nodes alive', () => {
-  for (let seed = 0; seed < 200; seed++) {
+  for (let seed = 0; seed < cases(200); seed++) {
     const faults = getFaults(seed, 'partition,kill,disconnect,messages');
     const kills = faults.filter(({ kind }) => kind === 'kill');
     expect(kills.length).toBeGreaterThan(0);
@@ -85,7 +86,7 @@ test('gives every kind a slot in which kills leave some of its nodes alive', () 
 });
 
 test('includes a disk fault that needs no view change if disk faults are requested', () => {
-  for (let seed = 0; seed < 100; seed++) {
+  for (let seed = 0; seed < cases(100); seed++) {
     const mix = parseNemesis(['partition,disk,messages']);
     const { faults } = buildSchedule(
       random(seed),
@@ -109,7 +110,7 @@ test('is determined by the seed', () => {
 
 test('does not move the other faults when a kind is omitted', () => {
   const bare = ({ id: _, ...fault }: Fault): string => JSON.stringify(fault);
-  for (let seed = 0; seed < 100; seed++) {
+  for (let seed = 0; seed < cases(100); seed++) {
     const all = getFaults(seed, 'partition,pause,disconnect,messages');
     const fewer = new Set(getFaults(seed, 'partition,disconnect,messages').map(bare));
     for (const fault of all.filter(({ kind }) => kind !== 'pause')) {
@@ -231,7 +232,7 @@ describe('a requested kind', () => {
   test('rarely finds no slot in 10 s, and displaces other faults without violating a constraint', () => {
     const mix = parseNemesis(['member,kill:rolling,partition:leader']);
     let without = 0;
-    for (let seed = 0; seed < 200; seed++) {
+    for (let seed = 0; seed < cases(200); seed++) {
       const options = { durationNs: 10e9, intervalNs: undefined };
       const { faults, skipped } = buildSchedule(random(seed), mix, names(3), CAPABILITIES, options);
       without += skipped.length;

@@ -20,6 +20,7 @@ import {
   withoutDiskFaults,
 } from './draw-round.ts';
 import { surveySystem } from './search-space.ts';
+import { createSqlExtension } from '../../extensions/sql/extension.ts';
 
 /** Draws and plans runs for a machine that supports every fault, without needing the system's server. */
 async function draw(request: PlanRequest, count: number, more: Partial<PlanContext> = {}) {
@@ -31,13 +32,15 @@ async function draw(request: PlanRequest, count: number, more: Partial<PlanConte
     runtime: 'netns',
     modes: subject.modes,
     nemeses: new Map(),
+    extensions: [],
     ...base,
   } as PlanContext;
   const { space, skipped } = await surveySystem({
     request,
     context,
     isolatesRuns: true,
-  } as TestSetup);
+    extensions: [createSqlExtension()],
+  } as Partial<TestSetup> as TestSetup);
   const runs = Array.from({ length: count }, async (_, seed) => {
     const drawn = drawRequest(seed, space);
     const { value: workload } = await loadWorkload(drawn.workload as string);
