@@ -261,6 +261,13 @@ describe('detects a wrong result in a long history promptly', () => {
   });
 });
 
+test('raises no false alarm when the search is rebuilt at a return', () => {
+  const family = setFamily(true);
+  const events = [...stream(random('x10'), { family, operations: 1000, clients: 8, lost: 30 })];
+  const { follower } = follow(events, { model: 'set', initial: family.initial });
+  expect(follower.violation).toBeUndefined();
+});
+
 describe('malformed input', () => {
   const VALUES: readonly HistoryEvent['value'][] = [null, 0, -1, 2 ** 53, 'x', [], [[1]], [1, 1]];
   const FS = [

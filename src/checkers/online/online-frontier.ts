@@ -75,10 +75,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
   }
 
   returned(operation: TrackedOp<T>): OnlineStatus {
-    const slot = this.#running.indexOf(operation);
-    const status = this.#pass(slot, operation.ret);
-    this.#running[slot] = undefined;
-    return status;
+    return this.#pass(this.#running.indexOf(operation), operation.ret);
   }
 
   /** Suspends the search if no operation is open, keeping only the configurations. */
@@ -100,6 +97,8 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
       if (!(error instanceof LimitReached)) throw error;
       return this.#relax() ? this.#pass(slot, rank) : LIMIT_EXCEEDED;
     }
+    // A rebuild below would otherwise reopen the operation that has just returned.
+    this.#running[slot] = undefined;
     if (frontier.needsCollection) frontier.collectGarbage([]);
     if (vocabulary.size > STATES_MAX) this.#rebuild();
     return frontier.now.width <= WIDTH_MAX || this.#relax() ? 'fine' : LIMIT_EXCEEDED;
