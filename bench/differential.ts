@@ -111,7 +111,8 @@ function findOnlineError(
   expected: boolean,
 ): string | undefined {
   const online = new OnlineChecker({ hermes: 1, model: NAMES[kind], initial });
-  for (const event of events) online.take(event);
+  // A second between events lets the checker examine every prefix.
+  for (const event of events) online.take({ ...event, time: 1e9 * event.index });
   online.finish();
   const violation = online.violation;
   if (violation !== undefined)
@@ -119,8 +120,7 @@ function findOnlineError(
       ? `the online checker reported a violation at event ${violation.invoke.index}`
       : undefined;
   if (online.progress.left > 0) return undefined;
-  // The online checker may miss violations, such as those involving appends without a result or dequeues from an empty
-  // queue.
+  // The online search over-approximates an object that has many indeterminate operations, so it may miss a violation.
   if (expected) passedOnline++;
   else missed++;
   return undefined;

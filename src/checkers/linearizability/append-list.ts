@@ -21,6 +21,9 @@ import {
 import type { Conflict } from './conflict.ts';
 import { ValueIndex, isSameValue } from '../value-index.ts';
 
+/** The reason why the algorithm does not apply to a list until it is read again. */
+export const UNOBSERVED_APPEND = 'an append returned no position and is not observed by any read';
+
 /**
  * Returns the positions of a list's operations, a conflict between their results, or the reason why this algorithm does
  * not apply.
@@ -138,9 +141,7 @@ class ListAnalysis {
         call.end.result === undefined &&
         this.#positionOf(row) === undefined,
     );
-    return hasUnplacedAppend
-      ? { unsupported: 'an append returned no position and is not observed by any read' }
-      : undefined;
+    return hasUnplacedAppend ? { unsupported: UNOBSERVED_APPEND } : undefined;
   }
 
   positions(): Positions {

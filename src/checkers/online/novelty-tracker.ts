@@ -3,14 +3,14 @@
  * than all of them, or if they are few enough to remember.
  */
 import type { Value } from '../../base/operation.ts';
-import { toValueKey, type ValueKey } from './object-checker.ts';
+import { type Id, valueId } from '../calls.ts';
 
 /** The default number of elements that are remembered in order to detect duplicates. */
 const DEFAULT_CAPACITY = 4096;
 
 export class NoveltyTracker {
   readonly #capacity: number;
-  readonly #known = new Set<ValueKey>();
+  readonly #known = new Set<Id>();
   #largest = -Infinity;
 
   constructor(capacity = DEFAULT_CAPACITY) {
@@ -22,7 +22,7 @@ export class NoveltyTracker {
     const isLargest = typeof value === 'number' && value > this.#largest;
     if (isLargest) this.#largest = value;
     const remembersAll = this.#known.size < this.#capacity;
-    const key = toValueKey(value);
+    const key = valueId(value);
     const isKnown = this.#known.has(key);
     if (remembersAll) this.#known.add(key);
     return isLargest || (remembersAll && !isKnown);

@@ -1,8 +1,4 @@
-/**
- * The interface for checkers that follow the operations on one object while they are being recorded. Their memory is
- * bounded by the open and indeterminate operations. `fallback-chains.ts` assigns them to kinds of objects.
- */
-import type { Value } from '../../base/operation.ts';
+/** The interface of the searches that follow the operations on one object while they are being recorded. */
 import type { Call } from '../calls.ts';
 import type { Inapplicable } from '../columns.ts';
 
@@ -12,28 +8,16 @@ import type { Inapplicable } from '../columns.ts';
  */
 export type OnlineStatus = 'fine' | 'violated' | Inapplicable;
 
-/** An incremental linearizability checker for one object. `C` is the type that represents an operation. */
-export interface ObjectChecker<C = Call> {
+/** An incremental linearizability checker for one object. */
+export interface ObjectChecker {
   /**
    * Invocations and returns arrive in time order, and an operation's outcome is already known at its invocation.
-   * Indeterminate operations have no return.
+   * Indeterminate operations have no return, and those that failed without observing a value are left out.
    *
    * A violation applies to the events so far, treating operations that have not returned as crashed.
    */
-  called(call: C): OnlineStatus;
-  returned(call: C): OnlineStatus;
+  called(call: Call): OnlineStatus;
+  returned(call: Call): OnlineStatus;
   /** Signals that no events are expected for a while, so that memory can be freed. */
-  suspend?(): void;
-}
-
-/**
- * A primitive that represents a value in comparisons and lookups. Two values are equal if and only if their keys are.
- */
-export type ValueKey = string | number | boolean | null;
-
-export function toValueKey(value: Value): ValueKey {
-  if (typeof value === 'object' && value !== null) return `\u0000${JSON.stringify(value)}`;
-  return typeof value === 'string' && value.startsWith('\u0000')
-    ? `\u0000${JSON.stringify(value)}`
-    : value;
+  suspend(): void;
 }

@@ -2,7 +2,7 @@
 import type { HistoryEvent } from '../../history/event.ts';
 import type { KeyName } from '../calls.ts';
 
-/** The first violation, identified by the operation whose invocation or return made it certain. */
+/** The first violation, identified by the operation that no order explains. */
 export interface FoundViolation {
   readonly key: KeyName;
   readonly invoke: HistoryEvent;
@@ -16,12 +16,12 @@ export interface Deferral {
 }
 
 export interface OnlineCheck {
-  /** The number of events that are waiting for an open operation to complete. */
+  /** The number of events that belong to open operations or wait for the next check. */
   readonly waiting: number;
   readonly left: readonly Deferral[];
   readonly violation: FoundViolation | undefined;
   /** Consumes the next client event. */
   take(event: HistoryEvent): void;
-  /** Signals the end of the history. */
+  /** Checks the waiting events at once. */
   finish(): void;
 }

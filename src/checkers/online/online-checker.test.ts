@@ -26,19 +26,23 @@ import {
 import { OnlineChecker } from './online-checker.ts';
 import { stream } from './stream.case.ts';
 
+/** With this time between events, the budget allows a check after every completion. */
+const SLOW_NS = 100_000_000;
+
 /** Checks the events online, and returns how many had been consumed when a violation was found. */
-function follow(
+function checkOnline(
   events: readonly HistoryEvent[],
   header: Omit<HistoryHeader, 'hermes'>,
-): { follower: OnlineChecker; at: number } {
+  intervalNs = SLOW_NS,
+): { checker: OnlineChecker; at: number } {
   const checker = new OnlineChecker({ hermes: 1, ...header });
   let at = events.length;
   for (const [i, event] of events.entries()) {
-    checker.take(event);
+    checker.take({ ...event, time: i * intervalNs });
     if (checker.violation !== undefined) at = Math.min(at, i + 1);
   }
   checker.finish();
-  return { follower: checker, at };
+  return { checker, at };
 }
 
 /** Decides linearizability by brute force. */
@@ -87,7 +91,7 @@ describe('small histories, compared with brute force', () => {
     for (let i = 0; i < count; i++) {
       const events = randomEvents(random(`follow/${i}`), family);
       const expected = linearizable(events, model, family);
-      const { follower: checker, at } = follow(events, { model, initial: family.initial });
+      const { checker, at } = checkOnline(events, { model, initial: family.initial });
       if (checker.violation !== undefined) {
         seen.invalid++;
         expect(expected, `seed ${i}\n${lines(events)}`).toBe(false);
@@ -127,9 +131,14 @@ describe('longer histories, compared with the final check', () => {
         { header, events, nemesis: [] },
         { verdictOnly: true },
       );
-      const { follower: checker } = follow(events, header);
-      if (checker.violation !== undefined) expect(valid, `seed ${i}`).not.toBe(true);
-      else if (checker.progress.left === 0) expect(valid, `seed ${i}`).not.toBe(false);
+      const { checker, at } = checkOnline(events, header, i % 4 < 2 ? SLOW_NS : 0);
+      if (checker.violation !== undefined) {
+        const prefix = { header, events: events.slice(0, at), nemesis: [] };
+        expect(checkLinearizability(prefix, { verdictOnly: true }).valid, `seed ${i}`).not.toBe(
+          true,
+        );
+        expect(valid, `seed ${i}`).not.toBe(true);
+      } else if (checker.progress.left === 0) expect(valid, `seed ${i}`).not.toBe(false);
       if (checker.progress.left === 0 && valid !== 'unknown') seen[valid ? 'valid' : 'invalid']++;
     }
     expect(seen.valid).toBeGreaterThan(10);
@@ -159,7 +168,7 @@ describe('transactions, compared with the final check', () => {
         const whole = (n: number): unknown =>
           checkHistory({ header, events: events.slice(0, n), nemesis: [] }, { verdictOnly: true })
             .valid;
-        const { follower: checker, at } = follow(events, header);
+        const { checker, at } = checkOnline(events, header);
         if (checker.violation !== undefined) {
           expect(whole(at), `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
           seen.found++;
@@ -187,21 +196,21 @@ describe('properties that a single observation can violate', () => {
 
   test('detects a duplicate ID', () => {
     const header = { checks: ['unique-ids'] };
-    expect(follow(events('add', [3, 1, 2, 5]), header).follower.violation).toBeUndefined();
-    const { follower: checker, at } = follow(events('add', [3, 1, 2, 1, 6]), header);
+    expect(checkOnline(events('add', [3, 1, 2, 5]), header).checker.violation).toBeUndefined();
+    const { checker, at } = checkOnline(events('add', [3, 1, 2, 1, 6]), header);
     expect(checker.violation?.invoke.index).toBe(6);
     expect(at).toBe(8);
-    const named = follow(events('generate', ['a', 'a']), header).follower;
+    const named = checkOnline(events('generate', ['a', 'a']), header).checker;
     expect(named.left).toEqual(['unique-ids: the IDs are not integers']);
   });
 
   test('detects an incorrect bank total', () => {
     const header = { checks: ['bank'] };
     const sums = (a: number, b: number): number[] => [a, b];
-    expect(follow(events('read', [sums(5, 5), sums(2, 8)]), header).follower.violation).toBe(
+    expect(checkOnline(events('read', [sums(5, 5), sums(2, 8)]), header).checker.violation).toBe(
       undefined,
     );
-    const wrong = follow(events('read', [sums(5, 5), sums(2, 8), sums(3, 8)]), header).follower;
+    const wrong = checkOnline(events('read', [sums(5, 5), sums(2, 8), sums(3, 8)]), header).checker;
     expect(wrong.violation?.invoke.index).toBe(4);
   });
 });
@@ -220,7 +229,7 @@ describe('reporting what is deferred to the final check', () => {
 
   test('lists keys that cannot be checked online, with the reason', () => {
     const family = listFamily(10);
-    const { follower: checker } = follow(randomEvents(random('list'), family), {
+    const { checker } = checkOnline(randomEvents(random('list'), family), {
       model: 'register',
     });
     expect(checker.progress).toMatchObject({ left: 1 });
@@ -240,6 +249,7 @@ describe('detects a wrong result in a long history promptly', () => {
     ['counter', counterFamily(1, 0), {}],
     ['counter', counterFamily(1, 0), { lost: 5 }],
     ['append-list', listFamily(10), { lost: 5 }],
+    ['append-list', listFamily(5), { lost: 30 }],
     ['set', setFamily(false), {}],
     ['queue', queueFamily(true, 0), {}],
   ] as const)('%s: %o %o', (model, family, more) => {
@@ -250,8 +260,8 @@ describe('detects a wrong result in a long history promptly', () => {
       const expected = [...stream(random(`soon/${i}`), { ...shape, staleFrom: Infinity })];
       const wrong = [...stream(random(`soon/${i}`), shape)];
       const lie = wrong.findIndex((e, at) => JSON.stringify(e) !== JSON.stringify(expected[at]));
-      expect(follow(expected, header).follower.violation, `seed ${i}`).toBeUndefined();
-      const { follower: checker, at } = follow(wrong, header);
+      expect(checkOnline(expected, header).checker.violation, `seed ${i}`).toBeUndefined();
+      const { checker, at } = checkOnline(wrong, header);
       expect(checker.violation, `seed ${i}, wrong at ${lie}`).toBeDefined();
       expect(at).toBeGreaterThan(lie);
       waited.push(at - lie);
@@ -264,8 +274,38 @@ describe('detects a wrong result in a long history promptly', () => {
 test('raises no false alarm when the search is rebuilt at a return', () => {
   const family = setFamily(true);
   const events = [...stream(random('x10'), { family, operations: 1000, clients: 8, lost: 30 })];
-  const { follower } = follow(events, { model: 'set', initial: family.initial });
-  expect(follower.violation).toBeUndefined();
+  const { checker } = checkOnline(events, { model: 'set', initial: family.initial });
+  expect(checker.violation).toBeUndefined();
+});
+
+describe('the budget', () => {
+  const family = registerFamily(0);
+  const shape = { family, operations: 5000, clients: 5 };
+
+  test('lets a fast run be checked in batches of bounded size', () => {
+    const checker = new OnlineChecker({ hermes: 1, initial: family.initial });
+    let largest = 0;
+    for (const event of stream(random('budget'), shape)) {
+      checker.take({ ...event, time: 0 });
+      largest = Math.max(largest, checker.progress.waiting);
+    }
+    expect(largest).toBeGreaterThan(100);
+    expect(largest).toBeLessThan(150);
+  });
+
+  test('reaches a retired key while only other keys are used', () => {
+    const checker = new OnlineChecker({ hermes: 1, initial: family.initial });
+    for (const event of stream(random('budget'), shape)) checker.take({ ...event, time: 0 });
+    const read = (key: string, value: number | null, time: number): void => {
+      const event = { index: 0, process: key, f: 'read', key, time };
+      checker.take({ ...event, type: 'invoke', value: null });
+      checker.take({ ...event, type: 'ok', value });
+    };
+    read('retired', 7, 0);
+    expect(checker.violation).toBeUndefined();
+    read('other', null, SLOW_NS);
+    expect(checker.violation?.key).toBe('retired');
+  });
 });
 
 describe('malformed input', () => {
@@ -338,7 +378,7 @@ test('allows a value that an indeterminate operation replaced to be written agai
   const events = lines.map(([process, type, f, value], index): HistoryEvent => {
     return { index, process, type, f, key: 1, value, time: index };
   });
-  expect(follow(events, { initial: 2 }).follower.violation).toBeUndefined();
+  expect(checkOnline(events, { initial: 2 }).checker.violation).toBeUndefined();
 });
 
 test('reports the violation and the progress', () => {
@@ -353,7 +393,7 @@ test('reports the violation and the progress', () => {
   checker.take(event(0, 0, 'invoke', 'write', 1));
   checker.take(event(1, 1, 'invoke', 'read', null));
   checker.take(event(2, 1, 'ok', 'read', 0));
-  expect(checker.progress).toEqual({ checked: 0, waiting: 3, left: 0 });
+  expect(checker.progress).toEqual({ checked: 2, waiting: 1, left: 0 });
   checker.take(event(3, 0, 'ok', 'write', 1));
   expect(checker.progress).toEqual({ checked: 4, waiting: 0, left: 0 });
   checker.take(event(4, 1, 'invoke', 'read', null));

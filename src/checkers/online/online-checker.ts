@@ -1,7 +1,6 @@
 /**
  * Checks a history while it is being recorded. It covers every check in the header that can be irrevocably violated
- * before the end. Its memory grows with the open and indeterminate operations and the contents of the keys, but not
- * with the length of the history.
+ * before the end, and runs the offline checkers on the events so far.
  *
  * It finds violations but never reports `valid`. That is left to the final check, which examines the whole history and
  * also explains the violations. A violation found here holds for every history that starts with the same events.
@@ -18,7 +17,7 @@ import {
   requestedCheckers,
 } from '../check-names.ts';
 import { requestedModels } from '../elle/models.ts';
-import { isModelName, kindOfModel } from '../models/models.ts';
+import { isModelName } from '../models/models.ts';
 import { OnlineKeys } from './online-keys.ts';
 import { OnlineProperty, isWatched } from './online-property.ts';
 import { OnlineTransactions } from './online-transactions.ts';
@@ -28,7 +27,7 @@ import { ASSERTIONS } from '../assertions/observations.ts';
 import { SUITE } from '../suite/suite-events.ts';
 
 export interface OnlineProgress {
-  /** The number of events checked so far, and the number waiting for an open operation to complete. */
+  /** The number of events checked so far, and the number that are still waiting. */
   readonly checked: number;
   readonly waiting: number;
   /** The number of keys deferred to the final check. */
@@ -122,6 +121,6 @@ function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | 
   if (isTransactional) return undefined;
   const Keys = check === 'linearizable' ? OnlineKeys : OnlineUpdates;
   if (isCustomName(model)) return 'a custom model is checked only on the whole history';
-  if (model === undefined) return new Keys('register', initial);
-  return isModelName(model) ? new Keys(kindOfModel(model), initial) : `unknown model "${model}"`;
+  if (model === undefined || isModelName(model)) return new Keys(model, initial);
+  return `unknown model "${model}"`;
 }

@@ -1,12 +1,14 @@
 /**
  * The online variant of the frontier search. It keeps only the configurations after the last return, the open
- * operations and the kinds of indeterminate operations.
+ * operations and the kinds of indeterminate operations. Repeating the offline search on a window instead delays the
+ * clients and misses violations; `../README.md` has the measurements.
  *
  * Future operations are unknown, so any value may still be observed. The search starts out exact, and an empty frontier
  * is a violation. If there are too many configurations, it lets indeterminate operations apply any number of times.
  * That over-approximates the object, so an empty frontier is still a proof. If there are still too many, it gives up.
  */
-import { NEVER } from '../calls.ts';
+import { type Call, NEVER } from '../calls.ts';
+import type { Model } from '../checker.ts';
 import { SETS, STATE, TRAIL, USED } from '../linearizability/frontier/antichain.ts';
 import { Frontier } from '../linearizability/frontier/frontier.ts';
 import { LimitReached } from '../linearizability/frontier/limits.ts';
@@ -14,8 +16,7 @@ import { IndeterminateOperations } from '../linearizability/frontier/indetermina
 import { Multisets } from '../linearizability/frontier/multisets.ts';
 import { OpenOperations } from '../linearizability/frontier/open-operations.ts';
 import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
-import type { TrackedOp } from './translating-checker.ts';
-import type { Vocabulary } from './vocabulary.ts';
+import { ModelVocabulary } from './model-vocabulary.ts';
 
 /** The maximum number of configurations to examine per return, so that recording is never delayed for long. */
 const STEPS_MAX = 4000;
@@ -38,26 +39,25 @@ const LIMIT_EXCEEDED: OnlineStatus = {
   unsupported: 'the operations have too many possible orders to check during the run',
 };
 
-export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
+export class OnlineFrontier implements ObjectChecker {
   /** The search, or undefined while it is suspended and `#suspended` holds the configurations. */
-  #search: Search<T> | undefined;
+  #search: Search | undefined;
   #suspended: readonly Configuration[] = [];
-  readonly #vocabulary: Vocabulary<T>;
+  readonly #vocabulary: ModelVocabulary<unknown>;
   readonly #limits = { steps: STEPS_MAX, bytes: BYTES_MAX };
   /** The open operations by slot. The slot is also the operation's index in the search. */
-  #running: (TrackedOp<T> | undefined)[] = [];
+  #running: (Call | undefined)[] = [];
   /** The indeterminate operations, grouped by kind, with a count for each kind. */
-  readonly #indeterminate: IndeterminateKind<T>[] = [];
+  readonly #indeterminate: IndeterminateKind[] = [];
   #exact = true;
 
-  /** `vocabulary` numbers the states and operations, and must be empty. `initial` is the object's initial state. */
-  constructor(vocabulary: Vocabulary<T>, initial: unknown) {
-    this.#vocabulary = vocabulary;
-    this.#suspended = [{ state: initial, uses: [], pending: NO_SLOTS, done: NO_SLOTS }];
+  constructor(model: Model<unknown>) {
+    this.#vocabulary = new ModelVocabulary(model);
+    this.#suspended = [{ state: model.init, uses: [], pending: NO_SLOTS, done: NO_SLOTS }];
   }
 
-  called(operation: TrackedOp<T>): OnlineStatus {
-    if (operation.ret === NEVER) return this.#addIndeterminate(operation.op);
+  called(operation: Call): OnlineStatus {
+    if (operation.ret === NEVER) return this.#addIndeterminate(operation);
     let slot = this.#running.indexOf(undefined);
     if (slot === -1) {
       slot = this.#running.length;
@@ -65,7 +65,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
       if (slots > OPEN_MAX) return LIMIT_EXCEEDED;
       this.#rebuild(slots);
     }
-    const kind = this.#kindOf(operation.op);
+    const kind = this.#kindOf(operation);
     this.#running[slot] = operation;
     const { open, frontier } = this.#resume();
     open.of.kind[slot] = kind;
@@ -74,7 +74,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     return 'fine';
   }
 
-  returned(operation: TrackedOp<T>): OnlineStatus {
+  returned(operation: Call): OnlineStatus {
     return this.#pass(this.#running.indexOf(operation), operation.ret);
   }
 
@@ -104,7 +104,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     return frontier.now.width <= WIDTH_MAX || this.#relax() ? 'fine' : LIMIT_EXCEEDED;
   }
 
-  #addIndeterminate(op: T): OnlineStatus {
+  #addIndeterminate(op: Call): OnlineStatus {
     if (this.#vocabulary.isIdle(op)) return 'fine';
     const kind = this.#kindOf(op);
     let entry = this.#indeterminate.find((known) => known.kind === kind);
@@ -119,7 +119,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
   }
 
   /** Returns the number of the operation's kind, and rebuilds the search with more capacity if necessary. */
-  #kindOf(op: T): number {
+  #kindOf(op: Call): number {
     const kind = this.#resume().vocabulary.kind(op);
     if (kind !== undefined) return kind;
     this.#rebuild();
@@ -144,7 +144,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     this.#search = this.#buildSearch(this.#exportConfigurations(), slots);
   }
 
-  #resume(): Search<T> {
+  #resume(): Search {
     return (this.#search ??= this.#buildSearch(
       this.#suspended,
       Math.max(INITIAL_SLOTS, this.#running.length),
@@ -175,7 +175,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     return configurations;
   }
 
-  #buildSearch(configurations: readonly Configuration[], slots: number): Search<T> {
+  #buildSearch(configurations: readonly Configuration[], slots: number): Search {
     const vocabulary = this.#vocabulary.renewed(
       SPARE_KINDS + 4 * (slots + this.#indeterminate.length),
     );
@@ -206,7 +206,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     });
     for (const [slot, operation] of this.#running.entries()) {
       if (operation === undefined) continue;
-      open.of.kind[slot] = vocabulary.kind(operation.op) as number;
+      open.of.kind[slot] = vocabulary.kind(operation) as number;
       open.of.ret[slot] = operation.ret;
       open.add(slot);
     }
@@ -217,8 +217,8 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
 }
 
 /** The state of one frontier search. */
-interface Search<T> {
-  readonly vocabulary: Vocabulary<T>;
+interface Search {
+  readonly vocabulary: ModelVocabulary<unknown>;
   readonly open: OpenOperations;
   readonly lost: IndeterminateOperations;
   readonly frontier: Frontier;
@@ -236,8 +236,8 @@ interface Configuration {
   readonly done: Int32Array;
 }
 
-interface IndeterminateKind<T> {
-  readonly op: T;
+interface IndeterminateKind {
+  readonly op: Call;
   kind: number;
   count: number;
 }

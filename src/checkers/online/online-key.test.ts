@@ -1,10 +1,12 @@
-/** Tests which online checker handles a key, and that suspending it has no effect. */
+/** Tests which algorithm checks a key, and that neither suspending it nor omitting operations changes the result. */
 import { describe, expect, test } from 'vitest';
+import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { ObjectKind } from '../models/models.ts';
+import type { RecordedCall } from '../calls.ts';
+import type { ModelName } from '../models/models.ts';
 import {
-  type Family,
+  counterFamily,
   mixedFamily,
   multiRegisterFamily,
   mutexFamily,
@@ -13,27 +15,47 @@ import {
   setFamily,
 } from '../random-history.case.ts';
 import { OnlineKey } from './online-key.ts';
-import { SettledEvents } from './settled-events.ts';
+import { stream } from './stream.case.ts';
 
-/** Checks the events online, calling `pause` after each one. */
-function follow(
-  events: readonly HistoryEvent[],
-  kind: ObjectKind,
-  { initial }: Family,
-  pause: (key: OnlineKey) => void = () => {},
+/** Checks the key after every completion, and then calls `afterCheck`. */
+function checkOnline(
+  events: Iterable<HistoryEvent>,
+  model: ModelName | undefined,
+  { initial }: { readonly initial: Value } = { initial: null },
+  afterCheck: (key: OnlineKey) => void = () => {},
 ): OnlineKey {
-  const key = new OnlineKey(kind, initial);
-  const settled = new SettledEvents(key);
-  const open = new Map<unknown, ReturnType<SettledEvents['invoke']>>();
+  const key = new OnlineKey(model, initial);
+  const open = new Map<unknown, RecordedCall>();
   for (const event of events) {
-    const call = open.get(event.process);
-    if (event.type === 'invoke') open.set(event.process, settled.invoke(event));
-    else if (call !== undefined) settled.complete(call, event);
-    pause(key);
+    if (key.isOver) return key;
+    if (event.type === 'invoke') open.set(event.process, key.invoke(event));
+    else {
+      key.complete(open.get(event.process) as RecordedCall, event);
+      key.check();
+      afterCheck(key);
+    }
   }
-  settled.finish();
+  if (!key.isOver) key.check(true);
   return key;
 }
+
+type Line = readonly [process: number, type: HistoryEvent['type'], f: string, value: Value];
+
+function toEvents(lines: readonly Line[]): HistoryEvent[] {
+  return lines.map(([process, type, f, value], index) => {
+    return { index, process, type, f, key: 1, value, time: index };
+  });
+}
+
+/** Returns the lines of an operation that overlaps no other. */
+function perform(f: string, value: Value): Line[] {
+  return [
+    [0, 'invoke', f, f === 'read' ? null : value],
+    [0, 'ok', f, value],
+  ];
+}
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 describe('a suspended key resumes with the same result', () => {
   test.each([
@@ -47,8 +69,8 @@ describe('a suspended key resumes with the same result', () => {
     for (let i = 0; i < 300; i++) {
       const shape = { operationsMin: 5, operationsMax: 40, processesMax: 4, sound: i % 2 === 0 };
       const events = randomEvents(random(`rest/${i}`), family, shape);
-      const awake = follow(events, kind, family);
-      const suspended = follow(events, kind, family, (key) => key.rest());
+      const awake = checkOnline(events, kind, family);
+      const suspended = checkOnline(events, kind, family, (key) => key.suspend());
       expect(suspended.culprit?.invoke.index, `seed ${i}`).toBe(awake.culprit?.invoke.index);
       expect(suspended.left).toBe(awake.left);
       seen[awake.culprit === undefined ? 'fine' : 'wrong']++;
@@ -58,18 +80,54 @@ describe('a suspended key resumes with the same result', () => {
   });
 });
 
-describe('falling back to another checker', () => {
-  /** Builds a history of sequential writes. */
-  const writes = (values: readonly number[]): HistoryEvent[] =>
-    values.flatMap((value, i) => [
-      { index: 2 * i, process: 0, type: 'invoke', f: 'write', key: 1, value, time: 2 * i },
-      { index: 2 * i + 1, process: 0, type: 'ok', f: 'write', key: 1, value, time: 2 * i + 1 },
-    ]);
-  const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+describe('the window', () => {
+  test.each([
+    ['register', registerFamily(0)],
+    ['counter', counterFamily(1, 0)],
+  ] as const)('of a %s stays small', (model, family) => {
+    const events = stream(random('window'), { family, operations: 3000, clients: 5 });
+    let largest = 0;
+    const key = checkOnline(
+      events,
+      model,
+      family,
+      ({ cost }) => (largest = Math.max(largest, cost)),
+    );
+    expect(key.isOver).toBe(false);
+    expect(largest).toBeGreaterThan(0);
+    expect(largest).toBeLessThan(100);
+  });
 
-  test('happens if a value is written twice early in the history', () => {
-    const events = writes([...upTo(10), 9]);
-    expect(follow(events, 'register', registerFamily(0)).left).toBeUndefined();
+  test.each(upTo(20))('is extended if a read shows that the write of %d was the last', (last) => {
+    const events = toEvents([
+      ...upTo(20).map((value): Line => [value, 'invoke', 'write', value]),
+      ...upTo(20).map((value): Line => [value, 'ok', 'write', value]),
+      ...perform('read', last),
+      ...perform('read', (last % 20) + 1),
+    ]);
+    expect(checkOnline(events.slice(0, -2), 'register').isOver).toBe(false);
+    expect(checkOnline(events, 'register').culprit?.end).toBe(events.at(-1));
+  });
+
+  test('does not omit an open write that was read, because it may still fail', () => {
+    const events = toEvents([
+      [1, 'invoke', 'write', 100],
+      ...perform('read', 100),
+      ...upTo(50).flatMap((value) => perform('write', value)),
+      [1, 'fail', 'write', 100],
+    ]);
+    expect(checkOnline(events.slice(0, -1), 'register').isOver).toBe(false);
+    expect(checkOnline(events, 'register').culprit?.invoke.index).toBe(1);
+  });
+});
+
+describe('switching to the search', () => {
+  const writeAndRead = (values: readonly number[], read: number): HistoryEvent[] =>
+    toEvents([...values.flatMap((value) => perform('write', value)), ...perform('read', read)]);
+
+  test('happens if a value is written twice', () => {
+    expect(checkOnline(writeAndRead([...upTo(100), 99], 99), 'register').isOver).toBe(false);
+    expect(checkOnline(writeAndRead([...upTo(100), 99], 100), 'register').culprit).toBeDefined();
   });
 
   test('happens for a set that is not initially empty', () => {
@@ -77,17 +135,27 @@ describe('falling back to another checker', () => {
       { index: 0, process: 0, type: 'invoke', f: 'contains', key: 1, value, time: 0 },
       { index: 1, process: 0, type: 'ok', f: 'contains', key: 1, value, result, time: 1 },
     ];
-    const family = { ...setFamily(true), initial: [7] };
-    expect(follow(send(7, 1), 'set', family)).toMatchObject({
-      left: undefined,
-      culprit: undefined,
-    });
-    expect(follow(send(7, 0), 'set', family).culprit).toBeDefined();
-    expect(follow(send(8, 1), 'set', family).culprit).toBeDefined();
+    const family = { initial: [7] };
+    expect(checkOnline(send(7, 1), 'set', family).isOver).toBe(false);
+    expect(checkOnline(send(7, 0), 'set', family).culprit).toBeDefined();
+    expect(checkOnline(send(8, 1), 'set', family).culprit).toBeDefined();
   });
 
   test('defers the key to the final check, with a reason, if it is too late', () => {
-    const events = writes([...upTo(100), 99]);
-    expect(follow(events, 'register', registerFamily(0)).left).toBe('a value is written twice');
+    const events = writeAndRead([...upTo(1000), 999], 999);
+    expect(checkOnline(events, 'register').left).toMatch(/written (twice|more than once)/);
+  });
+});
+
+describe('a key is deferred if the final check may interpret it differently', () => {
+  test('because a later add would make an absent value equivalent to 0', () => {
+    const key = checkOnline(toEvents(perform('read', 0)), 'register');
+    expect(key).toMatchObject({ culprit: undefined, left: expect.stringContaining('later add') });
+  });
+
+  test('because it would infer another model', () => {
+    const events = toEvents([...perform('add', 5), ...perform('read', [5])]);
+    expect(checkOnline(events, undefined).left).toBe('the workload names no model');
+    expect(checkOnline(events, 'counter').culprit).toBeDefined();
   });
 });

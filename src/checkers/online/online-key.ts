@@ -1,172 +1,172 @@
 /**
- * Checks one key online, using the first applicable checker in its fallback chain. The earliest events are buffered so
- * that a fallback can start from the beginning.
+ * Checks one key online. It repeats the offline check on a window (`key-window.ts`) while a linear algorithm applies,
+ * and otherwise switches to an incremental search (`online-frontier.ts`).
  */
 import type { Value } from '../../base/operation.ts';
-import type { Call } from '../calls.ts';
-import { CAS, type Inapplicable, isInapplicable, registerOp } from '../columns.ts';
-import { OPERATIONS, type ObjectKind } from '../models/models.ts';
-import { fallbackChain } from './fallback-chains.ts';
-import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
-import type { SettledSink } from './settled-events.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { type Call, NEVER, type RecordedCall } from '../calls.ts';
+import { CAS, isInapplicable, registerOp } from '../columns.ts';
+import {
+  type ModelName,
+  OPERATIONS,
+  type ObjectKind,
+  kindOfModel,
+  objectKind,
+} from '../models/models.ts';
+import { KeyWindow, createModel } from './key-window.ts';
+import { OnlineFrontier } from './online-frontier.ts';
+import { OnlineParts } from './online-parts.ts';
+import { SettledEvents } from './settled-events.ts';
 
-/** The maximum number of a key's events to buffer so that a fallback checker can replay them. */
-const MAX_BUFFERED = 128;
+/** The kinds of objects that have a linear algorithm. */
+const LINEAR_KINDS: ReadonlySet<ObjectKind> = new Set(['register', 'list', 'set', 'queue', 'bag']);
+/** A window is overdue after this many completions, or after a third of its size if that is more. */
+const MAX_UNCHECKED = 64;
+/** A search starts at the key's first operation while the clients wait, so a longer key is deferred instead. */
+const MAX_REPLAYED = 1000;
+/** The operation whose first use requires another search, as `#createSearch` shows. */
+const RESTARTS_SEARCH: Partial<Record<ObjectKind, string>> = { register: 'add', set: 'read' };
 
-export class OnlineKey implements SettledSink {
+export class OnlineKey {
+  readonly #modelName: ModelName | undefined;
   readonly #kind: ObjectKind;
   readonly #initial: Value;
-  /**
-   * For registers, an absent value and 0 are equivalent once an `add` is seen. These flags record whether an add has
-   * been seen and, until then, whether an absent value and 0 have occurred.
-   */
-  #adds = false;
-  #null = false;
-  #zero = false;
-  #tier = 0;
-  #online: ObjectChecker;
-  /** The events so far, for replay by a fallback checker. It is undefined once the buffer has been discarded. */
-  #buffered: Call[] | undefined = [];
+  readonly #calls: Call[] = [];
+  /** The names of the operations so far. */
+  readonly #names = new Set<string>();
+  #checker: KeyWindow | SettledEvents;
+  #rank = 0;
+  #open = 0;
+  /** The number of `ok` and `fail` events since the last check. */
+  #unchecked = 0;
   /** The reason why the key was deferred to the final check. */
   left: string | undefined;
-  /** The operation whose invocation or return made the violation certain. */
+  /** The operation that cannot be linearized. */
   culprit: Call | undefined;
 
-  constructor(kind: ObjectKind, initial: Value) {
-    this.#kind = kind;
+  /** A key without a model is checked as a register. */
+  constructor(modelName: ModelName | undefined, initial: Value) {
+    this.#modelName = modelName;
+    this.#kind = kindOfModel(modelName ?? 'register');
     this.#initial = initial;
-    this.#online = this.#createChecker();
-    this.#noteValue(initial);
-  }
-
-  /** The number of events that are buffered for replay by a fallback checker. */
-  get bufferedCount(): number {
-    return this.#buffered?.length ?? 0;
+    this.#checker = LINEAR_KINDS.has(this.#kind)
+      ? new KeyWindow(this.#kind, initial)
+      : this.#createSearch();
   }
 
   /** Whether online checking has ended, because of a violation or because the key was deferred. */
-  get over(): boolean {
-    return this.#online === NO_CHECKER;
+  get isOver(): boolean {
+    return this.left !== undefined || this.culprit !== undefined;
   }
 
-  /** Discards the buffered events, after which the key can no longer switch to a fallback checker. */
-  dropBuffer(): void {
-    this.#buffered = undefined;
+  /** The size of the window, or 0 for a search, which never repeats any work. */
+  get cost(): number {
+    return this.#checker instanceof KeyWindow ? this.#checker.size : 0;
   }
 
-  rest(): void {
-    this.#online.suspend?.();
+  /** Whether waiting for more completions would make the next check longer, but hardly cheaper per operation. */
+  get isOverdue(): boolean {
+    if (this.#checker instanceof SettledEvents) return true;
+    return this.#unchecked >= Math.max(MAX_UNCHECKED, this.cost / 3);
   }
 
-  called(call: Call): void {
-    if (this.over) return;
-    const { f } = call.invoke;
-    if (!OPERATIONS[this.#kind].includes(f)) {
-      this.#defer(`this data type does not support "${f}"`);
-      return;
-    }
-    this.#keep(call);
-    this.#noteValues(call);
-    if (this.#kind === 'register' && f === 'add' && !this.#adds) {
-      this.#adds = true;
-      this.#fallBack(0, 'the first add came too late to recheck the key as a counter');
-    } else this.#take('called', call);
+  /** The number of events that no check has covered yet. */
+  get waiting(): number {
+    if (this.isOver) return 0;
+    if (this.#checker instanceof SettledEvents) return this.#checker.waiting;
+    return this.#open + 2 * this.#unchecked;
   }
 
-  returned(call: Call): void {
-    if (this.over) return;
-    this.#keep(call);
-    this.#take('returned', call);
+  invoke(event: HistoryEvent): RecordedCall {
+    const call = { invoke: event, end: undefined, call: this.#rank++, ret: NEVER };
+    this.#open++;
+    this.#calls.push(call);
+    this.#checker.push(call);
+    const { f } = event;
+    if (this.#names.has(f)) return call;
+    this.#names.add(f);
+    if (!OPERATIONS[this.#kind].includes(f)) this.left = `this data type does not support "${f}"`;
+    else if (f === RESTARTS_SEARCH[this.#kind] && this.#checker instanceof SettledEvents)
+      this.#startSearch(`the first ${f} came too late to check the key again`);
+    return call;
   }
 
-  #take(eventType: 'called' | 'returned', call: Call): void {
-    const status = this.#dispatch(eventType, call);
-    if (status === 'violated') this.#end(call);
-    else if (status !== 'fine') this.#fallBack(this.#tier + 1, status.unsupported);
+  complete(call: RecordedCall, event: HistoryEvent): void {
+    call.end = event;
+    this.#open--;
+    if (event.type === 'info') return;
+    call.ret = this.#rank++;
+    this.#unchecked++;
+    if (this.#checker instanceof SettledEvents) this.#checker.push(call);
   }
 
-  /** Passes an event to the current checker. If the checker throws, it is reported as inapplicable. */
-  #dispatch(eventType: 'called' | 'returned', call: Call): OnlineStatus {
+  /** Checks the events so far. `isFinal` means that no more follow. A key is deferred if its model throws. */
+  check(isFinal = false): void {
     try {
-      return this.#online[eventType](call);
+      // An indeterminate completion tells a window nothing new.
+      if (this.#checker instanceof KeyWindow && this.#unchecked > 0)
+        this.#checkWindow(this.#checker);
+      if (this.#checker instanceof SettledEvents) this.#search(this.#checker, isFinal);
     } catch (error) {
-      return { unsupported: error instanceof Error ? error.message : String(error) };
+      this.left = error instanceof Error ? error.message : String(error);
     }
+    this.#unchecked = 0;
   }
 
-  /** Replays the buffered events with the first applicable checker at or after index `from`. */
-  #fallBack(from: number, reason: string): void {
-    let why = reason;
-    for (this.#tier = from; this.#tier < this.#chain.length; this.#tier++) {
-      if (this.#buffered === undefined) break;
-      this.#online = this.#createChecker();
-      const inapplicable = this.#replay(this.#buffered);
-      if (inapplicable === undefined) return;
-      why = inapplicable.unsupported;
-    }
-    this.#defer(why);
+  /** Signals that no events are expected for a while, so that a search can free its memory. */
+  suspend(): void {
+    if (this.#checker instanceof SettledEvents) this.#checker.checker.suspend();
   }
 
-  #replay(buffered: readonly Call[]): Inapplicable | undefined {
-    const invokedCalls = new Set<Call>();
-    for (const call of buffered) {
-      const status = this.#dispatch(invokedCalls.has(call) ? 'returned' : 'called', call);
-      if (typeof status !== 'string') return status;
-      if (status === 'violated') {
-        this.#end(call);
-        return undefined;
-      }
-      invokedCalls.add(call);
-    }
-    return undefined;
+  #checkWindow(window: KeyWindow): void {
+    const result = window.check();
+    if (result === undefined) return;
+    if (isInapplicable(result)) this.#startSearch(result.unsupported);
+    else this.#report(result);
   }
 
-  get #chain(): ReturnType<typeof fallbackChain> {
-    return fallbackChain(this.#kind, this.#adds);
+  #search(events: SettledEvents, isFinal: boolean): void {
+    const halt = events.forward(isFinal);
+    if (halt === undefined) return;
+    if (halt.status === 'violated') this.#report(halt.call);
+    else this.left = halt.status.unsupported;
   }
 
-  #createChecker(): ObjectChecker {
-    return (this.#chain[this.#tier] as (initial: Value) => ObjectChecker)(this.#initial);
+  #startSearch(why: string): void {
+    if (this.#calls.length > MAX_REPLAYED) this.left = why;
+    else this.#checker = this.#createSearch();
   }
 
-  #keep(call: Call): void {
-    if (this.#buffered?.push(call) === MAX_BUFFERED) this.#buffered = undefined;
+  #createSearch(): SettledEvents {
+    const create = (): OnlineFrontier =>
+      new OnlineFrontier(createModel(this.#kind, this.#initial, this.#names.has('add')));
+    // Unless a set is read in full, the membership of each element is independent of the others.
+    const isSplit = this.#kind === 'set' && !this.#names.has('read');
+    return new SettledEvents(isSplit ? new OnlineParts(create) : create(), this.#calls);
   }
 
-  #end(culprit: Call): void {
-    // A later add would make absent equivalent to 0, so the violation is not certain.
-    if (this.#null && this.#zero && !this.#adds && this.#kind === 'register') {
-      this.#defer(
-        'the key was both absent and 0, and a later add would make these values equivalent',
-      );
-      return;
-    }
-    this.culprit = culprit;
-    this.#online = NO_CHECKER;
-    this.#buffered = undefined;
+  /** Reports a violation, unless the final check may interpret the same operations differently. */
+  #report(culprit: Call): void {
+    const found = objectKind(this.#calls, this.#modelName);
+    if ('unsupported' in found) this.left = found.unsupported;
+    else if (found.kind !== this.#kind) this.left = 'the workload names no model';
+    else if (this.#kind === 'register' && !this.#names.has('add') && this.#wasAbsentAndZero())
+      this.left =
+        'the key was both absent and 0, and a later add would make these values equivalent';
+    else this.culprit = culprit;
   }
 
-  #defer(why: string): void {
-    this.left = why;
-    this.#online = NO_CHECKER;
-    this.#buffered = undefined;
-  }
-
-  #noteValues(call: Call): void {
-    if (this.#kind !== 'register' || this.#adds) return;
-    const op = registerOp(call);
-    if (op === undefined) return;
-    // An operation that has no register form, such as a delete of an unknown value, may leave the key absent.
-    if (isInapplicable(op)) return this.#noteValue(null);
-    this.#noteValue(op.operand);
-    if (op.f === CAS) this.#noteValue(op.newValue);
-  }
-
-  #noteValue(value: Value): void {
-    this.#null ||= value === null;
-    this.#zero ||= value === 0;
+  #wasAbsentAndZero(): boolean {
+    const values = [this.#initial, ...this.#calls.flatMap(listRegisterValues)];
+    return values.includes(null) && values.includes(0);
   }
 }
 
-/** The placeholder checker for a key that is no longer checked online. */
-const NO_CHECKER: ObjectChecker = { called: () => 'fine', returned: () => 'fine' };
+/** Returns the values that an operation reads, compares or writes. */
+function listRegisterValues(call: Call): Value[] {
+  const op = registerOp(call);
+  if (op === undefined) return [];
+  // An operation that has no register form, such as a delete of an unknown value, may leave the key absent.
+  if (isInapplicable(op)) return [null];
+  return op.f === CAS ? [op.operand, op.newValue] : [op.operand];
+}

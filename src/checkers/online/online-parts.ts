@@ -1,38 +1,26 @@
-/** Checks each independent part of an object separately, such as each element of a set. */
+/** Checks each element of a set separately. The set must not be read in full. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Call } from '../calls.ts';
-import {
-  type ObjectChecker,
-  type OnlineStatus,
-  toValueKey,
-  type ValueKey,
-} from './object-checker.ts';
+import { type Call, type Id, valueId } from '../calls.ts';
+import type { ObjectChecker, OnlineStatus } from './object-checker.ts';
 
 export class OnlineParts implements ObjectChecker {
   readonly #create: () => ObjectChecker;
-  readonly #whole: ReadonlySet<string>;
-  readonly #parts = new Map<ValueKey, ObjectChecker>();
+  readonly #parts = new Map<Id, ObjectChecker>();
 
-  /**
-   * `create` returns the checker for one part, which an operation's value identifies. `whole` lists the functions that
-   * access all parts and therefore cannot be checked this way.
-   */
-  constructor(create: () => ObjectChecker, whole: readonly string[]) {
+  /** `create` returns the checker for one element. */
+  constructor(create: () => ObjectChecker) {
     this.#create = create;
-    this.#whole = new Set(whole);
   }
 
   suspend(): void {
-    for (const part of this.#parts.values()) part.suspend?.();
+    for (const part of this.#parts.values()) part.suspend();
   }
 
   called(call: Call): OnlineStatus {
-    const { f, value } = call.invoke;
-    if (this.#whole.has(f)) return { unsupported: `"${f}" accesses all elements at once` };
-    return getOrCreate(this.#parts, toValueKey(value), this.#create).called(call);
+    return getOrCreate(this.#parts, valueId(call.invoke.value), this.#create).called(call);
   }
 
   returned(call: Call): OnlineStatus {
-    return this.#parts.get(toValueKey(call.invoke.value))?.returned(call) ?? 'fine';
+    return this.#parts.get(valueId(call.invoke.value))?.returned(call) ?? 'fine';
   }
 }

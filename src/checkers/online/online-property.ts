@@ -4,10 +4,9 @@
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
-import type { Call } from '../calls.ts';
+import { type Call, type Id, valueId } from '../calls.ts';
 import { bank } from '../properties/bank.ts';
 import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
-import { type ValueKey, toValueKey } from './object-checker.ts';
 
 /**
  * Inspects a completed operation. Returns true for a violation, or a string that explains why online checking cannot
@@ -69,7 +68,7 @@ function monitorBank(header: HistoryHeader): PropertyMonitor {
 const MAX_UNISSUED_IDS = 4096;
 
 function monitorIds(): PropertyMonitor {
-  const keys = new Map<ValueKey, { largest: number; readonly holes: Set<number> }>();
+  const keys = new Map<Id, { largest: number; readonly holes: Set<number> }>();
   return ({ invoke: { f, key = null, value }, end }) => {
     if (f === 'read') return false;
     const isIncrement = f === 'add' && typeof value === 'number' && value > 0;
@@ -77,7 +76,7 @@ function monitorIds(): PropertyMonitor {
     if (end?.type !== 'ok') return false;
     const id = f === 'add' ? end.result : (end.result ?? end.value);
     if (!Number.isSafeInteger(id)) return 'the IDs are not integers';
-    const keyState = getOrCreate(keys, toValueKey(key), () => ({
+    const keyState = getOrCreate(keys, valueId(key), () => ({
       largest: 0,
       holes: new Set<number>(),
     }));

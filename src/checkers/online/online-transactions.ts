@@ -5,22 +5,21 @@
  * transactions' writes. An anomaly in the window is therefore an anomaly of the whole history. Anomalies between more
  * distant transactions are left to the final check.
  *
- * Each list is also tracked for the whole run by an `OnlineList`, which treats appends as indeterminate. It detects a
- * read with an element that was never appended or whose append aborted, a duplicate element, an order that differs from
- * an earlier read, or fewer elements than a completed read.
+ * Each list is also checked for linearizability throughout the run, with its appends treated as indeterminate. That
+ * detects a read with an element that was never appended or whose append aborted, a duplicate element, an order that
+ * differs from an earlier read, or fewer elements than a completed read.
  */
 import type { Value } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { given } from '../../base/given.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { TxnKind } from '../../history/columnar/txns.ts';
 import { checkTxnHistory } from '../elle/check-transactions.ts';
 import type { MicroOp } from '../elle/txns.ts';
-import type { Call, RecordedCall } from '../calls.ts';
 import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
 import { NoveltyTracker } from './novelty-tracker.ts';
-import { type ValueKey, toValueKey } from './object-checker.ts';
-import { OnlineList } from './online-list.ts';
-import { SettledEvents, type SettledSink } from './settled-events.ts';
+import { type Id, valueId } from '../calls.ts';
+import { OnlineKeys } from './online-keys.ts';
 
 /** The maximum number of transactions in a window, half of which are new. */
 const WINDOW_SIZE = 512;
@@ -33,10 +32,6 @@ const MAX_REMEMBERED_VALUES = 256;
 interface Txn {
   readonly invoke: HistoryEvent;
   end: HistoryEvent | undefined;
-  /**
-   * The transaction's micro-operations, each with the list that it accesses. The array is empty for register workloads.
-   */
-  readonly calls: readonly { readonly list: TrackedList; readonly call: RecordedCall }[];
 }
 
 export class OnlineTransactions implements OnlineCheck {
@@ -44,13 +39,13 @@ export class OnlineTransactions implements OnlineCheck {
   readonly #open = new Map<number | string, Txn>();
   /** The open and the most recently completed transactions, in invocation order. */
   #recent = new Set<Txn>();
-  readonly #lists = new Map<ValueKey, TrackedList>();
-  readonly #written = new Map<ValueKey, NoveltyTracker>();
+  readonly #lists = new OnlineKeys('append-list', null);
+  readonly #written = new Map<Id, NoveltyTracker>();
   /** The number of transactions completed since the last check, and the number at which the next check is due. */
   #ended = 0;
   #due = 32;
   left: readonly Deferral[] = [{ what: 'elle', why: DISTANT_ANOMALIES }];
-  violation: FoundViolation | undefined;
+  #windowViolation: FoundViolation | undefined;
   #disabled = false;
 
   constructor(kind: TxnKind) {
@@ -59,6 +54,10 @@ export class OnlineTransactions implements OnlineCheck {
 
   get waiting(): number {
     return this.#open.size + this.#ended;
+  }
+
+  get violation(): FoundViolation | undefined {
+    return this.#lists.violation ?? this.#windowViolation;
   }
 
   take(event: HistoryEvent): void {
@@ -71,16 +70,13 @@ export class OnlineTransactions implements OnlineCheck {
     if (txn === undefined) return;
     this.#open.delete(event.process);
     txn.end = event;
-    this.#complete(txn, event);
+    this.#trackLists(txn.invoke, event);
     if (++this.#ended >= this.#due) this.#checkWindow();
   }
 
   finish(): void {
     if (this.#disabled) return;
-    for (const tracked of this.#lists.values()) {
-      tracked.settled.finish();
-      this.#collectViolation(tracked);
-    }
+    this.#lists.finish();
     this.#checkWindow();
   }
 
@@ -97,9 +93,8 @@ export class OnlineTransactions implements OnlineCheck {
         ];
         return;
       }
-    const calls =
-      this.#kind === 'list-append' ? microOperations.map((m) => this.#call(invoke, m)) : [];
-    const txn = { invoke, end: undefined, calls };
+    const txn = { invoke, end: undefined };
+    this.#trackLists(invoke, invoke);
     this.#open.set(invoke.process, txn);
     this.#recent.add(txn);
   }
@@ -107,48 +102,34 @@ export class OnlineTransactions implements OnlineCheck {
   #writes(key: Value, value: Value): boolean {
     const tracker = getOrCreate(
       this.#written,
-      toValueKey(key),
+      valueId(key),
       () => new NoveltyTracker(MAX_REMEMBERED_VALUES),
     );
     return tracker.take(value);
   }
 
-  #call(invoke: HistoryEvent, [f, key, value]: MicroOp): Txn['calls'][number] {
-    const list = getOrCreate(this.#lists, toValueKey(key), () => new TrackedList(key));
-    const call = list.settled.invoke({ ...invoke, f: f === 'r' ? 'read' : 'append', value });
-    return { list, call };
-  }
-
-  #complete({ calls }: Txn, end: HistoryEvent): void {
-    const microOperations = microOps(end);
-    for (const [i, { list, call }] of calls.entries()) {
-      const [f, key, value = null] = microOperations[i] ?? [];
-      const readsSameKey = f === 'r' && toValueKey(key ?? null) === toValueKey(list.key);
-      const isOkRead = end.type === 'ok' && call.invoke.f === 'read' && readsSameKey;
-      const type = isOkRead
-        ? 'ok'
-        : end.type === 'fail' || call.invoke.f === 'read'
-          ? 'fail'
-          : 'info';
-      const { index, process, time } = end;
-      const readValue = isOkRead ? value : null;
-      const completion: HistoryEvent = {
+  /** Passes an event of a transaction to the check of the lists, as one event for each micro-operation. */
+  #trackLists(invoke: HistoryEvent, event: HistoryEvent): void {
+    if (this.#kind !== 'list-append') return;
+    const results = microOps(event);
+    const { index, time, process, node } = event;
+    for (const [i, [f, key, argument]] of microOps(invoke).entries()) {
+      if (typeof key !== 'number' && typeof key !== 'string') continue;
+      const [resultF, resultKey, list = null] = results[i] ?? [];
+      const isRead = f === 'r';
+      const hasResult = isRead && resultF === 'r' && resultKey === key;
+      const listEvent: HistoryEvent = {
         index,
-        process,
         time,
-        type,
-        f: call.invoke.f,
-        value: readValue,
+        process,
+        ...given({ node }),
+        type: event.type === 'ok' && !hasResult ? 'info' : event.type,
+        f: isRead ? 'read' : 'append',
+        key,
+        value: hasResult ? list : argument,
       };
-      list.settled.complete(call, completion);
-      this.#collectViolation(list);
+      this.#lists.take(listEvent, `${process}/${i}`);
     }
-  }
-
-  #collectViolation({ key, found }: TrackedList): void {
-    if (found === undefined) return;
-    const name = typeof key === 'number' || typeof key === 'string' ? key : undefined;
-    this.violation ??= { key: name, invoke: found.invoke };
   }
 
   /** Checks the window of recent transactions, and then keeps only the latest `WINDOW_SIZE / 2` completed ones. */
@@ -163,7 +144,7 @@ export class OnlineTransactions implements OnlineCheck {
       const [anomaly] = verdict.anomalies;
       const last = recent.find(({ invoke }) => invoke.index === anomaly?.operations.at(-1));
       const culprit = last ?? (recent.at(-1) as Txn);
-      this.violation ??= { key: anomaly?.key, invoke: culprit.invoke };
+      this.#windowViolation ??= { key: anomaly?.key, invoke: culprit.invoke };
     }
     const completedTxns = recent.filter(({ end }) => end !== undefined);
     for (const txn of completedTxns.slice(0, Math.max(0, completedTxns.length - WINDOW_SIZE / 2)))
@@ -172,26 +153,6 @@ export class OnlineTransactions implements OnlineCheck {
 }
 
 const DISTANT_ANOMALIES = `anomalies between transactions that are more than ${WINDOW_SIZE / 2} apart`;
-
-/** Follows the appends and reads of one list for the whole run, and records the first violation. */
-class TrackedList implements SettledSink {
-  readonly key: Value;
-  readonly settled = new SettledEvents(this);
-  readonly list = new OnlineList();
-  found: Call | undefined;
-
-  constructor(key: Value) {
-    this.key = key;
-  }
-
-  called(call: Call): void {
-    if (this.list.called(call) === 'violated') this.found ??= call;
-  }
-
-  returned(call: Call): void {
-    if (this.list.returned(call) === 'violated') this.found ??= call;
-  }
-}
 
 /** Returns the micro-operations of an event. A plain read or write is treated as a single micro-operation. */
 function microOps({ f, key, value }: HistoryEvent): readonly MicroOp[] {
@@ -203,14 +164,14 @@ const MICRO_OP_NAMES: Readonly<Record<string, string>> = { read: 'r', write: 'w'
 
 /** Returns the events of these transactions in order, with other transactions' writes removed from their reads. */
 function projectWindow(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
-  const written = new Map<ValueKey, Set<ValueKey>>();
+  const written = new Map<Id, Set<Id>>();
   for (const { invoke } of txns)
     for (const [f, key, value] of microOps(invoke)) {
       if (f === 'r') continue;
-      getOrCreate(written, toValueKey(key), () => new Set<ValueKey>()).add(toValueKey(value));
+      getOrCreate(written, valueId(key), () => new Set<Id>()).add(valueId(value));
     }
   const isWrittenInWindow = (key: Value, value: Value): boolean =>
-    written.get(toValueKey(key))?.has(toValueKey(value)) === true;
+    written.get(valueId(key))?.has(valueId(value)) === true;
   const projectMicroOp = ([f, key, value]: MicroOp): readonly MicroOp[] => {
     if (f !== 'r' || value === null) return [[f, key, value]];
     if (kind === 'rw-register') return isWrittenInWindow(key, value) ? [[f, key, value]] : [];

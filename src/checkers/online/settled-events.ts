@@ -2,69 +2,55 @@
  * Forwards the events of one key in order, as soon as the outcome of each operation is known. Events after the
  * invocation of an open operation are buffered until it completes, so the longest operation bounds the buffer.
  */
-import type { HistoryEvent } from '../../history/event.ts';
-import { type Call, NEVER, type RecordedCall } from '../calls.ts';
-
-/**
- * Receives a key's invocations and returns in order. The outcome of an operation is already known at its invocation.
- */
-export interface SettledSink {
-  called(call: Call): void;
-  /** Receives the return of an operation. It is not called for indeterminate operations, which never return. */
-  returned(call: Call): void;
-}
+import { type Call, NEVER, isDefinite, isFailed } from '../calls.ts';
+import type { ObjectChecker, OnlineStatus } from './object-checker.ts';
 
 interface BufferedEvent {
-  readonly call: RecordedCall;
+  readonly call: Call;
   readonly returns: boolean;
 }
 
-export class SettledEvents {
-  readonly #sink: SettledSink;
-  /** The events that have not been forwarded yet, starting at index `#head`. */
-  #waiting: BufferedEvent[] = [];
-  #head = 0;
-  #rank = 0;
+/** A status other than `fine`, with the operation at which the checker reported it. */
+export interface Halt {
+  readonly call: Call;
+  readonly status: Exclude<OnlineStatus, 'fine'>;
+}
 
-  constructor(sink: SettledSink) {
-    this.#sink = sink;
+export class SettledEvents {
+  readonly checker: ObjectChecker;
+  /** The events that have not been forwarded yet. */
+  readonly #waiting: BufferedEvent[];
+
+  /** `calls` are the key's operations so far. */
+  constructor(checker: ObjectChecker, calls: readonly Call[]) {
+    this.checker = checker;
+    const rank = ({ call, returns }: BufferedEvent): number => (returns ? call.ret : call.call);
+    this.#waiting = [
+      ...calls.map((call) => ({ call, returns: false })),
+      ...calls.filter(({ ret }) => ret !== NEVER).map((call) => ({ call, returns: true })),
+    ].toSorted((a, b) => rank(a) - rank(b));
   }
 
   get waiting(): number {
-    return this.#waiting.length - this.#head;
+    return this.#waiting.length;
   }
 
-  invoke(event: HistoryEvent): RecordedCall {
-    const call = { invoke: event, end: undefined, call: this.#rank++, ret: NEVER };
-    this.#waiting.push({ call, returns: false });
-    return call;
+  /** Buffers the invocation of an open operation, or the return of a completed one. */
+  push(call: Call): void {
+    this.#waiting.push({ call, returns: call.ret !== NEVER });
   }
 
-  complete(call: RecordedCall, event: HistoryEvent): void {
-    call.end = event;
-    if (event.type !== 'info') {
-      call.ret = this.#rank++;
-      this.#waiting.push({ call, returns: true });
+  /** With `isFinal`, the history has ended, which makes all open operations indeterminate. */
+  forward(isFinal: boolean): Halt | undefined {
+    let forwarded = 0;
+    for (const { call, returns } of this.#waiting) {
+      if (call.end === undefined && !isFinal) break;
+      forwarded++;
+      if (isFailed(call) && !isDefinite(call)) continue;
+      const status = returns ? this.checker.returned(call) : this.checker.called(call);
+      if (status !== 'fine') return { call, status };
     }
-    this.#forward(false);
-  }
-
-  /** Signals the end of the history, which makes all open operations indeterminate. */
-  finish(): void {
-    this.#forward(true);
-  }
-
-  #forward(all: boolean): void {
-    for (; this.#head < this.#waiting.length; this.#head++) {
-      const { call, returns } = this.#waiting[this.#head] as BufferedEvent;
-      if (returns) this.#sink.returned(call);
-      else if (all || call.end !== undefined) this.#sink.called(call);
-      else break;
-    }
-    const isDrained = this.#head === this.#waiting.length;
-    if (isDrained || (this.#head > 64 && this.#head * 2 > this.#waiting.length)) {
-      this.#waiting = this.#waiting.slice(this.#head);
-      this.#head = 0;
-    }
+    this.#waiting.splice(0, forwarded);
+    return undefined;
   }
 }
