@@ -90,7 +90,8 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
     ready: (node, signal) => withChannel(node, login, signal, async () => {}),
     async setup(nodes, signal) {
       await declareQueue(nodes, signal, false);
-      // The first queue shows that all nodes have joined. It is replaced, because it has no member on those that were late.
+      // The first declaration returns once every node has joined the cluster. A quorum queue has no replica on a node
+      // that joined after its creation, so it is deleted and declared again.
       if (quorumArguments !== undefined && nodes.length > 1)
         await declareQueue(nodes, signal, true);
     },

@@ -97,7 +97,7 @@ export async function* checkArguments(
   const limitsPerChecker = isParallel ? { ...limits, workers: 1 } : limits;
   const checkers = Array.from(
     { length: isParallel ? workers : 1 },
-    () => new FileChecker(limitsPerChecker, { soon: !isParallel }),
+    () => new FileChecker(limitsPerChecker, { inlineSmallFiles: !isParallel }),
   );
   const check = (
     argument: string | undefined,

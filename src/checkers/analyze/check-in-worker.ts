@@ -56,8 +56,9 @@ export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<Che
 }
 
 /**
- * Checks files sequentially in one worker, which is replaced if it crashes or is terminated. If `soon` is set (the
- * default), small files are checked in the calling thread, because starting a worker takes longer than the check.
+ * Checks files sequentially in one worker, which is replaced if it crashes or is terminated. With
+ * `inlineSmallFiles`, the default, small files are checked in the calling thread, because starting a worker takes
+ * longer than the check.
  */
 export class FileChecker {
   readonly #limits: CheckLimits;
@@ -65,9 +66,9 @@ export class FileChecker {
   #worker: Worker | undefined;
   #helpers: KeyHelpers | undefined;
 
-  constructor(limits: CheckLimits, { soon = true } = {}) {
+  constructor(limits: CheckLimits, { inlineSmallFiles = true } = {}) {
     this.#limits = limits;
-    this.#inlineSmallFiles = soon;
+    this.#inlineSmallFiles = inlineSmallFiles;
   }
 
   /** Checks one file, as `checkFile` does. The previous call must have finished. */

@@ -46,6 +46,15 @@ function columnarHistory(seed: string, keys: number, sound = true): ColumnarHist
   return history;
 }
 
+/** Throws if the columnar check declines, because a test would then compare two missing verdicts. */
+function prepareCheck(
+  history: ColumnarHistory,
+): NonNullable<ReturnType<typeof prepareColumnarCheck>> {
+  const check = prepareColumnarCheck(history, {});
+  if (check === undefined) throw new Error('the columnar check declined');
+  return check;
+}
+
 /** Generates operations that the columnar format supports. */
 function keyEvents(r: Random, sound: boolean): HistoryEvent[] {
   for (;;) {
@@ -83,8 +92,7 @@ test('gives the same verdict and explanation with several threads as with one', 
   for (let i = 0; i < 300; i++) {
     const history = columnarHistory(`team/${i}`, 2 + (i % 7), i % 2 === 0);
     const alone = checkColumnar(history, {});
-    const check = prepareColumnarCheck(history, {});
-    if (check === undefined) throw new Error('not for columns');
+    const check = prepareCheck(history);
     // The loop is sequential because one history's searches must finish before the next history starts.
     const threads = await checkKeysInParallel(check, inlineHelpers(3), 0);
     expect(check.verdict()).toEqual(alone);
@@ -108,10 +116,10 @@ describe('a crashed helper thread', () => {
   test('has no effect if it had not started a key', async () => {
     for (let i = 0; i < 40; i++) {
       const history = columnarHistory(`lost/${i}`, 6);
-      const check = prepareColumnarCheck(history, {});
+      const check = prepareCheck(history);
       const helpers = inlineHelpers(2, (_, thread) => lost(thread));
-      if (check !== undefined) await checkKeysInParallel(check, helpers, 0);
-      expect(check?.verdict()).toEqual(checkColumnar(history, {}));
+      await checkKeysInParallel(check, helpers, 0);
+      expect(check.verdict()).toEqual(checkColumnar(history, {}));
     }
   });
 
@@ -119,8 +127,7 @@ describe('a crashed helper thread', () => {
     let unknown = 0;
     for (let i = 0; i < 200; i++) {
       const history = columnarHistory(`midst/${i}`, 6);
-      const check = prepareColumnarCheck(history, {});
-      if (check === undefined) continue;
+      const check = prepareCheck(history);
       const names: unknown[] = [];
       const helpers = inlineHelpers(1, (share, thread) => {
         const [task] = takeBatch(share);

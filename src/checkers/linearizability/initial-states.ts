@@ -79,8 +79,9 @@ function versionedStates(window: readonly Call[]): VersionedState[] {
 }
 
 /**
- * Returns a filter that drops the indeterminate updates of versions older than any that the window mentions. Unless a
- * delete resets the version, they could only come first, and the initial states cover their effect.
+ * Returns a filter that drops the indeterminate updates of versions older than any that the window mentions. Versions only
+ * increase unless the key is deleted, so such an update can be linearized only before the window's operations. The
+ * possible initial states already include its effect.
  */
 export function mayFollowStart(window: readonly Call[]): (call: Call) => boolean {
   const required = ({ invoke: { f, value } }: Call): number =>

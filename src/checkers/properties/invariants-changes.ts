@@ -96,7 +96,7 @@ export function explainFewChanges(
   return `the transactions stopped changing rows, so they could race for the last change only ${races === 1 ? 'once' : 'twice'}. Raise --ops, or select the rows with :key in every transaction.`;
 }
 
-/** A round may also have ended by chance, which a much longer last round shows. */
+/** `isLastLonger` means that the last round was much longer, which suggests that the earlier ones ended by coincidence. */
 function countExhaustedRounds(
   commits: readonly HistoryEvent[],
   unobserved: readonly Value[],

@@ -95,7 +95,7 @@ export class RoundRunner {
   /** All histories are checked in one thread, because starting a thread costs more than most checks. */
   readonly #checkFile: typeof checkFile = (job, limits) =>
     this.#checks.run('', () =>
-      (this.#checker ??= new FileChecker(limits, { soon: false })).check(job),
+      (this.#checker ??= new FileChecker(limits, { inlineSmallFiles: false })).check(job),
     );
 
   async stopCluster(): Promise<void> {

@@ -130,7 +130,10 @@ function mayBeUnchanged(updates: readonly Operation[], all: readonly Operation[]
   return new Set(updates.map(elementOf).filter((each) => added.has(each))).size < updates.length;
 }
 
-/** Interprets what updates returned, where the models would otherwise disregard it or take an unused field for it. */
+/**
+ * Interprets the results of updates. Without this step, a model could ignore a meaningful result, or mistake the
+ * default value of an unused field for one.
+ */
 export function accountForResults(all: readonly Operation[], reading: Reading): void {
   const written = writtenValues(all);
   const hasLists = all.some(
