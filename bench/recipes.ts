@@ -34,7 +34,7 @@ import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { readDocument } from '../src/runner/run/read-run.ts';
 import type { Results } from '../src/runner/run/results.ts';
-import type { ShrinkResult } from '../src/search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
 
 interface Case {
   /** The arguments of the hunt that supplies the failed run. */

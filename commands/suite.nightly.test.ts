@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
-import type { ShrinkResult } from '../src/search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
 import { skipReason, TIMEOUT_MS, createSuiteLab } from '../src/extensions/suite/suite-lab.case.ts';
 
 const SHORT = '--suite --time-limit 6 --failover 0.5';

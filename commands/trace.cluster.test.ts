@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { ShrinkResult } from '../src/search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
 import type { TraceReplay } from '../src/kv/replay/replay-trace.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 

@@ -1,7 +1,7 @@
 /** Presents the result of replaying a recipe. */
 import { plural } from '../base/format.ts';
 import type { RecipeReport } from '../search/diagnosis/diagnosis-result.ts';
-import { listInvalid, type Repetition } from '../search/diagnosis/repeat-recipe.ts';
+import { listInvalid, type Repetition } from '../search/replay/repeat-recipe.ts';
 import { estimateMissProbability } from '../search/diagnosis/statistics.ts';
 import { formatCounts } from './hunt/recipe-lines.ts';
 import { formatLines } from './hunt/safe-lines.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ShrinkResult } from '../search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../search/shrink/shrink-result.ts';
 import { RECIPE } from './hunt/hunt.case.ts';
 import { formatShrink } from './shrink-text.ts';
 

@@ -1,6 +1,6 @@
 /** Formats the result of `hermes shrink` for the terminal. */
 import { describeSize } from '../search/shrink/shrink-plan.ts';
-import type { ShrinkResult } from '../search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../search/shrink/shrink-result.ts';
 import { formatDiagnosis } from './hunt/diagnosis-text.ts';
 
 /** A longer diagram of a real run shows an unreduced workload, so it is only written to its file. */

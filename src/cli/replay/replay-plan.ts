@@ -1,6 +1,6 @@
 /** Implements `hermes replay` for the plan of a recorded run, and for a scenario file. */
 import type { FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { formatReplay, replayRun, replayScenario } from '../../kv/replay/replay-run.ts';
+import { formatReplay, replayRun, replayScenario } from '../../search/replay/replay-run.ts';
 import type { Scenario } from '../../kv/replay/scenario.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';

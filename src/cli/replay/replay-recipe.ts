@@ -3,7 +3,7 @@ import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import { worst } from '../../checkers/verdict.ts';
 import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
-import { repeatRecipe, type Repetition } from '../../search/diagnosis/repeat-recipe.ts';
+import { repeatRecipe, type Repetition } from '../../search/replay/repeat-recipe.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';

@@ -8,11 +8,11 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { replayRun } from './replay-run.ts';
+import { replayRun } from '../../search/replay/replay-run.ts';
 import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
 import { shrinkRun } from '../../search/shrink/shrink-run.ts';
 import type { ShrinkRequest } from '../../search/shrink/shrink-search.ts';
-import type { ShrinkResult } from '../../search/shrink/shrink-trial.ts';
+import type { ShrinkResult } from '../../search/shrink/shrink-result.ts';
 
 const store = testDirectory();
 const run = join(store, 'long-values');

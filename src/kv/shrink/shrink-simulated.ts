@@ -15,7 +15,7 @@ import { scheduleScene } from '../scene/scene.ts';
 import { pageLink } from '../scene/page-text.ts';
 import type { ExplicitPlan } from '../../search/shrink/shrink-plan.ts';
 import { renderSteps, type ShrunkSteps, shrinkSteps, formatTitle } from './shrink-steps.ts';
-import { hasAnomaly, type Presentation, type Trial } from '../../search/shrink/shrink-trial.ts';
+import { hasAnomaly, type Presentation, type Trial } from '../../search/shrink/shrink-result.ts';
 import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts';
 
 /**

@@ -11,7 +11,7 @@ import {
   readRecipe,
   type StoredRecipe,
 } from '../../search/diagnosis/recipe-files.ts';
-import { getSymptom } from '../../search/diagnosis/symptom.ts';
+import { getSymptom } from '../../search/trials/symptom.ts';
 import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';

@@ -12,7 +12,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { Target } from '../../cluster/target.ts';
 import { readSteps } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
-import { getSymptom, isInternal } from './symptom.ts';
+import { getSymptom, isInternal } from '../trials/symptom.ts';
 
 export interface FailedRun extends Pick<Recipe, 'knobs'> {
   readonly plan: Plan;

@@ -12,7 +12,7 @@ import { planTrial } from './plan-trial.ts';
 import { createCut, createRun, parseFaults } from './recipe.case.ts';
 import type { CutRun, Step } from './recipe.ts';
 import { describeRecipe } from './recipe-text.ts';
-import type { TrialRunner } from './trials.ts';
+import type { TrialRunner } from '../trials/run-batch.ts';
 
 const dir = testDirectory();
 const SIZE = { faults: 1, operations: 1, keys: 1, clients: 1, nodes: 1 };

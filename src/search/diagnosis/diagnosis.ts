@@ -10,7 +10,7 @@ import { given } from '../../base/given.ts';
 import { quantile } from '../../base/quantile.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
-import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import type { DrawFailure } from '../shrink/shrink-result.ts';
 import { listCandidates } from './candidates.ts';
 import type { DiagnosisResult, RecipeReport, Unexplained } from './diagnosis-result.ts';
 import { matchesRecipe } from './match-recipe.ts';
@@ -24,9 +24,9 @@ import {
   reproduce,
   weaken,
 } from './reduce-recipe.ts';
-import type { FailedTrial } from './run-trial.ts';
+import type { FailedTrial } from '../trials/run-trial.ts';
 import { failsMoreOften } from './statistics.ts';
-import type { Sample, TrialRunner } from './trials.ts';
+import type { Sample, TrialRunner } from '../trials/run-batch.ts';
 
 export interface DiagnosisOptions extends Omit<ReductionOptions, 'run'> {
   /** The directory in which each recipe gets a subdirectory. */

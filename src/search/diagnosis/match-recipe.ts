@@ -1,7 +1,7 @@
 /** Decides whether a recipe explains a failure, which means that the run had all of its ingredients before it failed. */
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { findCommonNode, listRepeated, type Recipe, type Step } from './recipe.ts';
-import { isInternal } from './symptom.ts';
+import { isInternal } from '../trials/symptom.ts';
 
 /** `cut` is the recipe of a failed run with all of its faults. */
 export function matchesRecipe(recipe: Recipe, cut: Recipe): boolean {

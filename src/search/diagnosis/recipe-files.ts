@@ -9,11 +9,11 @@ import { writeAtomically } from '../../history/write-atomically.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 import type { Results } from '../../runner/run/results.ts';
-import { copyRun } from '../shrink/copy-run.ts';
-import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import { copyRun } from '../trials/failed-run.ts';
+import type { DrawFailure } from '../shrink/shrink-result.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
 import type { Recipe } from './recipe.ts';
-import { getSymptom } from './symptom.ts';
+import { getSymptom } from '../trials/symptom.ts';
 
 const FORMAT = 'hermes-recipe/1';
 export const RECIPE_FILE = 'recipe.json';

@@ -3,7 +3,7 @@ import { listStronger } from './candidates.ts';
 import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
 import { type Recipe, withDuration } from './recipe.ts';
 import { nameSequence } from './recipe-text.ts';
-import { runBatch, Sample, type TrialOptions } from './trials.ts';
+import { runBatch, Sample, type TrialOptions } from '../trials/run-batch.ts';
 
 export interface ReductionOptions extends TrialOptions {
   /** The number of trials that a recipe must pass before it is rejected. */

@@ -4,7 +4,7 @@ import { redact } from '../../base/secrets.ts';
 import { Diagnosis, type DiagnosisOptions } from '../diagnosis/diagnosis.ts';
 import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
 import { describeRecipe } from '../diagnosis/recipe-text.ts';
-import type { TrialResult } from '../diagnosis/run-trial.ts';
+import type { TrialResult } from '../trials/run-trial.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { TrialTask } from './hunt-task.ts';
 import type { WorkerPool } from './worker-pool.ts';

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { ClassifiedRun } from './classify-run.ts';
-import { JobLimit } from './job-limit.ts';
+import { JobLimit } from '../trials/job-limit.ts';
 import { createCut } from '../diagnosis/recipe.case.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
 import type { RunTask, ShrinkTask, TrialTask } from './hunt-task.ts';

@@ -28,12 +28,12 @@ import {
   type Tally,
   tallyRun,
 } from './hunt-tally.ts';
-import { JobLimit, WINDOW_MS } from './job-limit.ts';
+import { JobLimit, WINDOW_MS } from '../trials/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { HuntDiagnosis } from './hunt-diagnosis.ts';
-import { listKnobs } from './knobs.ts';
+import { listKnobs } from '../diagnosis/knobs.ts';
 import { type RoundOutcome, type RunTask, createWastedRound } from './hunt-task.ts';
-import type { DrawFailure } from '../shrink/shrink-trial.ts';
+import type { DrawFailure } from '../shrink/shrink-result.ts';
 import type { WorkerPool } from './worker-pool.ts';
 
 export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {

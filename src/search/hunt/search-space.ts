@@ -20,7 +20,7 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
-import { selectKnobs } from './knobs.ts';
+import { selectKnobs } from '../diagnosis/knobs.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { runTrial, type TrialResult } from '../diagnosis/run-trial.ts';
+import { runTrial, type TrialResult } from '../trials/run-trial.ts';
 import type { Shrunk } from './hunt-result.ts';
 import { RoundRunner } from './round-runner.ts';
 import type {

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { abortAfter } from '../../base/long-timers.ts';
 import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { getSymptom } from '../diagnosis/symptom.ts';
+import { getSymptom } from '../trials/symptom.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 import { diagnoseRun } from './diagnose-run.ts';

@@ -8,14 +8,14 @@ import { selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { RECIPE_FILE } from '../diagnosis/recipe-files.ts';
-import { getSymptom, isInternal } from '../diagnosis/symptom.ts';
+import { getSymptom, isInternal } from '../trials/symptom.ts';
 import { keepSnapshot } from '../../extensions/exact/exact-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
-import { copyRun } from './copy-run.ts';
+import { copyRun } from '../trials/failed-run.ts';
 import { type Failure, followEvidence } from './shrink-parallel.ts';
 import {
   type ExplicitPlan,
@@ -23,7 +23,7 @@ import {
   withoutIdleStart,
   withRecordedFaults,
 } from './shrink-plan.ts';
-import type { DrawFailure, Presentation, Trial } from './shrink-trial.ts';
+import type { DrawFailure, Presentation, Trial } from './shrink-result.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;

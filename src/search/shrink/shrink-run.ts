@@ -19,7 +19,7 @@ import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf, withRecordedFaults } from './shrink-plan.ts';
 import { type Found, mainAnomaly, type Search, type ShrinkRequest } from './shrink-search.ts';
-import type { Presentation, ShrinkResult, Trial } from './shrink-trial.ts';
+import type { Presentation, ShrinkResult, Trial } from './shrink-result.ts';
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {

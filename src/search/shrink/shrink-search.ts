@@ -7,7 +7,7 @@ import type { BestEffort } from '../../runner/run/best-effort.ts';
 import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { Failure } from './shrink-parallel.ts';
 import { describeSize, type ExplicitPlan, sizeOf } from './shrink-plan.ts';
-import type { DrawFailure, Trial } from './shrink-trial.ts';
+import type { DrawFailure, Trial } from './shrink-result.ts';
 
 /** The parts of shrinking that need the simulator or the reports, which the harness does not import. */
 export interface ShrinkTools {

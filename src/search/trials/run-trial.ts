@@ -10,8 +10,8 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { makeExplicit, type PlanSize, sizeOf } from '../shrink/shrink-plan.ts';
-import { planTrial } from './plan-trial.ts';
-import type { Recipe } from './recipe.ts';
+import { planTrial } from '../diagnosis/plan-trial.ts';
+import type { Recipe } from '../diagnosis/recipe.ts';
 import { getSymptom } from './symptom.ts';
 
 export interface FailedTrial {

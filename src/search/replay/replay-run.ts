@@ -9,7 +9,12 @@ import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { readRun } from '../../runner/run/read-run.ts';
-import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
+import {
+  type Scenario,
+  type ScenarioRead,
+  scenarioPlan,
+  scenarioReads,
+} from '../../kv/replay/scenario.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 

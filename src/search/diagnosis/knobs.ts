@@ -1,7 +1,7 @@
 /** Relates the knobs that a system declares to the arguments and options of a run. */
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { SearchSpace } from './draw-request.ts';
+import type { SearchSpace } from '../hunt/draw-request.ts';
 
 /** Leaves out the knobs that the user has set. */
 export function selectKnobs(

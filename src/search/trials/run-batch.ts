@@ -2,8 +2,8 @@
 import { setMaxListeners } from 'node:events';
 import { mapConcurrently } from '../../base/map-concurrently.ts';
 import type { Random } from '../../base/random.ts';
-import type { Counts } from './diagnosis-result.ts';
-import type { Recipe } from './recipe.ts';
+import type { Counts } from '../diagnosis/diagnosis-result.ts';
+import type { Recipe } from '../diagnosis/recipe.ts';
 import type { FailedTrial, TrialResult } from './run-trial.ts';
 
 /** Resolves with null if `stop` aborted the trial. */

@@ -1,5 +1,5 @@
 /** Runs tasks in the order of their arrival, and as many at once as a `JobLimit` allows. */
-import type { JobLimit } from '../hunt/job-limit.ts';
+import type { JobLimit } from './job-limit.ts';
 
 export class JobQueue {
   readonly #jobs: Pick<JobLimit, 'limit' | 'record'>;

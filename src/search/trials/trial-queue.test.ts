@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { JobQueue } from './job-queue.ts';
+import { JobQueue } from './trial-queue.ts';
 
 test('starts tasks in order, and follows a limit that changes while there is a backlog', async () => {
   const limits = [4, 1, 1, 1, 1];

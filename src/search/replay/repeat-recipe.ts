@@ -2,8 +2,13 @@
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
-import type { Recipe } from './recipe.ts';
-import { classifyTrial, type RecipeRunOptions, runRecipe, type TrialResult } from './run-trial.ts';
+import type { Recipe } from '../diagnosis/recipe.ts';
+import {
+  classifyTrial,
+  type RecipeRunOptions,
+  runRecipe,
+  type TrialResult,
+} from '../trials/run-trial.ts';
 
 export interface RepeatOptions extends RecipeRunOptions {
   readonly tries: number;

@@ -3,7 +3,7 @@
  * progress, so a job is added only if the idle processors and the free memory can hold one like the others.
  */
 import { cpus } from 'node:os';
-import type { HuntProgress } from './hunt-result.ts';
+import type { HuntProgress } from '../hunt/hunt-result.ts';
 
 /** The processor times are cumulative. */
 export interface MachineSample {
