@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sortByTime } from '../checkers/analyze/verdict-document.ts';
-import type { DrawFailure } from '../search/shrink/shrink-result.ts';
+import type { DrawFailure } from '../search/trials/failed-run.ts';
 import type { History } from '../history/event.ts';
 import { diagramRun } from '../kv/replay/diagram-run.ts';
 import { clientEvents } from '../kv/trace/client-events.ts';

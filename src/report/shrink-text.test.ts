@@ -11,7 +11,7 @@ function format(operations: number): string {
     before: { ...RECIPE.size, operations: 20 },
     after: { ...RECIPE.size, operations },
     tries: 6,
-    reproduction: { failures: 1, tries: 1 },
+    reproduction: { failures: 1, tries: 1, inconclusive: 4 },
     steps: null,
     files: { plan: 'run/shrunk/plan.json' },
     diagram: 'the diagram',
@@ -23,6 +23,10 @@ function format(operations: number): string {
 
 test('shows the smallest run before the recipe', () => {
   expect(format(2)).toMatch(/^the diagram\n✔ from [^]*1 recipe matches/);
+});
+
+test('reports the inconclusive runs beside the failure rate', () => {
+  expect(format(2)).toContain('fails in 1 of 1 runs, and 4 more were inconclusive');
 });
 
 test('does not present a longer run as a reduction', () => {

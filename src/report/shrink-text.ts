@@ -1,5 +1,5 @@
 /** Formats the result of `hermes shrink` for the terminal. */
-import { describeSize } from '../search/shrink/shrink-plan.ts';
+import { describeSize } from '../search/trials/explicit-plan.ts';
 import type { ShrinkResult } from '../search/shrink/shrink-result.ts';
 import { formatDiagnosis } from './hunt/diagnosis-text.ts';
 
@@ -36,10 +36,12 @@ function listPlanLines({
   page,
 }: ShrinkResult): string[] {
   const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
+  const { inconclusive = 0 } = reproduction;
+  const excluded = inconclusive > 0 ? `, and ${inconclusive} more were inconclusive` : '';
   return [
     `✔ from  ${describeSize(before)}`,
     `  to    ${describeSize(after)}${stepText}   (${tries} tries)`,
-    `  fails in ${reproduction.failures} of ${reproduction.tries} runs`,
+    `  fails in ${reproduction.failures} of ${reproduction.tries} runs${excluded}`,
     `  files ${Object.values(files).join('\n        ')}`,
     ...(page === undefined ? [] : [`  page  ${page}`]),
   ];

@@ -1,5 +1,6 @@
 /** Searches for the smallest failing plan in the simulator. */
-import { type ExplicitPlan, onlyKeys, shrinkPlan, until } from '../../search/shrink/shrink-plan.ts';
+import type { ExplicitPlan } from '../../search/trials/explicit-plan.ts';
+import { onlyKeys, shrinkPlan, until } from '../../search/shrink/shrink-plan.ts';
 import {
   type Found,
   mainAnomaly,
@@ -8,7 +9,7 @@ import {
 } from '../../search/shrink/shrink-search.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
-import { SimulatedTrial } from './shrink-simulated.ts';
+import { SimulatedReproducer } from './shrink-simulated.ts';
 
 export async function searchSimulated(
   { request, first, attempts }: Search,
@@ -17,19 +18,20 @@ export async function searchSimulated(
 ): Promise<Found> {
   const endMs = performance.now() + request.timeLimitS * 1000;
   const anomaly = await findClientAnomaly(first, anomalyType, request.abort);
-  const trial = new SimulatedTrial(anomaly, request.abort);
-  const start = await trial.attempt(first);
+  const reproducer = new SimulatedReproducer(anomaly, request.abort);
+  const start = await reproducer.attempt(first);
   const best =
     start &&
     (await shrinkPlan(start, {
-      attempt: (candidate) => attempts.try('shrinking further', () => trial.attempt(candidate)),
+      attempt: (candidate) =>
+        attempts.try('shrinking further', () => reproducer.attempt(candidate)),
       hints: evidenceHints(evidence),
-      onTry: reportProgress(request, trial),
+      onTry: reportProgress(request, reproducer),
       // After an error, the smallest plan so far is kept.
       over: () =>
         attempts.failed.length > 0 || request.interrupt.aborted || performance.now() > endMs,
     }));
-  return { anomaly, trial, best, timedOut: performance.now() > endMs };
+  return { anomaly, reproducer, best, timedOut: performance.now() > endMs };
 }
 
 /**

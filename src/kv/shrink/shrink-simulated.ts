@@ -13,9 +13,9 @@ import type { BestEffort } from '../../runner/run/best-effort.ts';
 import type { RunText } from '../sim/run-text.ts';
 import { scheduleScene } from '../scene/scene.ts';
 import { pageLink } from '../scene/page-text.ts';
-import type { ExplicitPlan } from '../../search/shrink/shrink-plan.ts';
+import type { ExplicitPlan } from '../../search/trials/explicit-plan.ts';
 import { renderSteps, type ShrunkSteps, shrinkSteps, formatTitle } from './shrink-steps.ts';
-import { hasAnomaly, type Presentation, type Trial } from '../../search/shrink/shrink-result.ts';
+import type { Presentation, Reproducer } from '../../search/shrink/shrink-result.ts';
 import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts';
 
 /**
@@ -26,7 +26,7 @@ const VARIANTS = 4;
 const SEED_STRIDE = 7919;
 const MAX_STEP_ATTEMPTS = 6000;
 
-export class SimulatedTrial implements Trial {
+export class SimulatedReproducer implements Reproducer {
   tries = 0;
   readonly #anomaly: string;
   readonly #options: SimulateOptions;
@@ -42,7 +42,8 @@ export class SimulatedTrial implements Trial {
       this.tries++;
       // The variants run sequentially because the first failure is enough.
       const { verdict } = await simulatePlan(variant, this.#options);
-      if (hasAnomaly(verdict, this.#anomaly)) return variant;
+      if (verdict.valid === false && verdict.anomalies.some(({ type }) => type === this.#anomaly))
+        return variant;
     }
     return undefined;
   }

@@ -7,7 +7,7 @@ import type {
   HuntResult,
   Shrunk,
 } from '../../search/hunt/hunt-result.ts';
-import { describeSize } from '../../search/shrink/shrink-plan.ts';
+import { describeSize } from '../../search/trials/explicit-plan.ts';
 import { type Line, withText } from '../text.ts';
 import { formatElapsed } from './elapsed.ts';
 

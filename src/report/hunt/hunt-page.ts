@@ -14,7 +14,7 @@ import { labelRows } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { formatElapsed } from './elapsed.ts';
-import { describeSize } from '../../search/shrink/shrink-plan.ts';
+import { describeSize } from '../../search/trials/explicit-plan.ts';
 import { commandLines, groupLines, STATUSES } from './group-lines.ts';
 import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';
 import {

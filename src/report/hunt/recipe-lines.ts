@@ -1,8 +1,8 @@
 /** Describes the recipes of a diagnosis, in the words that the terminal, the HTML page and bug reports share. */
 import { count, plural } from '../../base/format.ts';
+import type { Counts } from '../../search/trials/run-batch.ts';
 import type {
   Control,
-  Counts,
   DiagnosisResult,
   RecipeReport,
   Unexplained,

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { cutRun, type FailedRun } from './cut-run.ts';
+import { cutRun, type RunToCut } from './cut-run.ts';
 import { matchesRecipe } from './match-recipe.ts';
 import { createCut, createRun, parseFaults, S } from './recipe.case.ts';
 import { nameStep } from './recipe-text.ts';
 
 const FAULTS = parseFaults('kill:one n1', 'pause:minority n2', 'power:all n1 n2 n3');
 
-function listCuts(run: FailedRun): Record<string, string[]> {
+function listCuts(run: RunToCut): Record<string, string[]> {
   return Object.fromEntries(
     cutRun(run).map(({ recipe }) => [recipe.symptom, recipe.steps.map(nameStep)]),
   );

@@ -13,16 +13,14 @@ import type { Target } from '../../cluster/target.ts';
 import { readSteps } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
+import type { FailedRun } from '../trials/failed-run.ts';
 
-export interface FailedRun extends Pick<Recipe, 'knobs'> {
-  readonly plan: Plan;
-  readonly history: History;
-  readonly anomalies: readonly Anomaly[];
+export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'knobs'> {
   readonly target: Pick<Target, 'survives'>;
   readonly logPatterns?: readonly string[] | undefined;
 }
 
-export function cutRun(run: FailedRun): CutRun[] {
+export function cutRun(run: RunToCut): CutRun[] {
   const { plan, history, target, knobs, logPatterns } = run;
   const steps = readSteps(plan, history.nemesis);
   const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));

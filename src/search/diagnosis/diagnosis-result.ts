@@ -1,5 +1,6 @@
 /** The result of a diagnosis as plain data. It is part of `hunt.json` and of the output of `hermes shrink --json`. */
-import type { PlanSize } from '../shrink/shrink-plan.ts';
+import type { PlanSize } from '../trials/explicit-plan.ts';
+import type { Counts } from '../trials/run-batch.ts';
 
 export interface DiagnosisResult {
   /** The number of failures. A run with several symptoms counts once for each. */
@@ -8,12 +9,6 @@ export interface DiagnosisResult {
   readonly trials: number;
   readonly recipes: readonly RecipeReport[];
   readonly unexplained: readonly Unexplained[];
-}
-
-/** Trials that were inconclusive do not count. */
-export interface Counts {
-  readonly failures: number;
-  readonly tries: number;
 }
 
 export interface RecipeReport extends Counts {

@@ -5,14 +5,13 @@ import { testDirectory } from '../../history/directory.case.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { listCandidates } from './candidates.ts';
 import { cutRun } from './cut-run.ts';
-import { Diagnosis } from './diagnosis.ts';
+import { Diagnosis, type RecipeRunner } from './diagnosis.ts';
 import type { DiagnosisResult } from './diagnosis-result.ts';
 import { listWeakenings } from './ingredients.ts';
 import { planTrial } from './plan-trial.ts';
 import { createCut, createRun, parseFaults } from './recipe.case.ts';
 import type { CutRun, Step } from './recipe.ts';
 import { describeRecipe } from './recipe-text.ts';
-import type { TrialRunner } from '../trials/run-batch.ts';
 
 const dir = testDirectory();
 const SIZE = { faults: 1, operations: 1, keys: 1, clients: 1, nodes: 1 };
@@ -36,7 +35,7 @@ async function diagnose(
     onRecipe: () => {},
   });
   let trials = 0;
-  const run: TrialRunner = async (recipe, seed) => {
+  const run: RecipeRunner = async (recipe, seed) => {
     const fails = system(planTrial(recipe, seed), trials++);
     if (fails === 'inconclusive') return { outcome: fails, why: '' };
     const failed = {

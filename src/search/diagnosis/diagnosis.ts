@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import { quantile } from '../../base/quantile.ts';
+import type { Random } from '../../base/random.ts';
+import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
-import type { DrawFailure } from '../shrink/shrink-result.ts';
+import type { DrawFailure } from '../trials/failed-run.ts';
 import { listCandidates } from './candidates.ts';
 import type { DiagnosisResult, RecipeReport, Unexplained } from './diagnosis-result.ts';
 import { matchesRecipe } from './match-recipe.ts';
@@ -24,20 +26,27 @@ import {
   reproduce,
   weaken,
 } from './reduce-recipe.ts';
-import type { FailedTrial } from '../trials/run-trial.ts';
+import type { FailedTrial, TrialResult } from '../trials/classify-trial.ts';
 import { failsMoreOften } from './statistics.ts';
-import type { Sample, TrialRunner } from '../trials/run-batch.ts';
+import type { Sample } from '../trials/run-batch.ts';
 
 export interface DiagnosisOptions extends Omit<ReductionOptions, 'run'> {
   /** The directory in which each recipe gets a subdirectory. */
   readonly dir: string;
+  readonly seeds: Random;
   readonly drawFailure: DrawFailure;
   /** Is called when a recipe has been found, weakened or confirmed, and can be replayed. */
-  readonly onRecipe: (report: RecipeReport) => void;
+  readonly onRecipe?: (report: RecipeReport) => void;
 }
 
-interface Failure extends CutRun {
-  readonly run: TrialRunner;
+/** Runs one trial. An error makes it inconclusive, because one cluster that does not start must not end the search. */
+export type RecipeRunner = (
+  recipe: Recipe,
+  seed: number,
+  stop: AbortSignal,
+) => Promise<TrialResult | null>;
+
+interface Failure extends CutRun, Pick<ReductionOptions, 'run'> {
   readonly dir: string | undefined;
   /** The number of attempts to reproduce it. One that succeeds uses up the others. */
   attempts: number;
@@ -96,9 +105,12 @@ export class Diagnosis {
   }
 
   /** Starts or continues the search for the failure's symptom. `dir` is its run, if that was kept. */
-  add(cut: CutRun, dir: string | undefined, runner: TrialRunner): void {
-    const run: TrialRunner = async (...args) => {
-      const result = await runner(...args);
+  add(cut: CutRun, dir: string | undefined, runner: RecipeRunner): void {
+    const run: Failure['run'] = async (recipe, stop) => {
+      const result = await runner(recipe, this.#options.seeds.next(), stop).catch(
+        ({ message }: Error): TrialResult | null =>
+          stop.aborted ? null : { outcome: 'inconclusive', why: redact(message) },
+      );
       if (result !== null) this.#trials++;
       if (result?.outcome === 'inconclusive') this.#inconclusive.push(result.why);
       return result;
@@ -138,12 +150,12 @@ export class Diagnosis {
 
   /** The confirmation runs in the background, so that the next failure need not wait for it. */
   async #refine(
-    first: Sample,
+    first: Sample<Recipe>,
     candidates: readonly Recipe[],
     options: ReductionOptions,
   ): Promise<void> {
     const dir = this.#chooseDirectory();
-    const adopt = (sample: Sample): void =>
+    const adopt = (sample: Sample<Recipe>): void =>
       this.#update(dir, { sample, controls: [], isConfirmed: false });
     adopt(first);
     const best = await weaken(first, candidates, options, adopt);
@@ -163,11 +175,11 @@ export class Diagnosis {
     const previous = this.#entries.get(dir)?.example;
     const entry = { ...finding, example: (finding.sample.failed[0] ?? previous) as FailedTrial };
     this.#entries.set(dir, entry);
-    const stored = { report: this.#report(dir, entry), recipe: entry.sample.recipe };
+    const stored = { report: this.#report(dir, entry), recipe: entry.sample.candidate };
     const write = async (): Promise<void> => {
       if (entry.example === previous) await writeRecipe(stored);
       else await writeExample(stored, entry.example.dir, drawFailure, this.#attempts);
-      onRecipe(stored.report);
+      onRecipe?.(stored.report);
     };
     this.#writes = this.#writes.then(() => this.#attempts.try(`writing ${dir}`, write));
   }
@@ -185,7 +197,7 @@ export class Diagnosis {
 
   /** Returns the failures that no recipe matches, with the fewest kinds of faults first. */
   #listUnexplained(): Failure[] {
-    const recipes = Array.from(this.#entries.values(), ({ sample }) => sample.recipe);
+    const recipes = Array.from(this.#entries.values(), ({ sample }) => sample.candidate);
     const countKinds = ({ recipe }: Failure): number => new Set(recipe.steps.map(nameStep)).size;
     return this.#failures
       .filter((failure) => !recipes.some((recipe) => matchesRecipe(recipe, failure.recipe)))
@@ -204,7 +216,7 @@ export class Diagnosis {
   }
 
   #report(dir: string, { sample, controls, isConfirmed, example }: Entry): RecipeReport {
-    const { recipe, failures, tries } = sample;
+    const { candidate: recipe, failures, tries } = sample;
     const failed = failures > 0 ? sample.failed : [example];
     const matched = this.#failures.filter((failure) => matchesRecipe(recipe, failure.recipe));
     const durationsMs = failed.map(({ durationMs }) => durationMs).sort((a, b) => a - b);

@@ -2,18 +2,15 @@
 import { existsSync, globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { readHistory } from '../../history/read.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
-import type { Results } from '../../runner/run/results.ts';
-import { copyRun } from '../trials/failed-run.ts';
-import type { DrawFailure } from '../shrink/shrink-result.ts';
+import { copyRun, type DrawFailure, readFailedRun } from '../trials/failed-run.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
 import type { Recipe } from './recipe.ts';
-import { getSymptom } from '../trials/symptom.ts';
+import { selectAnomalies } from '../trials/symptom.ts';
 
 const FORMAT = 'hermes-recipe/1';
 export const RECIPE_FILE = 'recipe.json';
@@ -43,10 +40,8 @@ export async function writeExample(
     await copyRun(runDirectory(trialDir), runDirectory(staging));
     await writeRecipe(stored, staging);
   });
-  const { history } = await readHistory(run.history);
-  const { anomalies = [] } = (await readDocument<Results>(run.results)) ?? {};
-  const shown = anomalies.filter((each) => getSymptom(each) === stored.recipe.symptom);
-  await drawFailure(run, history, shown, attempts);
+  const { history, anomalies } = await readFailedRun(run.dir);
+  await drawFailure(run, history, selectAnomalies(anomalies, stored.recipe), attempts);
 }
 
 /** Returns the recipes of a hunt or of a run. A directory that only has a similar name is not one. */

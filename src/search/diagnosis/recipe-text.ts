@@ -36,7 +36,7 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
   ];
 }
 
-function formatTitle({ steps, plan }: Recipe): string {
+export function formatTitle({ steps, plan }: Recipe): string {
   if (steps.length === 0) return `${plan.workload.name}, without faults`;
   const name = (step: Step): string => `${nameStep(step)}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>

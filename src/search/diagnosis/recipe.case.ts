@@ -4,7 +4,7 @@ import type { History, HistoryEvent, NemesisEvent } from '../../history/event.ts
 import { cut } from '../../nemesis/draw.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { cutRun, type FailedRun } from './cut-run.ts';
+import { cutRun, type RunToCut } from './cut-run.ts';
 import type { CutRun } from './recipe.ts';
 
 export const S = 1e9;
@@ -35,7 +35,7 @@ export function createRun(
   faults: readonly Fault[],
   second = 2 * faults.length + 1,
   changes: Partial<Plan> = {},
-): FailedRun {
+): RunToCut {
   const plan = {
     format: 'hermes-plan/1',
     nodes: NODES,

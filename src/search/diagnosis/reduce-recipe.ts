@@ -3,9 +3,9 @@ import { listStronger } from './candidates.ts';
 import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
 import { type Recipe, withDuration } from './recipe.ts';
 import { nameSequence } from './recipe-text.ts';
-import { runBatch, Sample, type TrialOptions } from '../trials/run-batch.ts';
+import { type BatchOptions, runBatch, runUntilFailure, Sample } from '../trials/run-batch.ts';
 
-export interface ReductionOptions extends TrialOptions {
+export interface ReductionOptions extends BatchOptions<Recipe> {
   /** The number of trials that a recipe must pass before it is rejected. */
   readonly tries: number;
   /** Returns the time that is left for the diagnosis. */
@@ -14,8 +14,8 @@ export interface ReductionOptions extends TrialOptions {
 
 /** What is known about a recipe. */
 export interface Finding {
-  readonly sample: Sample;
-  readonly controls: readonly { readonly name: string; readonly sample: Sample }[];
+  readonly sample: Sample<Recipe>;
+  readonly controls: readonly { readonly name: string; readonly sample: Sample<Recipe> }[];
   readonly isConfirmed: boolean;
 }
 
@@ -34,28 +34,26 @@ const WEAKENING_SHARE = 0.5;
 export async function reproduce(
   candidates: readonly Recipe[],
   options: ReductionOptions,
-): Promise<Sample | undefined> {
+): Promise<Sample<Recipe> | undefined> {
   const samples = candidates.map((recipe) => new Sample(recipe));
   const rounds = Math.ceil(options.tries / samples.length);
-  const listFailed = (): Sample[] => samples.filter(({ failures }) => failures > 0);
-  await runBatch(
-    Array<Sample[]>(rounds).fill(samples).flat(),
+  const failed = await runUntilFailure(
+    Array.from({ length: rounds }, () => samples).flat(),
     options,
-    () => listFailed().length > 0,
   );
-  return listFailed().toSorted((a, b) => a.recipe.steps.length - b.recipe.steps.length)[0];
+  return failed.toSorted((a, b) => a.candidate.steps.length - b.candidate.steps.length)[0];
 }
 
 /** Returns the weakest recipe that still fails reliably. `onChange` receives each recipe that replaces the previous one. */
 export async function weaken(
-  first: Sample,
+  first: Sample<Recipe>,
   candidates: readonly Recipe[],
   options: ReductionOptions,
-  onChange: (sample: Sample) => void,
-): Promise<Sample> {
+  onChange: (sample: Sample<Recipe>) => void,
+): Promise<Sample<Recipe>> {
   const reservedMs = (1 - WEAKENING_SHARE) * options.getRemainingMs();
   let best = first;
-  const isLong = (): boolean => best.recipe.steps.length > MAX_STEPS;
+  const isLong = (): boolean => best.candidate.steps.length > MAX_STEPS;
   // A long recipe explains little, so shortening it is worth more than confirming it.
   const hasTime = (): boolean =>
     !options.stop.aborted && (isLong() || options.getRemainingMs() > reservedMs);
@@ -67,16 +65,16 @@ export async function weaken(
   };
   // A weaker recipe could not be distinguished from one that rarely fails, so such a recipe is replaced first.
   if (!isLong())
-    for (const recipe of [first.recipe, ...listStronger(first.recipe, candidates)])
+    for (const recipe of [first.candidate, ...listStronger(first.candidate, candidates)])
       if (!hasTime() || (await adopt(recipe))) break;
   // If a longer recipe replaced the first one, weakening must not return to its faults, which could fail twice by chance.
   const unreliable =
-    best.recipe.steps.length > first.recipe.steps.length
-      ? nameSequence(first.recipe.steps)
+    best.candidate.steps.length > first.candidate.steps.length
+      ? nameSequence(first.candidate.steps)
       : undefined;
   const tried = new Set<string>();
   while (hasTime()) {
-    const next = listWeakenings(best.recipe).find(
+    const next = listWeakenings(best.candidate).find(
       ({ name, recipe }) => !tried.has(name) && nameSequence(recipe.steps) !== unreliable,
     );
     if (next === undefined) break;
@@ -86,10 +84,14 @@ export async function weaken(
   return best;
 }
 
-async function test(recipe: Recipe, needed: number, options: ReductionOptions): Promise<Sample> {
+async function test(
+  recipe: Recipe,
+  needed: number,
+  options: ReductionOptions,
+): Promise<Sample<Recipe>> {
   const sample = new Sample(recipe);
   const { tries } = options;
-  const batch = Array<Sample>(tries + needed - 1).fill(sample);
+  const batch = Array<Sample<Recipe>>(tries + needed - 1).fill(sample);
   await runBatch(batch, options, () => sample.failures >= needed || sample.passes >= tries);
   return sample;
 }
@@ -100,12 +102,12 @@ async function test(recipe: Recipe, needed: number, options: ReductionOptions): 
  * not delay the confirmation. `onChange` receives the counts as they become known.
  */
 export async function confirm(
-  best: Sample,
+  best: Sample<Recipe>,
   options: ReductionOptions,
   onChange: (finding: Finding) => void,
 ): Promise<void> {
   const sample = new Sample(extendIfFlaky(best));
-  const all = listControls(sample.recipe)
+  const all = listControls(sample.candidate)
     .slice(0, MAX_CONTROLS)
     .map(({ name, recipe }) => ({ name, sample: new Sample(recipe) }));
   const controls = all.slice(0, 1);
@@ -124,14 +126,14 @@ export async function confirm(
   onChange({ sample, controls, isConfirmed });
   for (const [i, control] of all.entries()) {
     if (i === 0 || !isConfirmed) continue;
-    await runBatch(Array<Sample>(CONTROL_TRIALS).fill(control.sample), options, () => false);
+    await runBatch(Array<Sample<Recipe>>(CONTROL_TRIALS).fill(control.sample), options);
     if (options.stop.aborted) return;
     onChange({ sample, controls: all.slice(0, i + 1), isConfirmed });
   }
 }
 
 /** A longer trial repeats the faults more often, which makes a flaky recipe more reliable. */
-function extendIfFlaky({ recipe, passes, failures }: Sample): Recipe {
+function extendIfFlaky({ candidate: recipe, passes, failures }: Sample<Recipe>): Recipe {
   const { timeLimitMs } = recipe.plan;
   const isFlaky = passes > 0 || failures < FAILURES_TO_ACCEPT;
   return isFlaky && timeLimitMs < MAX_EXTENDED_MS

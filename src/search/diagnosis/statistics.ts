@@ -1,5 +1,5 @@
 /** The statistics behind the claims about a recipe. */
-import type { Counts } from './diagnosis-result.ts';
+import type { Counts } from '../trials/run-batch.ts';
 
 const SIGNIFICANCE = 0.05;
 

@@ -8,6 +8,7 @@ import { findCaveat } from '../../runner/plan/caveat.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
+import { explainNoProgress, listSuccesses } from '../trials/classify-trial.ts';
 
 export interface FinishedRun {
   readonly plan: Plan;
@@ -48,9 +49,6 @@ export type ClassifiedRun = WastedRun | CountedRun;
 
 export const NO_PROGRESS = 'almost no operation succeeded';
 
-/** A run with fewer successful operations than this, from its first fault on, made no progress. */
-const MIN_SUCCESSES = 10;
-
 export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-recovered',
   'not-served',
@@ -68,20 +66,9 @@ export function classifyRun(
   const { plan, verdict, history, faults, leaderChanges } = run;
   if (verdict.valid === 'unknown' && !SUSPECT_REASONS.has(verdict.reason))
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
-  const successes = history.events.filter(
-    ({ type, error }) => type === 'ok' || error === 'mismatch',
-  );
-  const fromNs = history.nemesis[0]?.time ?? 0;
-  const toNs = history.nemesis.at(-1)?.time ?? Infinity;
-  const lateSuccesses = successes.filter(({ time }) => time >= fromNs && time <= toNs).length;
-  // One command may do the work of a whole run, so the checker of a suite decides whether it made progress.
-  const minimum = plan.suite?.mode === 'commands' ? 0 : Math.min(MIN_SUCCESSES, plan.ops / 10);
-  if (verdict.valid === true && lateSuccesses < minimum)
-    return {
-      class: 'wasted',
-      cause: NO_PROGRESS,
-      why: `Only ${lateSuccesses} operations succeeded.`,
-    };
+  const noProgress = explainNoProgress(run);
+  if (noProgress !== undefined) return { class: 'wasted', cause: NO_PROGRESS, why: noProgress };
+  const successes = listSuccesses(history);
   const effective = faults.filter(({ bitten }) => bitten);
   const effectivePlanned = plan.faults.filter(({ id }) => effective.some((each) => each.id === id));
   return {

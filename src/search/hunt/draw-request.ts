@@ -9,6 +9,7 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { KnobSetting } from '../../runner/plan/subject.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
 import { drawTestRequest, type TestSpace } from './draw-test.ts';
+import type { Knobs } from '../diagnosis/knobs.ts';
 
 /** Everything that a hunt may vary, as plain data. */
 export interface SearchSpace {
@@ -24,7 +25,7 @@ export interface SearchSpace {
   /** The cluster sizes to draw from, with repetitions for weight. It is empty if hermes does not choose the size. */
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
-  readonly knobs: Readonly<Record<string, readonly KnobSetting[]>>;
+  readonly knobs: Knobs;
   readonly test?: TestSpace;
   /** The default kinds of faults, if the hunt runs a suite on its own. */
   readonly suiteFaults?: readonly string[];

@@ -30,11 +30,14 @@ import {
 } from './hunt-tally.ts';
 import { JobLimit, WINDOW_MS } from '../trials/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
-import { HuntDiagnosis } from './hunt-diagnosis.ts';
+import { Diagnosis } from '../diagnosis/diagnosis.ts';
 import { listKnobs } from '../diagnosis/knobs.ts';
 import { type RoundOutcome, type RunTask, createWastedRound } from './hunt-task.ts';
-import type { DrawFailure } from '../shrink/shrink-result.ts';
+import type { DrawFailure } from '../trials/failed-run.ts';
 import type { WorkerPool } from './worker-pool.ts';
+import { TrialQueue } from '../trials/trial-queue.ts';
+import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
+import { formatTitle } from '../diagnosis/recipe-text.ts';
 
 export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
   readonly space: SearchSpace;
@@ -68,13 +71,14 @@ const ROUND_MS = 45_000;
 const ROUND_OVERHEAD_MS = 15_000;
 /** The number of consecutive rounds with the same settings, as long as their cluster stays healthy. */
 const ROUNDS_PER_CLUSTER = 3;
+const RECIPE_TRIES = 3;
 const IDLE_POLL_MS = 100;
 
 export class HuntLoop {
   tally: Tally = EMPTY_TALLY;
   readonly jobs: JobLimit;
   readonly notes = new Set<string>();
-  readonly diagnosis: HuntDiagnosis | undefined;
+  readonly diagnosis: Diagnosis | undefined;
   readonly #options: LoopOptions;
   readonly #startedAt = performance.now();
   readonly #active = new Set<Omit<ActiveTask, 'elapsedMs'> & { readonly startMs: number }>();
@@ -87,6 +91,7 @@ export class HuntLoop {
   readonly #firstRounds: Round[];
   /** The settings of the cluster that the worker which finished last has kept, and its number of rounds. */
   #warm: { readonly request: PlanRequest; readonly rounds: number } | undefined;
+  readonly #trials = new TrialQueue<Recipe>(() => this.#wake());
   readonly #ended = new AbortController();
   /** The time that the finished tasks of each kind have taken. */
   readonly #spentMs = { run: 0, shrink: 0, trial: 0 };
@@ -105,12 +110,13 @@ export class HuntLoop {
     this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
     const { simulated, fixed } = options.space;
     if (options.shrink && !simulated && fixed.exact !== true)
-      this.diagnosis = new HuntDiagnosis({
+      this.diagnosis = new Diagnosis({
         ...options,
-        fixed,
+        seeds: random(options.stream).split('trials'),
+        tries: RECIPE_TRIES,
+        width: options.jobs,
         stop: this.#ended.signal,
         getRemainingMs: () => options.budgetMs - this.elapsedMs,
-        onQueued: () => this.#wake(),
       });
   }
 
@@ -174,8 +180,9 @@ export class HuntLoop {
       this.diagnosis?.isActive === true &&
       (isLate || this.#sumMs('trial') <= this.#sumMs('run'))
     ) {
-      const trial = this.diagnosis.takeTrial();
-      if (trial !== undefined) return this.#track({ kind: 'trial', text: trial.text }, trial.run());
+      const trial = this.#trials.take();
+      if (trial !== undefined)
+        return this.#track({ kind: 'trial', text: formatTitle(trial.candidate) }, trial.run());
       if (isLate) return undefined;
     }
     const waiting = this.diagnosis === undefined ? this.#listUnshrunk() : [];
@@ -323,11 +330,26 @@ export class HuntLoop {
       const kept = this.tally.groups
         .flatMap(({ examples }) => examples)
         .find((each) => each.dir === recorded?.dir);
-      this.diagnosis?.addRun(cuts, request, kept?.dir);
+      for (const cut of cuts) this.#diagnose(cut, request, kept?.dir);
       if (kept !== undefined) this.#requests.set(kept.dir, request);
       else if (recorded !== undefined) await rm(recorded.dir, { recursive: true, force: true });
     }
     return outcome;
+  }
+
+  /** The trials wait in a queue until `#startNext` has a job for them. */
+  #diagnose(cut: CutRun, drawn: PlanRequest, dir: string | undefined): void {
+    const { diagnosis } = this;
+    const { pool, space } = this.#options;
+    diagnosis?.add(cut, dir, (recipe, seed, stop) => {
+      // A plan masks the secrets in the user's arguments, which follow those of the knobs.
+      const { args } = recipe.plan;
+      const { args: fixed = [] } = space.fixed;
+      const unmasked = args && [...args.slice(0, args.length - fixed.length), ...fixed];
+      const request = { ...drawn, args: unmasked };
+      const task = { kind: 'trial', request, recipe, seed, store: diagnosis.trialStore } as const;
+      return this.#trials.add(recipe, stop, () => pool.perform(task, stop));
+    });
   }
 
   async #shrink(

@@ -1,6 +1,6 @@
 /** Adds up the runs of a hunt. A single run is a tally too, so the same addition also merges the shards of a hunt. */
 import { given } from '../../base/given.ts';
-import type { PlanSize } from '../shrink/shrink-plan.ts';
+import type { PlanSize } from '../trials/explicit-plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type {
   Coverage,

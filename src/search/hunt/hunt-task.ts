@@ -4,7 +4,7 @@ import { maskNumbers } from '../../checkers/signature.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
 import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
-import type { TrialResult } from '../trials/run-trial.ts';
+import type { TrialResult } from '../trials/classify-trial.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { ClassifiedRun, WastedRun } from './classify-run.ts';
 import type { Round } from './draw-round.ts';

@@ -23,7 +23,7 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { type FaultResult, listViewChanges } from '../../runner/run/results.ts';
-import { makeExplicit, sizeOf } from '../shrink/shrink-plan.ts';
+import { makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
 import { createRunIn } from '../../history/store.ts';
 import {
   type HuntTools,

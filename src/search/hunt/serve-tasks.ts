@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { runTrial, type TrialResult } from '../trials/run-trial.ts';
+import type { TrialResult } from '../trials/classify-trial.ts';
+import { runRecipe } from '../diagnosis/run-recipe.ts';
 import type { Shrunk } from './hunt-result.ts';
 import { RoundRunner } from './round-runner.ts';
 import type {
@@ -60,7 +61,7 @@ async function performTrial(
 ): Promise<TrialResult> {
   // The trial starts its own cluster, and an idle one would load the machine.
   await rounds.stopCluster();
-  return runTrial(await prepare(request), recipe, seed, store, stop);
+  return runRecipe(await prepare(request), recipe, seed, store, stop);
 }
 
 /** Stopping the task keeps the smallest plan so far. */

@@ -3,14 +3,12 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Recipe } from '../diagnosis/recipe.ts';
-import {
-  classifyTrial,
-  type RecipeRunOptions,
-  runRecipe,
-  type TrialResult,
-} from '../trials/run-trial.ts';
+import type { TrialResult } from '../trials/classify-trial.ts';
+import { type RecordOptions, recordTrial } from '../trials/run-trial.ts';
+import { runBatch, Sample } from '../trials/run-batch.ts';
+import { createTrial } from '../diagnosis/run-recipe.ts';
 
-export interface RepeatOptions extends RecipeRunOptions {
+export interface RepeatOptions extends RecordOptions {
   readonly tries: number;
   /** The first of the consecutive seeds. */
   readonly seed: number;
@@ -38,27 +36,25 @@ export async function repeatRecipe(
 ): Promise<Repetition> {
   const { tries, seed, onRun, ...runOptions } = options;
   const runs: FuzzResult[] = [];
-  let passes = 0;
-  while (
-    passes < tries &&
-    runs.length < 2 * tries &&
-    !(options.interrupt.aborted && runs.length > 0)
-  ) {
-    const run = await runRecipe(setup, recipe, seed + runs.length, runOptions).catch(
-      (error: unknown) => {
-        // Ctrl-C during the start of a cluster must not discard the earlier runs.
-        if (error !== options.interrupt.reason || runs.length === 0) throw error;
-      },
-    );
-    if (run === undefined) break;
-    const trial = classifyTrial(recipe, run);
-    runs.push(run);
-    onRun(run, trial);
-    if (trial.outcome === 'failed') return { valid: false, passes, hasSymptom: true, runs };
-    if (trial.outcome === 'passed') passes++;
-  }
+  const sample = new Sample(recipe);
+  const run = async (): Promise<TrialResult> => {
+    const trial = createTrial(setup, recipe, seed + runs.length);
+    const recorded = await recordTrial(setup, trial, runOptions);
+    runs.push(recorded.run);
+    onRun(recorded.run, recorded.result);
+    return recorded.result;
+  };
+  await runBatch(
+    Array<Sample<Recipe>>(2 * tries).fill(sample),
+    { run, width: 1, stop: options.interrupt, retries: false },
+    () => sample.failures > 0 || sample.passes === tries,
+  );
+  options.abort.throwIfAborted();
+  // Ctrl-C during the start of a cluster must not discard the earlier runs.
+  if (runs.length === 0) options.interrupt.throwIfAborted();
+  const { passes, failures } = sample;
   const valid = listInvalid(runs).length === 0 && (passes === tries || 'unknown');
-  return { valid, passes, hasSymptom: false, runs };
+  return { valid, passes, hasSymptom: failures > 0, runs };
 }
 
 export function listInvalid(runs: readonly FuzzResult[]): FuzzResult[] {

@@ -1,27 +1,25 @@
 /** The first stage of `hermes shrink` on real clusters, which finds a recipe for each symptom of the run. */
 import { random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { readHistory } from '../../history/read.ts';
 import { cutRun } from '../diagnosis/cut-run.ts';
-import { Diagnosis, type DiagnosisOptions } from '../diagnosis/diagnosis.ts';
+import { Diagnosis, type DiagnosisOptions, type RecipeRunner } from '../diagnosis/diagnosis.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import { listRecipeDirectories } from '../diagnosis/recipe-files.ts';
 import { describeCut, nameStep, summarizeRecipe } from '../diagnosis/recipe-text.ts';
-import { runTrial } from '../trials/run-trial.ts';
 import { getSymptom } from '../trials/symptom.ts';
-import type { TrialRunner } from '../trials/run-batch.ts';
 import { JobLimit } from '../trials/job-limit.ts';
 import { listKnobs, selectKnobs } from '../diagnosis/knobs.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import type { FuzzResult } from '../../runner/fuzz-types.ts';
-import { readRun } from '../../runner/run/read-run.ts';
-import { JobQueue } from '../trials/trial-queue.ts';
+import { createDrainingQueue } from '../trials/trial-queue.ts';
 import { replaceRecipes } from './replace-recipes.ts';
 import type { Search } from './shrink-search.ts';
+import { type FailedRun, readFailedRun } from '../trials/failed-run.ts';
+import type { Recipe } from '../diagnosis/recipe.ts';
+import { runRecipe } from '../diagnosis/run-recipe.ts';
 
 /** A failed trial of a recipe, with an anomaly that the original run also had. */
-type Example = Omit<FuzzResult, 'verdict'> & { readonly anomaly: Anomaly };
+type Example = FailedRun & { readonly anomaly: Anomaly };
 
 interface Options extends Pick<DiagnosisOptions, 'width' | 'stop' | 'getRemainingMs'> {
   /** The number of clusters that run at first. It rises up to `width` while processors are idle. */
@@ -50,13 +48,9 @@ export async function diagnoseRun(
     drawFailure: request.tools.drawFailure,
     onRecipe: (report) => print(summarizeRecipe(report)),
   });
-  const jobs = new JobQueue(new JobLimit(initialJobs, options.width));
-  const runner: TrialRunner = (recipe, seed, stop) =>
-    jobs.run(async () =>
-      stop.aborted
-        ? null
-        : runTrial(setup, recipe, seed, diagnosis.trialStore, stop).catch(() => null),
-    );
+  const queue = createDrainingQueue<Recipe>(new JobLimit(initialJobs, options.width));
+  const runner: RecipeRunner = (recipe, seed, stop) =>
+    queue.add(recipe, stop, () => runRecipe(setup, recipe, seed, diagnosis.trialStore, stop));
   const settings = {
     args: plan.args,
     options: Object.entries(plan.options).map((entry) => entry.join('=')),
@@ -94,10 +88,7 @@ async function readExample(
 ): Promise<Example | undefined> {
   for (const anomaly of anomalies) {
     const recipe = recipes.find(({ symptom }) => symptom === getSymptom(anomaly));
-    if (recipe === undefined) continue;
-    const { directory, plan, results } = await readRun(recipe.dir, recipe.dir);
-    const { history } = await readHistory(directory.history);
-    return results && { directory, plan, results, history, anomaly };
+    if (recipe !== undefined) return { ...(await readFailedRun(recipe.dir)), anomaly };
   }
   return undefined;
 }

@@ -8,8 +8,8 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 import { diagnoseRun } from './diagnose-run.ts';
 import { canRunInParallel, type Failure, shrinkInParallel } from './shrink-parallel.ts';
-import type { ExplicitPlan } from './shrink-plan.ts';
-import { RealTrial } from './shrink-real.ts';
+import type { ExplicitPlan } from '../trials/explicit-plan.ts';
+import { RealReproducer } from './shrink-real.ts';
 import { type Found, reportProgress, type Search } from './shrink-search.ts';
 
 /** The time at the end of the limit that is reserved for removing the clusters: a fraction of it, up to a maximum. */
@@ -44,9 +44,9 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
   const isFaulty = example !== undefined && example.plan.faults.length > 0;
   const availableMs = Math.min(getRemainingMs(), isFaulty ? FAULTY_SHARE * limitMs : Infinity);
   const stageMs = reducesOperations ? availableMs : 0;
-  const trial = new RealTrial(getSymptom(anomaly), {
+  const reproducer = new RealReproducer({
     setup,
-    signature: request.signature,
+    sought: { symptom: getSymptom(anomaly), signature: request.signature },
     drawFailure: request.tools.drawFailure,
     store,
     tries,
@@ -55,11 +55,12 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
     stopMeasuring: stopAfter(stageMs),
   });
   const searchEnd = abortAfter(availableMs * SEARCH_SHARE);
-  const start = example ? trial.adopt(example) : await trial.reproduce(recorded);
-  const best = start && reducesOperations ? await reducePlan(search, trial, start) : start?.plan;
+  const start = example ? reproducer.adopt(example) : await reproducer.reproduce(recorded);
+  const best =
+    start && reducesOperations ? await reducePlan(search, reproducer, start) : start?.plan;
   return {
     anomaly: anomaly.type,
-    trial,
+    reproducer,
     best,
     timedOut: searchEnd.aborted,
     ...given({ diagnosis }),
@@ -83,20 +84,20 @@ function chooseJobs({ request: { jobs, note }, recorded: { plan } }: Search): nu
 
 function reducePlan(
   { request, attempts }: Search,
-  trial: RealTrial,
+  reproducer: RealReproducer,
   start: Failure,
 ): Promise<ExplicitPlan> {
-  const report = reportProgress(request, trial);
+  const report = reportProgress(request, reproducer);
   const earlierErrors = attempts.failed.length;
   let smallest = start.plan;
   report(smallest, true);
   return shrinkInParallel(start, async (candidates) => {
     // After an error, the smallest plan so far is kept.
     if (attempts.failed.length > earlierErrors) return undefined;
-    const before = trial.tries;
-    const failure = await attempts.try('shrinking further', () => trial.race(candidates));
+    const before = reproducer.tries;
+    const failure = await attempts.try('shrinking further', () => reproducer.race(candidates));
     smallest = failure?.plan ?? smallest;
-    if (trial.tries > before) report(smallest, failure !== undefined);
+    if (reproducer.tries > before) report(smallest, failure !== undefined);
     return failure;
   });
 }

@@ -7,7 +7,7 @@ import {
   followEvidence,
   shrinkInParallel,
 } from './shrink-parallel.ts';
-import { type ExplicitPlan, sizeOf } from './shrink-plan.ts';
+import { type ExplicitPlan, sizeOf } from '../trials/explicit-plan.ts';
 
 const S = 1e9;
 

@@ -6,11 +6,8 @@ import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { clientsOf, type ExplicitPlan, keysOf, makeExplicit } from '../trials/explicit-plan.ts';
 import {
-  clientsOf,
-  type ExplicitPlan,
-  keysOf,
-  makeExplicit,
   onlyEvidence,
   onlyKeys,
   until,

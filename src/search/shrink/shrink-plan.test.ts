@@ -2,16 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import {
-  type ExplicitPlan,
-  makeExplicit,
-  onlyKeys,
-  onlyEvidence,
-  shrinkPlan,
-  sizeOf,
-  until,
-  withRecordedFaults,
-} from './shrink-plan.ts';
+import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
+import { onlyEvidence, onlyKeys, shrinkPlan, until, withRecordedFaults } from './shrink-plan.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 

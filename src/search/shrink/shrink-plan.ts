@@ -3,33 +3,19 @@
  * fails. The search in this file tries one candidate at a time until none is left, which suits simulated runs. Real
  * clusters use the same reductions through `shrink-parallel.ts`.
  */
-import { plural } from '../../base/format.ts';
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { given } from '../../base/given.ts';
-
-/** A plan that lists its operations. */
-export type ExplicitPlan = Plan & { readonly operations: readonly PlannedOperation[] };
-
-export interface PlanSize {
-  readonly faults: number;
-  readonly operations: number;
-  readonly keys: number;
-  readonly clients: number;
-  readonly nodes: number;
-}
-
-/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. A suite's commands have no keys. */
-export function describeSize(size: PlanSize): string {
-  return Object.entries(size)
-    .filter(([names, n]) => names !== 'keys' || n > 0)
-    .map(([names, n]: [string, number]) => plural(n, names.slice(0, -1)))
-    .join(', ');
-}
+import {
+  clientsOf,
+  type ExplicitPlan,
+  keysOf,
+  sizeOf,
+  withOperations,
+} from '../trials/explicit-plan.ts';
 
 export interface ShrinkPlanOptions {
   /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */
@@ -40,30 +26,6 @@ export interface ShrinkPlanOptions {
   readonly onTry?: (best: ExplicitPlan, smaller: boolean) => void;
   /** Returns whether to stop shrinking and keep the smallest plan so far. */
   readonly over: () => boolean;
-}
-
-/** Returns the plan with the operations that clients actually invoked, instead of a workload that generates them. */
-export function makeExplicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitPlan {
-  if (plan.operations !== undefined) return { ...plan, operations: plan.operations };
-  const { count } = plan.clients;
-  // Only the workload's processes count, not those of the final reads. After an indeterminate outcome, a client
-  // continues with its process number plus `count`.
-  const processes = new Set(Array.from({ length: count }, (_, client) => client));
-  const operations: PlannedOperation[] = [];
-  for (const { type, process, time, f, key, value, id } of events) {
-    if (typeof process !== 'number' || !processes.has(process)) continue;
-    if (type === 'info') processes.add(process + count);
-    if (type === 'invoke')
-      operations.push({
-        client: process % count,
-        atNs: time,
-        f,
-        key: key as number,
-        value,
-        ...given({ id }),
-      });
-  }
-  return withOperations(plan as ExplicitPlan, operations);
 }
 
 /**
@@ -109,16 +71,6 @@ export function onlyEvidence(
 /** Returns a reduction that keeps only the operations on the given keys. */
 export function onlyKeys(keys: ReadonlySet<number>): (plan: ExplicitPlan) => ExplicitPlan {
   return (plan) => filterOperations(plan, ({ key }) => keys.has(key));
-}
-
-export function sizeOf(plan: ExplicitPlan): PlanSize {
-  return {
-    faults: plan.faults.length,
-    operations: plan.operations.length,
-    keys: keysOf(plan).length,
-    clients: clientsOf(plan).length,
-    nodes: plan.nodes.length,
-  };
 }
 
 /** Returns the smallest failing plan that the search finds. `first` must fail. */
@@ -207,10 +159,6 @@ export function withoutIdleStart(plan: ExplicitPlan, minNs = 1e6): ExplicitPlan 
   };
 }
 
-export function keysOf(plan: ExplicitPlan): number[] {
-  return distinct(plan.operations.map(({ key }) => key));
-}
-
 export function withoutFaults(plan: ExplicitPlan, removed: ReadonlySet<Fault>): ExplicitPlan {
   return { ...plan, faults: plan.faults.filter((fault) => !removed.has(fault)) };
 }
@@ -229,17 +177,8 @@ function filterOperations(
   return withOperations(plan, plan.operations.filter(shouldKeep));
 }
 
-function withOperations(plan: ExplicitPlan, operations: readonly PlannedOperation[]): ExplicitPlan {
-  return { ...plan, operations, ops: operations.length };
-}
-
 export function withoutKeys(plan: ExplicitPlan, removed: ReadonlySet<number>): ExplicitPlan {
   return filterOperations(plan, ({ key }) => !removed.has(key));
-}
-
-/** Lists the clients that have operations. Clients without operations are dropped as soon as any client is removed. */
-export function clientsOf(plan: ExplicitPlan): number[] {
-  return distinct(plan.operations.map(({ client }) => client)).toSorted((a, b) => a - b);
 }
 
 /**
@@ -308,8 +247,4 @@ function renameNodes(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Faul
   });
   const hasTarget = nodes === 'leader' || nodes.length > 0 || links.length > 0;
   return hasTarget ? [{ ...fault, nodes, links }] : [];
-}
-
-function distinct<T>(items: readonly T[]): T[] {
-  return [...new Set(items)];
 }

@@ -7,12 +7,16 @@ import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
 import { fuzz } from '../../extensions/fuzz.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { shrinkRun } from './shrink-run.ts';
+import { readFailedRun } from '../trials/failed-run.ts';
+import { makeExplicit, withOperations } from '../trials/explicit-plan.ts';
+import { RealReproducer } from './shrink-real.ts';
+import { restoreSetup } from '../../extensions/extensions.ts';
 
 const store = testDirectory();
 const state = join(store, 'state');
 process.env['HERMES_STATE'] = state;
 
-test('an interrupt aborts the candidates, removes their clusters and keeps the recipe', async () => {
+async function recordRace(): Promise<string> {
   const system = fileURLToPath(new URL('../../../examples/counter/target.ts', import.meta.url));
   const { dir } = await fuzz({
     system,
@@ -24,6 +28,11 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the r
     seed: 1,
     store,
   });
+  return dir;
+}
+
+test('an interrupt aborts the candidates, removes their clusters and keeps the recipe', async () => {
+  const dir = await recordRace();
   const interrupt = new AbortController();
   const { diagnosis, diagram, files, notes } = await shrinkRun({
     run: dir,
@@ -47,4 +56,24 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the r
   expect(notes).toEqual([]);
   expect(existsSync(join(dir, 'shrunk/tries'))).toBe(false);
   expect(readdirSync(state, { recursive: true }).join()).not.toContain('fuzz-');
+});
+
+test('a run with an unknown verdict is repeated instead of counting as a pass', async () => {
+  const { plan, history } = await readFailedRun(await recordRace());
+  const never = new AbortController().signal;
+  const reproducer = new RealReproducer({
+    setup: await restoreSetup(plan, undefined, undefined),
+    sought: { symptom: 'consistency' },
+    drawFailure: HARNESS_TOOLS.drawFailure,
+    store,
+    tries: 1,
+    jobs: 1,
+    stopSearch: never,
+    stopMeasuring: never,
+  });
+  // Reads alone cannot violate the check.
+  const explicit = makeExplicit(plan, history.events);
+  const reads = explicit.operations.filter(({ f }) => f === 'read').slice(0, 2);
+  expect(await reproducer.race([withOperations(explicit, reads)], 1)).toBeUndefined();
+  expect(reproducer.tries).toBe(2);
 });

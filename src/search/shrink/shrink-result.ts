@@ -1,10 +1,9 @@
-/** The interface through which the shrinker presents the smallest plan, whether simulated or real. */
-import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
-import type { History } from '../../history/event.ts';
+/** The result of `hermes shrink`, and the interface that presents its smallest plan, whether simulated or real. */
 import type { RunDirectory } from '../../history/store.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
-import type { ExplicitPlan, PlanSize } from './shrink-plan.ts';
+import type { ExplicitPlan, PlanSize } from '../trials/explicit-plan.ts';
+import type { Counts } from '../trials/run-batch.ts';
 
 export interface ShrinkResult {
   readonly run: string;
@@ -14,7 +13,8 @@ export interface ShrinkResult {
   readonly after: PlanSize;
   /** The number of runs that shrinking took. */
   readonly tries: number;
-  readonly reproduction: { readonly failures: number; readonly tries: number };
+  /** The runs of the smallest plan. The `inconclusive` ones are not among the `tries`. */
+  readonly reproduction: Counts & { readonly inconclusive?: number };
   /** For a simulated run, the number of steps (requests, deliveries, timers) before and after step-level shrinking. */
   readonly steps: { readonly before: number; readonly after: number } | null;
   readonly why: string;
@@ -33,21 +33,9 @@ export type Presentation = Pick<
   'reproduction' | 'steps' | 'why' | 'files' | 'diagram' | 'page'
 >;
 
-/** Writes the diagram of a real run's first anomaly and the run's report into its directory. */
-export type DrawFailure = (
-  run: RunDirectory,
-  history: History,
-  anomalies: readonly Anomaly[],
-  attempts: BestEffort,
-) => Promise<Pick<Presentation, 'why' | 'diagram' | 'files'>>;
-
-export interface Trial {
+export interface Reproducer {
   /** The number of runs so far. */
   readonly tries: number;
   /** Writes the files that present the smallest plan. One failed write does not prevent the others. */
   present(plan: ExplicitPlan, into: RunDirectory, attempts: BestEffort): Promise<Presentation>;
-}
-
-export function hasAnomaly(verdict: Verdict, type: string): boolean {
-  return verdict.valid === false && verdict.anomalies.some((anomaly) => anomaly.type === type);
 }

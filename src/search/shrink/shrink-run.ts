@@ -17,9 +17,10 @@ import { BestEffort } from '../../runner/run/best-effort.ts';
 import { readDocument, readRun } from '../../runner/run/read-run.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
-import { type ExplicitPlan, makeExplicit, sizeOf, withRecordedFaults } from './shrink-plan.ts';
+import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
+import { withRecordedFaults } from './shrink-plan.ts';
 import { type Found, mainAnomaly, type Search, type ShrinkRequest } from './shrink-search.ts';
-import type { Presentation, ShrinkResult, Trial } from './shrink-result.ts';
+import type { Presentation, ShrinkResult, Reproducer } from './shrink-result.ts';
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
@@ -54,10 +55,10 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
 
 async function finish(
   search: Search,
-  { anomaly, trial, best, timedOut, diagnosis }: Found,
+  { anomaly, reproducer, best, timedOut, diagnosis }: Found,
 ): Promise<Omit<ShrinkResult, 'run'>> {
   const { request, run, first, attempts } = search;
-  const tries = trial.tries + (diagnosis?.trials ?? 0);
+  const tries = reproducer.tries + (diagnosis?.trials ?? 0);
   if (best === undefined) {
     request.interrupt.throwIfAborted();
     for (const note of attempts.failed) request.note(`warning: ${note}`);
@@ -75,14 +76,14 @@ async function finish(
   const presentation = await writeResult(
     isLarger ? `${usualDir}-2` : usualDir,
     best,
-    trial,
+    reproducer,
     search,
   );
   return {
     anomaly,
     before: sizeOf(first),
     after: sizeOf(best),
-    tries: trial.tries + (diagnosis?.trials ?? 0),
+    tries: reproducer.tries + (diagnosis?.trials ?? 0),
     ...given({ diagnosis }),
     ...presentation,
     notes: [
@@ -101,13 +102,13 @@ function countSteps({ operations, faults }: Partial<ExplicitPlan>): number {
 function writeResult(
   dir: string,
   best: ExplicitPlan,
-  trial: Trial,
+  reproducer: Reproducer,
   { request, attempts }: Search,
 ): Promise<Presentation> {
   return replaceDirectory(dir, async (staging) => {
     const output = runDirectory(staging);
     const presentation = await attempts.try('drawing the diagram', () =>
-      trial.present(best, output, attempts),
+      reproducer.present(best, output, attempts),
     );
     if (presentation === undefined && existsSync(dir)) {
       request.abort.throwIfAborted();

@@ -6,8 +6,9 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { Failure } from './shrink-parallel.ts';
-import { describeSize, type ExplicitPlan, sizeOf } from './shrink-plan.ts';
-import type { DrawFailure, Trial } from './shrink-result.ts';
+import { describeSize, type ExplicitPlan, sizeOf } from '../trials/explicit-plan.ts';
+import type { DrawFailure } from '../trials/failed-run.ts';
+import type { Reproducer } from './shrink-result.ts';
 
 /** The parts of shrinking that need the simulator or the reports, which the harness does not import. */
 export interface ShrinkTools {
@@ -55,7 +56,7 @@ export interface Search {
 
 export interface Found {
   readonly anomaly: string;
-  readonly trial: Trial;
+  readonly reproducer: Reproducer;
   /** The smallest plan, or undefined if the failure did not reproduce. */
   readonly best: ExplicitPlan | undefined;
   /** Whether the time limit ended the search. */
@@ -71,7 +72,7 @@ export function mainAnomaly(anomalies: readonly { readonly type: string }[]): st
 
 export function reportProgress(
   { note }: ShrinkRequest,
-  trial: { readonly tries: number },
+  reproducer: { readonly tries: number },
 ): (best: ExplicitPlan, smaller: boolean) => void {
   let last = '';
   return (best, smaller) => {
@@ -80,6 +81,6 @@ export function reportProgress(
     last = text;
     // Simulated runs are fast, so only improvements are printed.
     if (improved || best.sim === undefined)
-      note(`  after ${trial.tries} tries: ${improved ? '' : 'still '}${text}`);
+      note(`  after ${reproducer.tries} tries: ${improved ? '' : 'still '}${text}`);
   };
 }

@@ -3,7 +3,6 @@
  * progress, so a job is added only if the idle processors and the free memory can hold one like the others.
  */
 import { cpus } from 'node:os';
-import type { HuntProgress } from '../hunt/hunt-result.ts';
 
 /** The processor times are cumulative. */
 export interface MachineSample {
@@ -51,7 +50,7 @@ export class JobLimit {
     this.#initialFreeBytes = this.#window.freeBytes;
   }
 
-  get state(): HuntProgress['jobs'] {
+  get state(): { readonly limit: number; readonly max: number } {
     return { limit: this.limit, max: this.#peak };
   }
 

@@ -1,34 +1,33 @@
-/** Runs batches of trials for the diagnosis of one failure. */
+/** Runs batches of trials, and counts their outcomes for each candidate, which is a recipe or a plan. */
 import { setMaxListeners } from 'node:events';
 import { mapConcurrently } from '../../base/map-concurrently.ts';
-import type { Random } from '../../base/random.ts';
-import type { Counts } from '../diagnosis/diagnosis-result.ts';
-import type { Recipe } from '../diagnosis/recipe.ts';
-import type { FailedTrial, TrialResult } from './run-trial.ts';
+import type { FailedTrial, TrialResult } from './classify-trial.ts';
 
-/** Resolves with null if `stop` aborted the trial. */
-export type TrialRunner = (
-  recipe: Recipe,
-  seed: number,
-  stop: AbortSignal,
-) => Promise<TrialResult | null>;
-
-export interface TrialOptions {
-  readonly run: TrialRunner;
-  readonly seeds: Random;
+export interface BatchOptions<T> {
+  /** Runs one trial. If `stop` aborts it, it may reject or resolve with null. */
+  readonly run: (candidate: T, stop: AbortSignal) => Promise<TrialResult | null>;
   /** The largest number of trials that a batch submits at once. Concurrent batches therefore take turns. */
   readonly width: number;
   readonly stop: AbortSignal;
+  /** Whether an inconclusive trial is repeated once, which is the default. */
+  readonly retries?: boolean;
 }
 
-/** A recipe with the results of its conclusive trials. */
-export class Sample implements Counts {
-  readonly recipe: Recipe;
+/** Trials that were inconclusive do not count. */
+export interface Counts {
+  readonly failures: number;
+  readonly tries: number;
+}
+
+/** A candidate with the results of its trials. */
+export class Sample<T> implements Counts {
+  readonly candidate: T;
   readonly failed: FailedTrial[] = [];
   passes = 0;
+  inconclusive = 0;
 
-  constructor(recipe: Recipe) {
-    this.recipe = recipe;
+  constructor(candidate: T) {
+    this.candidate = candidate;
   }
 
   get failures(): number {
@@ -41,24 +40,42 @@ export class Sample implements Counts {
 }
 
 /**
- * Runs a trial for each entry, and repeats an inconclusive one once. It aborts the rest as soon as `isDone` returns true,
- * and returns after their clusters have been removed.
+ * Runs a trial for each entry. It aborts the rest as soon as `isDone` returns true or a trial rejects, and returns or
+ * throws only after their clusters have been removed.
  */
-export async function runBatch(
-  samples: readonly Sample[],
-  { run, seeds, width, stop }: TrialOptions,
-  isDone: () => boolean,
+export async function runBatch<T>(
+  batch: readonly Sample<T>[],
+  { run, width, stop, retries = true }: BatchOptions<T>,
+  isDone: () => boolean = () => false,
 ): Promise<void> {
   const done = new AbortController();
-  const signal = AbortSignal.any([stop, done.signal]);
+  const error = new AbortController();
+  const signal = AbortSignal.any([stop, done.signal, error.signal]);
   setMaxListeners(0, signal);
-  const perform = async (sample: Sample, mayRetry = true): Promise<void> => {
-    const result = signal.aborted ? null : await run(sample.recipe, seeds.next(), signal);
+  const perform = async (sample: Sample<T>, mayRetry = retries): Promise<void> => {
+    const result = signal.aborted ? null : await run(sample.candidate, signal);
     if (result === null) return;
-    if (result.outcome === 'inconclusive') return mayRetry ? perform(sample, false) : undefined;
+    if (result.outcome === 'inconclusive') {
+      sample.inconclusive++;
+      return mayRetry ? perform(sample, false) : undefined;
+    }
     if (result.outcome === 'failed') sample.failed.push(result);
     else sample.passes++;
     if (isDone()) done.abort();
   };
-  for await (const _ of mapConcurrently(samples, width, (sample) => perform(sample)));
+  const onError = (reason: unknown): void => {
+    if (!signal.aborted) error.abort(reason);
+  };
+  for await (const _ of mapConcurrently(batch, width, (each) => perform(each).catch(onError)));
+  error.signal.throwIfAborted();
+}
+
+/** Runs the batch until a trial fails, and returns the samples that have failed by then. */
+export async function runUntilFailure<T>(
+  batch: readonly Sample<T>[],
+  options: BatchOptions<T>,
+): Promise<Sample<T>[]> {
+  const listFailed = (): Sample<T>[] => batch.filter(({ failures }) => failures > 0);
+  await runBatch(batch, options, () => listFailed().length > 0);
+  return listFailed();
 }

@@ -1,5 +1,5 @@
 /** Decides which anomalies count as the same failure when a run is reduced. */
-import { getSignature } from '../../checkers/signature.ts';
+import { getSignature, selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 
 const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern)(?::|$)/;
@@ -15,6 +15,20 @@ export function getSymptom(anomaly: Pick<Anomaly, 'type' | 'form'>): string {
   return isInternal(anomaly.type) || SPECIFIC_TYPE.test(anomaly.type)
     ? getSignature(anomaly)
     : 'consistency';
+}
+
+/** The failure that a trial looks for. */
+export interface SoughtFailure {
+  readonly symptom: string;
+  /** If set, only an anomaly with this signature counts. */
+  readonly signature?: string | undefined;
+}
+
+export function selectAnomalies(
+  anomalies: readonly Anomaly[],
+  { symptom, signature }: SoughtFailure,
+): Anomaly[] {
+  return selectBySignature(anomalies, signature).filter((each) => getSymptom(each) === symptom);
 }
 
 /** Returns whether a type of anomaly, or a symptom, occurs without any client observing it. */

@@ -1,37 +1,64 @@
-/** Runs tasks in the order of their arrival, and as many at once as a `JobLimit` allows. */
+/** Holds trials in the order of their arrival until a job is free. */
+import type { TrialResult } from './classify-trial.ts';
 import type { JobLimit } from './job-limit.ts';
 
-export class JobQueue {
-  readonly #jobs: Pick<JobLimit, 'limit' | 'record'>;
-  readonly #waiting: (() => void)[] = [];
-  readonly #createdAtMs = performance.now();
-  #running = 0;
+export interface QueuedTrial<T> {
+  readonly candidate: T;
+  /** Never rejects, because the outcome goes to the caller of `add`. */
+  run(): Promise<void>;
+}
 
-  constructor(jobs: Pick<JobLimit, 'limit' | 'record'>) {
-    this.#jobs = jobs;
+export class TrialQueue<T> {
+  readonly #waiting = new Set<QueuedTrial<T>>();
+  readonly #onAdded: () => void;
+
+  constructor(onAdded: () => void) {
+    this.#onAdded = onAdded;
   }
 
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#waiting.push(resolve);
-    this.#admit();
-    await promise;
-    const startMs = performance.now() - this.#createdAtMs;
-    try {
-      return await task();
-    } finally {
-      const endMs = performance.now() - this.#createdAtMs;
-      // Without a backlog, idle processors do not show that the machine can hold more jobs than the limit.
-      if (this.#waiting.length > 0) this.#jobs.record({ startMs, endMs, overloaded: false });
-      this.#running--;
-      this.#admit();
-    }
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0;
   }
 
-  #admit(): void {
-    for (const start of this.#waiting.splice(0, this.#jobs.limit - this.#running)) {
-      this.#running++;
-      start();
-    }
+  /** Resolves with null if `stop` is aborted while the trial is waiting. */
+  add(
+    candidate: T,
+    stop: AbortSignal,
+    run: () => Promise<TrialResult | null>,
+  ): Promise<TrialResult | null> {
+    const { promise, resolve, reject } = Promise.withResolvers<TrialResult | null>();
+    const trial = { candidate, run: () => run().then(resolve, reject) };
+    stop.addEventListener('abort', () => this.#waiting.delete(trial) && resolve(null));
+    this.#waiting.add(trial);
+    this.#onAdded();
+    return promise;
   }
+
+  /** Removes the trial that has waited longest. */
+  take(): QueuedTrial<T> | undefined {
+    const [trial] = this.#waiting;
+    if (trial !== undefined) this.#waiting.delete(trial);
+    return trial;
+  }
+}
+
+/** Returns a queue that starts its own trials, as many at once as `jobs` allows. */
+export function createDrainingQueue<T>(jobs: Pick<JobLimit, 'limit' | 'record'>): TrialQueue<T> {
+  const createdAtMs = performance.now();
+  const queue = new TrialQueue<T>(admit);
+  let running = 0;
+  function admit(): void {
+    for (let trial; running < jobs.limit && (trial = queue.take());) void perform(trial);
+  }
+  async function perform(trial: QueuedTrial<T>): Promise<void> {
+    const startMs = performance.now() - createdAtMs;
+    running++;
+    await trial.run();
+    running--;
+    const endMs = performance.now() - createdAtMs;
+    // Without a backlog, idle processors do not show that the machine can hold more jobs than the limit.
+    if (!queue.isEmpty) jobs.record({ startMs, endMs, overloaded: false });
+    admit();
+  }
+  return queue;
 }
