@@ -1,6 +1,11 @@
 /** Implements `hermes replay` for the plan of a recorded run, and for a scenario file. */
 import type { FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { formatReplay, replayRun, replayScenario } from '../../search/replay/replay-run.ts';
+import {
+  formatReads,
+  replayScenario,
+  type ScenarioResult,
+} from '../../kv/replay/replay-scenario.ts';
+import { formatReplay, type ReplayResult, replayRun } from '../../search/replay/replay-run.ts';
 import type { Scenario } from '../../kv/replay/scenario.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
@@ -17,13 +22,13 @@ export async function replayPlan(
   using signals = listenToSignals(() => note('stopping: checking the history so far'));
   const view = options.silent ? undefined : plainView(note);
   const runOptions = toRunOptions(options, signals);
-  const replaying =
+  const replaying: Promise<ReplayResult | ScenarioResult> =
     scenario === undefined
       ? replayRun({ run, store, system: target, yes }, runOptions, view ?? {})
       : replayScenario(run as string, scenario, options, runOptions, view ?? {});
   const replayed = await replaying.finally(() => view?.close());
   print(formatRun(replayed.result, options));
-  print(formatReplay(replayed));
+  print('seen' in replayed ? formatReads(replayed.seen) : formatReplay(replayed));
   const { result, ...replay } = replayed;
   if (replay.same === false && !replay.otherVersion)
     throw new Error('a simulated run was not reproduced exactly');

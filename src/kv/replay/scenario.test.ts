@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
-import { replayScenario } from '../../search/replay/replay-run.ts';
+import { replayScenario } from './replay-scenario.ts';
 import { type Scenario, readScenario } from './scenario.ts';
 
 const EXAMPLE = fileURLToPath(

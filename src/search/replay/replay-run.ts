@@ -6,15 +6,7 @@ import { existsSync } from 'node:fs';
 import { buildInfo } from '../../runner/setup/build-info.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { prepareTest } from '../../extensions/extensions.ts';
 import { readRun } from '../../runner/run/read-run.ts';
-import {
-  type Scenario,
-  type ScenarioRead,
-  scenarioPlan,
-  scenarioReads,
-} from '../../kv/replay/scenario.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 
@@ -39,8 +31,6 @@ export interface ReplayResult {
   /** Whether the run was recorded by another version, whose protocols or simulator may behave differently. */
   readonly otherVersion: boolean;
   readonly notes: readonly string[];
-  /** The results of the reads, when a scenario was replayed. */
-  readonly seen?: readonly ScenarioRead[];
 }
 
 /**
@@ -78,38 +68,9 @@ export async function replayRun(
   };
 }
 
-/** Runs a scenario on replicas of the requested protocol. */
-export async function replayScenario(
-  path: string,
-  scenario: Scenario,
-  { protocol, runtime }: Pick<PlanRequest, 'protocol' | 'runtime'>,
-  options: Omit<FuzzRunOptions, 'plan'>,
-  observer: FuzzObserver,
-): Promise<ReplayResult> {
-  const setup = await prepareTest({ protocol, runtime, workload: 'append', nemesis: ['none'] });
-  const plan = scenarioPlan(scenario, setup);
-  const result = await fuzzRun(setup, plan.seed, { ...options, plan }, observer);
-  const reads = scenarioReads(scenario, result.history.events);
-  return {
-    result,
-    of: path,
-    before: null,
-    same: null,
-    otherVersion: false,
-    notes: [],
-    seen: reads,
-  };
-}
-
 /** Formats the comparison with the original run, which is printed next to the verdict. */
 export function formatReplay(replayed: ReplayResult): string {
-  const { of, before, same, otherVersion, result, notes, seen } = replayed;
-  if (seen !== undefined)
-    return seen
-      .map(
-        ({ node, atMs, messages }) => `  ${node} read     ${atMs} ms: ${JSON.stringify(messages)}`,
-      )
-      .join('\n');
+  const { of, before, same, otherVersion, result, notes } = replayed;
   const comparison =
     same === true
       ? `✔ identical to ${of} (trace ${result.results.traceHash})`
