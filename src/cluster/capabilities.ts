@@ -10,6 +10,7 @@ import type { Target } from './target.ts';
 import { linkCapabilities } from './netns/link-capabilities.ts';
 import { PACKET_FEATURES, type PacketSupport } from './netns/probe.ts';
 import { NO_CUSTOM_FAULTS } from '../nemesis/kinds/custom.ts';
+import { isThirdParty } from '../base/deployment-facts.ts';
 
 /** What a runtime can do to its nodes from outside their processes. Each field is true, or the reason why not. */
 export interface MachineSupport {
@@ -68,7 +69,7 @@ export function computeCapabilities(
     loss: features.loss,
     link,
     messages: target.frames === undefined ? `${name} does not describe its message framing` : proxy,
-    faultPoints: target.faults !== undefined || `${name} has no fault injection points`,
+    faultPoints: !isThirdParty(target) || `${name} has no fault injection points`,
     mountedDisks: machine?.mount ?? NO_DISKS,
     dataFiles: machine?.files ?? NO_DISKS,
     members: target.members !== undefined || `${name} does not support membership changes`,
@@ -86,7 +87,7 @@ export function computeCapabilities(
       fromKeys(listLeaderShapes(FAULT_KINDS), () => `${name} has no leader`)),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
-      target.faults === undefined && {
+      isThirdParty(target) && {
         disk: unable?.disk ?? machine.mount,
         clock: unable?.clock ?? machine.clock,
         ...(target.monotonicJumps !== true && {
@@ -101,12 +102,12 @@ export function computeCapabilities(
 /** Marks the faults as unsupported whose disks a cluster did not open when it started. */
 export function withoutClosedDisks(
   capabilities: Capabilities,
-  { faults }: Target,
+  target: Target,
   disks: RuntimeOptions['disks'],
 ): Capabilities {
   const reason = 'it needs a cluster that hermes fuzz starts for this fault';
   const closed = FAULT_KINDS.filter((kind) => {
-    const needed = KINDS[kind].diskAccess?.(faults === undefined);
+    const needed = KINDS[kind].diskAccess?.(isThirdParty(target));
     return needed !== undefined && needed !== disks && disks !== 'mounted';
   });
   const supported = closed.filter((kind) => capabilities[kind] === true);

@@ -33,6 +33,7 @@ import { withoutClosedDisks } from './capabilities.ts';
 import { withQueuedConnects } from './session.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
+import { isThirdParty } from '../base/deployment-facts.ts';
 
 /** The timeout of each startup step in milliseconds. The timeouts are generous because the machine may be busy. */
 const STEP_TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 60_000 };
@@ -81,7 +82,7 @@ export async function openCluster(
     capabilities: withoutClosedDisks(settings.capabilities, target, disks),
     dataFiles: target.dataFiles,
     hasUpgrade: options.upgrade !== undefined,
-    hasFaultPoints: target.faults !== undefined,
+    hasFaultPoints: !isThirdParty(target),
     frames: getFramesSpec(target),
     target: getSpec(target),
     secret: getSecret(target),

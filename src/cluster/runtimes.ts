@@ -23,11 +23,6 @@ export const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
   docker: dockerRuntime(),
 };
 
-/** Returns whether the builds of the runtime that a plan names are container images. */
-export function usesImages(name: string): boolean {
-  return Object.values(RUNTIMES).some((runtime) => runtime.name === name && runtime.usesImages);
-}
-
 /**
  * Returns the named runtime, or the best available one for `auto`. Throws a `UserError` for an unknown name, or for
  * settings that the runtime does not support.

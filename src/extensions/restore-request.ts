@@ -1,6 +1,5 @@
 /** Restores the request that a recorded plan describes, so that the plan can run again. */
 import { UserError } from '../base/user-error.ts';
-import { usesImages } from '../cluster/runtimes.ts';
 import { UNKNOWN_SYSTEM } from '../runner/setup/client-program.ts';
 import { describeObjects } from '../runner/options/given-objects.ts';
 import type { Plan } from '../runner/plan/plan.ts';
@@ -8,6 +7,7 @@ import { toScope } from '../cluster/roles/scope.ts';
 import { isUrl } from '../cluster/target/address.ts';
 import { TARGETS } from '../runner/setup/user-modules.ts';
 import type { PlanRequest } from '../runner/plan/plan-request.ts';
+import { toRuntimeFlags } from '../base/deployment-facts.ts';
 
 /** The part of a plan that determines its setup. Without a workload, the target's usual one is used. */
 export type SetupPlan = Pick<
@@ -54,17 +54,15 @@ export function restoreRequest(plan: SetupPlan, system: string | undefined): Pla
       `that run tested ${plan.system}, but its plan does not record the path of the target.`,
       'Give the path, for example --target ./target.ts.',
     );
-  const [, deploymentKind, name] = /^(cluster|address) (.+)$/.exec(plan.runtime) ?? [];
   return {
     ...(plan.protocol !== '' && { protocol: plan.protocol }),
-    ...(deploymentKind === undefined ? { runtime: plan.runtime } : { [deploymentKind]: name }),
+    ...toRuntimeFlags(plan, plan.build?.path),
     hosts: plan.hosts,
     bugs: plan.bugs,
     nodes: plan.nodes.length,
     [plan.workload?.isTest ? 'test' : 'workload']: plan.workload?.module ?? plan.workload?.name,
     ...(isSuite && { workload: undefined }),
     system: system ?? plan.target?.path ?? builtIn,
-    [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
     ...(plan.exact && {
       exact: true,

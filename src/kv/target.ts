@@ -21,6 +21,7 @@ import {
   type ReplicaTargetOptions,
 } from './target/replica.ts';
 import { gatherTrace } from './trace/gather-trace.ts';
+import { isSimulated } from '../base/deployment-facts.ts';
 
 export default {
   createSubject(request): Subject {
@@ -111,10 +112,10 @@ function scheduleWarnings({ faults, nodes, regions }: Plan, { survives }: Protoc
  * Returns a warning for each injected bug that real replicas cannot expose, with a `hermes explore` command that
  * exposes it if there is one.
  */
-function hiddenBugWarnings({ bugs, runtime }: Plan, protocol: Protocol): string[] {
-  if (runtime === 'sim') return [];
+function hiddenBugWarnings(plan: Plan, protocol: Protocol): string[] {
+  if (isSimulated(plan)) return [];
   return protocol.bugs.flatMap(({ name, zoo, run, explore }) => {
-    if (!bugs.includes(name) || run?.cannot === undefined) return [];
+    if (!plan.bugs.includes(name) || run?.cannot === undefined) return [];
     const hint =
       typeof explore === 'string'
         ? `. To see it, run hermes explore --config ${explore} --bug ${zoo}`

@@ -11,6 +11,7 @@ import { describeDeferred, describeOnlineViolation } from './online-check-text.t
 import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
+import { isUnmanaged } from '../base/deployment-facts.ts';
 
 export interface SummaryOptions {
   /** Whether to add latencies, the effect of each kind of fault, and details about the checker. */
@@ -111,7 +112,7 @@ function describeTest(results: Results): string {
         : 'a Compose project';
   if (results.suite === 'commands')
     return `the suite of ${where}, up to ${plural(clients, 'command')} at a time, ${duration(durationMs)}`;
-  if (results.isTest && results.runtime.startsWith('address '))
+  if (results.isTest && isUnmanaged(results))
     return `a running service, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;

@@ -12,6 +12,7 @@ import { summarize, type WanRow } from './latencies.ts';
 import { runClients, type WanLoad } from './run-clients.ts';
 import { openStore, type WanRuntime, type WanStore } from './wan-stores.ts';
 import { listWorkloads, type WanWorkload } from './workloads.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 export interface WanPlan {
   readonly stores: readonly WanStore[];
@@ -39,7 +40,7 @@ export function estimateWanMs({ stores, runtime, load }: WanPlan): number {
     (sum, workload) => sum + workload.homeKeys(0).length + requests,
     0,
   );
-  if (runtime === 'process') return stores.length * perClient * 2 * longestRoundTripMs(regions);
+  if (!isSimulated({ runtime })) return stores.length * perClient * 2 * longestRoundTripMs(regions);
   const nodes = stores.reduce((sum, store) => sum + store.nodes, 0);
   return nodes * perClient * clientsPerRegion * regions.names.length * SIMULATED_REQUEST_MS;
 }
@@ -86,7 +87,7 @@ async function measureStore(store: WanStore, plan: WanPlan, context: Context): P
     return await raceAbort(measured, context.signal);
   } finally {
     await system.stop();
-    if (plan.runtime === 'process') removeTmpfsDirectory();
+    if (!isSimulated(plan)) removeTmpfsDirectory();
   }
 }
 
@@ -102,7 +103,7 @@ function* runWorkloads(
   const rows: WanRow[] = [];
   for (const [i, workload] of workloadsFor(load).entries()) {
     const { varies, percent } = workload;
-    if (runtime === 'process') progress(`${name}: ${percent} % ${varies}`);
+    if (!isSimulated({ runtime })) progress(`${name}: ${percent} % ${varies}`);
     const samples = yield* runClients(
       system,
       { ...load, ...mix },

@@ -9,6 +9,7 @@ import { SimSystem } from '../../kv/sim/sim-system.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import { resolveProtocolMode } from '../subject.ts';
 import { tmpfsDirectory, withStateDirectory } from '../tmpfs.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 export interface WanStore {
   readonly name: string;
@@ -60,7 +61,7 @@ export async function openStore(
   const nodes = Array.from({ length: count }, (_, id) => nodeName(id));
   const cluster = { nodes, regions, clientTimeoutMs: CLIENT_TIMEOUT_MS * timeScale };
   const replica = { mode, options, timeScale };
-  if (runtime === 'process') {
+  if (!isSimulated({ runtime })) {
     const target = replicaTarget({ ...replica, protocol: protocol.name, wideArea: true });
     const settings = { ...cluster, name: `bench-${process.pid}-wan`, links: 'proxy' } as const;
     return withStateDirectory(tmpfsDirectory(), () =>

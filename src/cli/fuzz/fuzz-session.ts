@@ -11,7 +11,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { type ShardInfo, shardInfo } from '../../runner/setup/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
-import { isSimulated } from '../../runner/setup/deployment.ts';
+import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
@@ -111,7 +111,7 @@ export class FuzzSession implements Disposable {
     const options = this.#options;
     const { setup, allSeeds } = variant;
     const lines: string[] = [];
-    const batch = await (allSeeds.length > 1 && isSimulated(setup.request)
+    const batch = await (allSeeds.length > 1 && requestsSimulator(setup.request)
       ? this.#simulate(variant, lines)
       : this.#record(variant, lines));
     if (!options.quiet) await printSummary(options, batch);

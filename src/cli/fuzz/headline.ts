@@ -2,6 +2,7 @@ import { count, duration, plural } from '../../base/format.ts';
 import { formatGroups, listNodes } from '../../nemesis/groups.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
+import { isUnmanaged } from '../../base/deployment-facts.ts';
 
 /**
  * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients,
@@ -12,7 +13,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
   const size =
     plan.services === undefined
-      ? workload.isTest && plan.runtime.startsWith('address ')
+      ? workload.isTest && isUnmanaged(plan)
         ? plural(plan.nodes.length, 'service')
         : describePlacement(plan.nodes.length, plan.regions)
       : plural(listNodes(plan.services).length, 'service');

@@ -1,5 +1,5 @@
 /** Warns of the flags that cannot take effect. They are not rejected, because a config file may set them for all runs. */
-import { isSimulated } from '../../runner/setup/deployment.ts';
+import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { BUILT_IN_STORE } from '../../runner/setup/resolve-subject.ts';
 import type { FuzzFlags } from './flags.ts';
@@ -18,13 +18,13 @@ const RULES: readonly Rule[] = [
   },
   {
     flags: ['keep', 'keep-on-failure'],
-    applies: isSimulated,
+    applies: requestsSimulator,
     why: 'a simulated cluster cannot keep running',
   },
   {
     flags: ['trace', 'check-time-limit', 'check-memory'],
     applies: (request, { runs, seeds }) =>
-      isSimulated(request) && (runs > 1 || seeds !== undefined),
+      requestsSimulator(request) && (runs > 1 || seeds !== undefined),
     why: 'a simulated batch applies it only when it records an invalid seed',
   },
   {

@@ -11,6 +11,7 @@ import { type ClockFaultContext, ClockFaults } from '../clock/clock-faults.ts';
 import { findNode } from '../find-node.ts';
 import { ReplicaError } from '../target/refused.ts';
 import { retryUntil } from './retry.ts';
+import { isThirdParty } from '../../base/deployment-facts.ts';
 
 export interface ProgramFaultContext extends ClockFaultContext {
   target(): Promise<Target>;
@@ -63,7 +64,7 @@ export class ProgramFaults {
   /** Injects a fault and returns its counters. Rejects if the target has no injection points or rejects this fault. */
   async inject(requested: Fault, nodes: readonly NodeName[]): Promise<Counts> {
     const fault = { ...requested, nodes };
-    if (fault.kind === 'clock' && (await this.#context.target()).faults === undefined)
+    if (fault.kind === 'clock' && isThirdParty(await this.#context.target()))
       return this.#clocks.inject(fault);
     const applied: ActiveProgramFault = {
       fault,

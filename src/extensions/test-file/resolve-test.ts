@@ -3,7 +3,7 @@ import { validateObject } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
 import { PLAN_OPTIONS } from '../../runner/options/option-table.ts';
-import { isSimulated } from '../../runner/setup/deployment.ts';
+import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { TARGET_MEMBERS } from '../../runner/setup/module-members.ts';
 import {
   isAlreadyRunning,
@@ -77,7 +77,7 @@ function rejectConflicts(request: PlanRequest, { name }: LoadedTest): void {
       `--${PLAN_OPTIONS[replaced].flag} does not apply to the test ${name}, which has its own actions and checks.`,
       'Remove the flag.',
     );
-  if (isSimulated(request))
+  if (requestsSimulator(request))
     throw new UserError(
       `--runtime sim cannot run the test ${name}, whose actions need real connections.`,
       'Remove the flag. --exact makes a run of a target repeatable.',

@@ -10,6 +10,7 @@ import { aligned } from '../text.ts';
 import { storeLabeler } from './bench-charts.ts';
 import { performanceCells, cpuCells, limitText, UNORDERED_REMARK } from './cells.ts';
 import { wanText } from './wan-text.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 /** Formats one table per load, with a row for each store. */
 export function benchText(document: BenchDocument): string {
@@ -25,7 +26,7 @@ export function benchText(document: BenchDocument): string {
     ...crashText(crashes),
     ...remarks(rows),
     ...missing.map((text) => `Not measured: ${text}`),
-    ...(wan?.runtime !== 'sim' && loadBefore > availableParallelism() / 2
+    ...(!(wan && isSimulated(wan)) && loadBefore > availableParallelism() / 2
       ? [
           `The machine was already busy (load average ${loadBefore}), so small differences are unreliable.`,
         ]

@@ -17,6 +17,7 @@ import {
   tableByRegion,
   type WanTable,
 } from './wan-tables.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 /** The charts end at about this many round trips, so that timeouts do not flatten all other results. */
 const MAX_ROUND_TRIPS = 4;
@@ -41,7 +42,7 @@ export function wanPage(
       <dt>setup</dt>
       <dd>${describeSetup(wan)}</dd>
       ${
-        wan.runtime !== 'sim' &&
+        !isSimulated(wan) &&
         html`<dt>machine</dt>
           <dd>${machine}</dd>`
       }

@@ -8,6 +8,7 @@ import {
 } from '../../bench/wan/latencies.ts';
 import type { WanResults } from '../../bench/wan/wan-figures.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 /** The latencies of one operation, with a row per store and a column per region or percentage. */
 export interface WanTable {
@@ -85,7 +86,7 @@ export function describeSetup({
   const cluster = describePlacement(regions.names.length, regions, 'replica');
   const clients = `${plural(clientsPerRegion, 'client')} per region`;
   const mix = `${writes} % writes, ${rmws} % read-modify-writes`;
-  return `${cluster}, ${runtime === 'sim' ? 'simulated' : 'on real sockets'}; ${clients}, ${mix}`;
+  return `${cluster}, ${isSimulated({ runtime }) ? 'simulated' : 'on real sockets'}; ${clients}, ${mix}`;
 }
 
 /** Returns the sentences that are needed to interpret the tables. */

@@ -29,6 +29,7 @@ import { listServiceFaults } from '../service-faults.ts';
 import { isAssertion } from '../assertion-text.ts';
 import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
 import { listNodes } from '../../nemesis/groups.ts';
+import { isUnmanaged } from '../../base/deployment-facts.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {
@@ -97,9 +98,10 @@ export function describeRun({ name, plan, history: { header } }: ReportInput): s
   return parts.filter((part) => typeof part === 'string').join(' · ');
 }
 
-function describeSize({ nodes, services, workload, runtime }: Plan): string {
+function describeSize(plan: Plan): string {
+  const { nodes, services, workload } = plan;
   if (services !== undefined) return plural(listNodes(services).length, 'service');
-  const isService = workload.isTest === true && runtime.startsWith('address ');
+  const isService = workload.isTest === true && isUnmanaged(plan);
   return plural(nodes.length, isService ? 'running service' : 'node');
 }
 

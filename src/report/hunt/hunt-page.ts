@@ -23,6 +23,7 @@ import {
   RECIPE_MEANING,
   recipeLines,
 } from './recipe-lines.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 const STYLE = [
   'h2 code{font-size:16px;font-weight:600;margin-left:8px}section p{max-width:none}h2,td a{overflow-wrap:anywhere}.status{white-space:nowrap;font-size:inherit}',
@@ -149,14 +150,14 @@ function fileRows({ examples, shrunk }: FailureGroup, result: HuntResult): Row[]
   if (shrunk === undefined || 'error' in shrunk || result.diagnosis !== undefined) return reports;
   const run = dirname(shrunk.dir);
   // A shrunk simulation always has an SVG diagram, but it has no report.
-  const isSimulated = result.runtime === 'sim';
   const diagram = link(
     'diagram of the smallest run',
     run,
-    `shrunk/diagram.${isSimulated ? 'svg' : 'txt'}`,
+    `shrunk/diagram.${isSimulated(result) ? 'svg' : 'txt'}`,
     result,
   );
-  const report = !isSimulated && html` · ${link('its report', run, 'shrunk/report.html', result)}`;
+  const report =
+    !isSimulated(result) && html` · ${link('its report', run, 'shrunk/report.html', result)}`;
   return [...reports, ['', [diagram, report]]];
 }
 

@@ -19,6 +19,7 @@ import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
@@ -110,12 +111,13 @@ function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {
 }
 
 function planSimulation(
-  { runtime, subject: { simulator } }: PlanContext,
+  context: PlanContext,
   seed: number,
   nodes: number,
   nemesis: Plan['nemesis'],
 ): Pick<Plan, 'sim'> {
-  if (runtime !== 'sim' || simulator === undefined) return {};
+  const { simulator } = context.subject;
+  if (!isSimulated(context) || simulator === undefined) return {};
   const isFitted = nemesis.includes('fitted');
   return { sim: simulator.drawConditions(random(seed).split('sim'), nodes, isFitted) };
 }

@@ -4,6 +4,7 @@ import type { PlanContext } from './plan-context.ts';
 import { planFailover } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { usedOperations, usesTransactions } from './plan-workload.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 const INITIAL_CHECK_MS = 5000;
 const REJOIN_MS = 30_000;
@@ -18,7 +19,7 @@ export function planInitialCheck(
   mix: Plan['workload']['mix'],
   scale: number,
 ): Pick<Plan, 'initialCheck'> {
-  if (context.runtime === 'sim' || !needsInitialCheck(request, context)) return {};
+  if (isSimulated(context) || !needsInitialCheck(request, context)) return {};
   const { workload } = context;
   const operations = usedOperations(workload, mix, usesTransactions(workload, context));
   return { initialCheck: { operations, timeoutMs: Math.round(INITIAL_CHECK_MS * scale) } };
@@ -38,17 +39,16 @@ export function planFinalPhases(
   context: PlanContext,
   scale: number,
 ): Plan['final'] {
-  const { services, operations, workload, runtime } = context;
+  const { services, operations, workload } = context;
   // A user's Compose project or Kubernetes namespace does not report when it has recovered from the faults, so the final
   // reads allow for a few failovers instead.
   const recoveryMs = services === undefined ? 0 : 3 * (planFailover(request, context) ?? 0);
   const podRecoveryMs = services?.kubernetes === undefined ? 0 : POD_RECOVERY_MS;
-  const hasFinalWrite = runtime !== 'sim';
   const canRead = operations.includes('read') || workload.adapter !== undefined;
   return {
     rejoinMs: Math.round(REJOIN_MS * scale),
     timeoutMs: Math.round((FINAL_TIMEOUT_MS + recoveryMs + podRecoveryMs) * scale),
-    ...(hasFinalWrite && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
+    ...(!isSimulated(context) && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
     ...(!canRead && { skipsReads: true }),
   };
 }

@@ -3,6 +3,7 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import type { Subject } from './subject.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
 import type { Plan } from './plan.ts';
+import { holdsUserData } from '../../base/deployment-facts.ts';
 
 /** Returns the limitations of a run. They are printed before it starts and again with its verdict. */
 export function listWarnings(plan: Plan, subject: Subject): string[] {
@@ -28,8 +29,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
         ]
       : []),
     ...(subject.warnings?.(plan) ?? []),
-    ...(plan.client !== undefined &&
-    (plan.runtime.startsWith('address ') || services?.kubernetes?.existing)
+    ...(plan.client !== undefined && holdsUserData(plan)
       ? ['hermes cannot remove the keys that the --client program writes']
       : []),
     ...(plan.withheld ?? []).map(

@@ -7,6 +7,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { logTails } from './run-logs.ts';
+import { ownsNodes } from '../../base/deployment-facts.ts';
 
 const HINT =
   "If the nodes cannot reach each other, add ports: ['peer'] to the target and take all addresses from node.places. The addresses in node.peers belong to proxies and differ on each node, which breaks systems whose nodes advertise or compare their addresses (docs/guides/your-system.md).";
@@ -40,9 +41,6 @@ export function explainVerdict(verdict: Verdict, plan: Plan, context: PlanContex
 
 function usesProxies(plan: Plan, { subject: { module, target } }: PlanContext): boolean {
   return (
-    module !== undefined &&
-    target.ports === undefined &&
-    plan.nodes.length > 1 &&
-    !/^(?:compose|kubernetes|address|cluster)\b/.test(plan.runtime)
+    module !== undefined && target.ports === undefined && plan.nodes.length > 1 && ownsNodes(plan)
   );
 }

@@ -27,6 +27,7 @@ import type { Plan } from '../plan/plan.ts';
 import { isOnKubernetes, type PlanRequest } from '../plan/plan-request.ts';
 import type { Subject } from '../plan/subject.ts';
 import type { ComposeSettings } from '../../cluster/compose/compose-runtime.ts';
+import { isThirdParty } from '../../base/deployment-facts.ts';
 
 export interface OpenOptions {
   /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
@@ -92,7 +93,7 @@ export async function resolveDeployment(
     return composeCluster({ ...request, compose: request.compose, companion }, probe);
   if (request.address !== undefined) return externalCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
-  if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
+  if (requestsSimulator(request)) return simulatedCluster(request, workload, simulator);
   return newCluster(request, probe);
 }
 
@@ -101,7 +102,7 @@ function requestedRuntime(request: PlanRequest): string {
   return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
 }
 
-export function isSimulated(request: PlanRequest): boolean {
+export function requestsSimulator(request: PlanRequest): boolean {
   return (
     !request.exact &&
     request.cluster === undefined &&
@@ -197,7 +198,7 @@ async function deployOn(
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
 export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
-  const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(target.faults === undefined));
+  const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(isThirdParty(target)));
   return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
 }
 

@@ -9,6 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import { formatRepeatCommand, type RunSettings } from '../plan/plan-request.ts';
 import type { TestSetup } from './test-setup.ts';
+import { getRuntimeKind } from '../../base/deployment-facts.ts';
 
 /** Identifies one shard of a batch: `part` is its 1-based index, and `of` is the number of shards. */
 export interface Shard {
@@ -73,7 +74,7 @@ export function shardInfo(
   const normalized = {
     ...plan,
     // Fields that may differ between shards, such as the hosts, are omitted or normalized.
-    runtime: plan.runtime.split(' ')[0],
+    runtime: getRuntimeKind(plan),
     hosts: plan.hosts !== undefined,
     target: plan.target?.sha256,
     checkFlags: plan.checkFlags && basename(plan.checkFlags.model ?? ''),

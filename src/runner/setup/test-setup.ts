@@ -31,6 +31,7 @@ import { isTemplate } from '../../cluster/target/url-target.ts';
 import type { Subject } from '../plan/subject.ts';
 import { type OpenRun, openRun } from '../run/run-extension.ts';
 import type { Extension, ExtensionFactory } from './extension.ts';
+import { holdsUserData } from '../../base/deployment-facts.ts';
 
 export interface TestSetup {
   readonly request: PlanRequest;
@@ -122,7 +123,7 @@ async function createSetup(
       starter !== undefined &&
       client === undefined &&
       !extensions.some((each) => each.needsOwnCluster) &&
-      !deployment.services?.kubernetes?.existing,
+      !holdsUserData(deployment),
     async derive(other) {
       const derived = await resolveWithCluster(other, clusterFlags, extensions);
       return createSetup(
@@ -221,13 +222,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     nemeses: new Map([...nemeses].map(([path, { value }]) => [path, value])),
     warnings: [workload, ...nemeses.values()].flatMap(({ warnings = [] }) => warnings),
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
-    ...given({
-      panicPatterns,
-      storeWide:
-        deployment.runtime.startsWith('address ') || deployment.services?.kubernetes?.existing
-          ? storeWide
-          : undefined,
-    }),
+    ...given({ panicPatterns, storeWide: holdsUserData(deployment) ? storeWide : undefined }),
     ...given({
       usualNodes,
       failoverMs,

@@ -20,7 +20,7 @@ import type { Shard } from '../../runner/setup/shard.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import { canRunInParallel } from '../shrink/shrink-parallel.ts';
+import { canRunInParallel, isSimulated } from '../../base/deployment-facts.ts';
 import { checkStoreWritable, createHuntDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
@@ -186,7 +186,7 @@ function chooseJobs(requested: number | undefined, { request, context }: TestSet
   if (canRunInParallel(context))
     return (
       requested ??
-      (context.runtime === 'sim' || request.exact
+      (isSimulated(context) || request.exact
         ? availableParallelism()
         : Math.min(MAX_DEFAULT_JOBS, 3 * availableParallelism()))
     );

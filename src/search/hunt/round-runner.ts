@@ -10,7 +10,7 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { SharedNemesis } from '../../runner/run/shared-nemesis.ts';
-import { canRunInParallel } from '../shrink/shrink-parallel.ts';
+import { canRunInParallel, holdsUserData } from '../../base/deployment-facts.ts';
 import { type SharedRun, WarmCluster } from './warm-cluster.ts';
 
 export interface RoundRun {
@@ -78,7 +78,7 @@ export class RoundRunner {
       );
     } finally {
       // Pods that were already running outlive the hunt, and so would its data.
-      const isExisting = setup.context.services?.kubernetes?.existing === true;
+      const isExisting = holdsUserData(setup.context);
       const removals =
         isReusable || isExisting ? joined.map(({ opened }) => opened.system.removeData()) : [];
       const left = await Promise.all(removals);

@@ -25,6 +25,7 @@ import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';
 import { isSqlFile } from '../../extensions/sql/extension.ts';
+import { isSimulated } from '../../base/deployment-facts.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -81,7 +82,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
   return {
     space: {
       fixed: request,
-      simulated: context.runtime === 'sim',
+      simulated: isSimulated(context),
       sharedLog: context.subject.sharedLog === true,
       failoverMs: planFittedFailover(request, context),
       isolatesRuns,
@@ -120,12 +121,10 @@ function surveyTest(
 }
 
 /** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
-function listNodeCounts(
-  { nemesis }: PlanRequest,
-  { usualNodes = 3, subject, runtime }: PlanContext,
-): number[] {
+function listNodeCounts({ nemesis }: PlanRequest, context: PlanContext): number[] {
+  const { usualNodes = 3, subject } = context;
   // Two nodes have no quorum during a partition or a pause, which most simulated runs have from start to end.
-  if (runtime === 'sim') return [...Array<number>(16).fill(3), 4, 5, 5];
+  if (isSimulated(context)) return [...Array<number>(16).fill(3), 4, 5, 5];
   // Many of the faults that a user may name are impossible with two nodes.
   if (subject.protocol !== undefined)
     return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];
@@ -195,7 +194,7 @@ function surveyWorkload(
   if (
     !isNamed &&
     !(
-      supportsWorkload(context.runtime === 'sim' ? workload : { ...workload, optIn: false }, {
+      supportsWorkload(isSimulated(context) ? workload : { ...workload, optIn: false }, {
         ...context.subject.target,
         operations,
       }) && fitsFlags(request, context)

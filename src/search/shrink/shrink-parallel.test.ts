@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import {
-  canRunInParallel,
-  type Failure,
-  followEvidence,
-  shrinkInParallel,
-} from './shrink-parallel.ts';
+import { type Failure, followEvidence, shrinkInParallel } from './shrink-parallel.ts';
 import { type ExplicitPlan, sizeOf } from '../trials/explicit-plan.ts';
 
 const S = 1e9;
@@ -113,22 +108,12 @@ test('keeps an operation that the failure needs but the evidence does not cite',
 });
 
 test.each([
-  [{ runtime: 'netns' }, 2, true],
-  [{ runtime: 'compose' }, 3, true],
-  [{ runtime: 'address a:1,b:1,c:1' }, 3, false],
-  [{ runtime: 'cluster mine' }, 3, false],
-  [{ runtime: 'ssh', hosts: ['a', 'b'] }, 3, false],
-])('%j keeps %i nodes; parallel: %s', async (deployment, nodes, isParallel) => {
+  [{ runtime: 'netns' }, 2],
+  [{ runtime: 'compose' }, 3],
+  [{ runtime: 'address a:1,b:1,c:1' }, 3],
+  [{ runtime: 'cluster mine' }, 3],
+  [{ runtime: 'ssh', hosts: ['a', 'b'] }, 3],
+])('%j keeps %i nodes', async (deployment, nodes) => {
   const plan = { ...PLAN, ...deployment };
   expect((await shrink(plan, () => true)).best.nodes).toHaveLength(nodes);
-  expect(canRunInParallel(plan)).toBe(isParallel);
-});
-
-test.each([
-  [{ existing: false, hasFixedNamespace: false }, true],
-  [{ existing: false, hasFixedNamespace: true }, false],
-  [{ existing: true }, false],
-])('Kubernetes with %j; parallel: %s', (kubernetes, isParallel) => {
-  const services = { kubernetes } as NonNullable<typeof PLAN.services>;
-  expect(canRunInParallel({ runtime: 'kubernetes', services })).toBe(isParallel);
 });

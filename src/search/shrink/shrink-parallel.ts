@@ -18,6 +18,7 @@ import {
   withoutNodes,
   withoutOperations,
 } from './shrink-plan.ts';
+import { ownsNodes } from '../../base/deployment-facts.ts';
 
 /** A plan, with the history and the anomalies of a run in which it failed. */
 export interface Failure<P extends Plan = ExplicitPlan> {
@@ -35,22 +36,6 @@ const MAX_PARTS = 8;
 const MIN_IDLE_NS = 100e6;
 /** A fault stays active this long after the anomaly, in case the operations are slower in the next run. */
 const FAULT_MARGIN_NS = 1e9;
-
-/** Whether hermes chose the nodes of a plan, so that it may start fewer of them under other names. */
-export function canRemoveNodes({ runtime, hosts }: Plan): boolean {
-  return hosts === undefined && !/^(?:compose|kubernetes|address|cluster)\b/.test(runtime);
-}
-
-/** Whether every run of a plan gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */
-export function canRunInParallel({
-  runtime,
-  hosts,
-  services,
-}: Pick<Plan, 'runtime' | 'hosts' | 'services'>): boolean {
-  const { existing, hasFixedNamespace } = services?.kubernetes ?? {};
-  if (existing || hasFixedNamespace || services?.hasFixedSubnet) return false;
-  return hosts === undefined && !/^(?:address|cluster)\b/.test(runtime);
-}
 
 /**
  * Returns the plans that the first anomaly of a run suggests, from the most to the least aggressive. The last one only
@@ -140,6 +125,8 @@ export async function shrinkInParallel(first: Failure, race: Race): Promise<Expl
     if (!isOnlyEvidence(best)) await without((plan) => plan.operations, withoutOperations);
     if (before !== best) await narrow();
   }
-  if (canRemoveNodes(best.plan)) await without((plan) => plan.nodes, withoutNodes);
+  // Removing a node renames the others, which would move them to other hosts.
+  if (ownsNodes(best.plan) && best.plan.hosts === undefined)
+    await without((plan) => plan.nodes, withoutNodes);
   return best.plan;
 }
