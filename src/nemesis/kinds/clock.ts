@@ -7,6 +7,7 @@ import type { Random } from '../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import { onRandomNodes } from '../draw.ts';
 import type { FaultKindSpec, TargetTraits } from '../kind.ts';
+import { isThirdParty } from '../../base/deployment-facts.ts';
 
 /** The maximum clock drift under which leases are safe. */
 const MAX_DRIFT_PPM = 2000;
@@ -36,8 +37,8 @@ export const clock: FaultKindSpec = {
     distortsWaits(target)
       ? `moving its clock may distort the timed waits of ${target.name}; name the fault to inject it anyway`
       : undefined,
-  warning: ({ faults }) =>
-    faults === undefined
+  warning: (target) =>
+    isThirdParty(target)
       ? 'clock faults distort timed waits, so a stall in this run says nothing about the system'
       : undefined,
   exclusionWord: 'clock',
@@ -89,6 +90,6 @@ export const clock: FaultKindSpec = {
 };
 
 /** A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes. */
-export function distortsWaits({ faults, monotonicJumps }: Omit<TargetTraits, 'name'>): boolean {
-  return faults === undefined && monotonicJumps !== true;
+export function distortsWaits(target: Omit<TargetTraits, 'name'>): boolean {
+  return isThirdParty(target) && target.monotonicJumps !== true;
 }

@@ -8,6 +8,7 @@ import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.t
 import { explainRestartRisk } from './fitted-faults.ts';
 import type { FaultPlanning, PlanContext } from './plan-context.ts';
 import type { InjectableBug } from './subject.ts';
+import { isThirdParty } from '../../base/deployment-facts.ts';
 
 /** The default kinds of faults. Those that the runtime does not support are omitted. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
@@ -42,7 +43,7 @@ function disableUnnamed(mix: readonly FaultChoice[], context: PlanContext): Reco
     const risk = explainRestartRisk(kind, context);
     if (risk !== undefined && context.capabilities[kind] === true)
       reasons[kind] = `${risk}; it runs only if --nemesis names it`;
-    if (KINDS[kind].needs === 'faultPoints' && context.subject.target.faults === undefined)
+    if (KINDS[kind].needs === 'faultPoints' && isThirdParty(context.subject.target))
       reasons[kind] = 'on a third-party system, it runs only if --nemesis names it';
   }
   return reasons;

@@ -13,6 +13,7 @@ import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.t
 import type { FaultChoice } from '../../nemesis/nemesis.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
+import { isThirdParty } from '../../base/deployment-facts.ts';
 
 /**
  * Returns the faults to draw from. The kinds in `named` replace the default of all kinds, and a shape that the user
@@ -54,7 +55,7 @@ export function selectFittedFaults(
     if (tolerated === undefined && context.capabilities[kind] === true) return [];
     return [{ ...choice, shapes: tolerated ?? shapes }];
   });
-  const external = context.subject.target.faults === undefined;
+  const external = isThirdParty(context.subject.target);
   const supported = partitionBySupport(choices, nodes, context.capabilities, external);
   return { usable: supported.usable, skipped: [...supported.skipped, ...skipped] };
 }
@@ -90,7 +91,7 @@ function explainExclusion(
   const { target } = context.subject;
   const risk = explainRestartRisk(kind, context) ?? KINDS[kind].explainExclusion?.(target);
   if (risk !== undefined) return risk;
-  const needsDurability = KINDS[kind].needsDurability?.(shape, target.faults === undefined);
+  const needsDurability = KINDS[kind].needsDurability?.(shape, isThirdParty(target));
   if (needsDurability && target.survives?.data !== 'disk')
     return `${target.name} does not declare that its data survives on disk`;
   return mode && findFaultCaveat(mode, fault);

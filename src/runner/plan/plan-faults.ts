@@ -7,6 +7,7 @@ import type { Plan } from './plan.ts';
 import type { FaultPlanning, PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
+import { isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
 
 export interface PlannedFaults extends Schedule {
   /** The requested faults, in the syntax of `--nemesis`. */
@@ -34,7 +35,6 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
 
 /** Plans how long a fault should last on a real third-party system. */
 export function planOutlast(request: PlanRequest, context: PlanContext): Pick<Plan, 'outlastMs'> {
-  const { subject, runtime } = context;
-  if (subject.target.faults !== undefined || runtime === 'sim') return {};
+  if (!isThirdParty(context.subject.target) || isSimulated(context)) return {};
   return { outlastMs: planFailover(request, context) ?? ASSUMED_FAILOVER_MS.thirdParty };
 }

@@ -19,6 +19,7 @@ import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts'
 import { requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
+import { isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
 
 /** The word in `--nemesis` with which the leader may be upgraded before its followers. */
 const RANDOM_UPGRADE = 'upgrade:random';
@@ -106,7 +107,7 @@ function planGeneratorOptions(
   const { subject, services, capabilities } = context;
   const { nemesisIntervalS: intervalS, nemesisAfter } = request;
   const failoverMs = planFailover(request, context);
-  const real = context.runtime !== 'sim';
+  const real = !isSimulated(context);
   // With --nemesis-after, every fault waits for that operation instead of a message.
   const usesMessageTypes = generator === 'fitted' && !real && nemesisAfter === undefined;
   return {
@@ -118,7 +119,7 @@ function planGeneratorOptions(
     regionScale: regionTimeScale(context.regions),
     services,
     durable: subject.target.survives?.data === 'disk',
-    external: subject.target.faults === undefined,
+    external: isThirdParty(subject.target),
     real,
     hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',
     messageTypes: usesMessageTypes ? subject.simulator?.classifyMessages() : undefined,
