@@ -3,7 +3,6 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
-import type { ShrinkResult } from '../shrink/shrink-result.ts';
 
 export const HUNT_FORMAT = 'hermes-hunt/1';
 
@@ -100,7 +99,11 @@ export type Shrunk =
       /** The `hermes replay` command that repeats the smallest run. */
       readonly again: string;
       readonly size: PlanSize;
-      readonly reproduction: ShrinkResult['reproduction'];
+      readonly reproduction: {
+        readonly failures: number;
+        readonly tries: number;
+        readonly inconclusive?: number;
+      };
     }
   /** The reason why there is no smaller run, such as a failure that did not reproduce. */
   | { readonly error: string };
