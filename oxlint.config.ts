@@ -34,7 +34,7 @@ const PURE = [
   'workloads/**',
 ];
 const IMPURE = [
-  'src/base/long-timers.ts',
+  'src/base/timers.ts',
   'src/base/modules/**',
   'src/checkers/analyze/**',
   'src/cluster/wire/node-protocol/node-process.ts',

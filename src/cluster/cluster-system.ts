@@ -3,7 +3,7 @@
  * supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setLongTimeout } from '../base/long-timers.ts';
+import { setLongTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';

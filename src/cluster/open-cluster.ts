@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
-import { setLongTimeout } from '../base/long-timers.ts';
+import { setLongTimeout } from '../base/timers.ts';
 import { aborted } from '../base/aborted.ts';
 import { targetError } from '../base/client-error.ts';
 import { fromKeys } from '../base/from-keys.ts';

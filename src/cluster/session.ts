@@ -2,7 +2,7 @@
  * A client's connection to one node. It reconnects when the connection is lost, carries one operation at a time and
  * never resends an operation.
  */
-import { setLongTimeout } from '../base/long-timers.ts';
+import { setLongTimeout } from '../base/timers.ts';
 import { aborted } from '../base/aborted.ts';
 import { outcomeFromResponse, outcomeFromError } from '../base/client-outcome.ts';
 import { copySorted } from '../base/json.ts';

@@ -1,4 +1,4 @@
-import { setLongTimeout } from '../base/long-timers.ts';
+import { setLongTimeout } from '../base/timers.ts';
 
 /** Resolves with the result of `work`, or rejects with `createError()` after `ms` milliseconds. */
 export function withTimeout<T>(ms: number, work: Promise<T>, createError: () => Error): Promise<T> {

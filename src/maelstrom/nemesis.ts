@@ -1,5 +1,5 @@
 /** Injects the planned partitions, kills and pauses, and heals them all at the end. */
-import { setLongTimeout } from '../base/long-timers.ts';
+import { setLongTimeout } from '../base/timers.ts';
 import type { Random } from '../base/random.ts';
 import type { TestEvent } from './history.ts';
 import type { Network } from './network/network.ts';

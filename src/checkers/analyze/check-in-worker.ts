@@ -6,7 +6,7 @@ import { statSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
 import type { Worker } from 'node:worker_threads';
-import { setLongTimeout } from '../../base/long-timers.ts';
+import { setLongTimeout } from '../../base/timers.ts';
 import { plural } from '../../base/format.ts';
 import { isPath } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';

@@ -1,5 +1,5 @@
 /** Implements `hermes cluster partition|fault|heal`. */
-import { setLongTimeout } from '../../base/long-timers.ts';
+import { setLongTimeout } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';

@@ -1,6 +1,6 @@
 /** Runs the trials of a recipe, on the builds and the files that the setup has now. */
 import { given } from '../../base/given.ts';
-import { abortAfter } from '../../base/long-timers.ts';
+import { abortAfter } from '../../base/timers.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { TrialResult } from '../trials/classify-trial.ts';
 import { runTrial, type Trial } from '../trials/run-trial.ts';

@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { setMaxListeners } from 'node:events';
-import { abortAfter } from '../../base/long-timers.ts';
+import { abortAfter } from '../../base/timers.ts';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';

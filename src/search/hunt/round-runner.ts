@@ -1,6 +1,6 @@
 /** Performs rounds on a warm cluster. The runs of a round are concurrent and have the faults of the first one. */
 import { cp } from 'node:fs/promises';
-import { setLongTimeout } from '../../base/long-timers.ts';
+import { setLongTimeout } from '../../base/timers.ts';
 import { type checkFile, FileChecker } from '../../checkers/analyze/check-in-worker.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { KeyedMutex } from '../../cluster/keyed-mutex.ts';

@@ -1,6 +1,6 @@
 /** Performs one round of a hunt in a worker process, and keeps on disk only the runs that are needed as examples. */
 import { rm } from 'node:fs/promises';
-import { abortAfter } from '../../base/long-timers.ts';
+import { abortAfter } from '../../base/timers.ts';
 import { given } from '../../base/given.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import { getSignature } from '../../checkers/signature.ts';

@@ -1,6 +1,6 @@
 /** Searches real clusters for a recipe, and then for the smallest failing plan, within a time limit. */
 import { availableParallelism } from 'node:os';
-import { abortAfter } from '../../base/long-timers.ts';
+import { abortAfter } from '../../base/timers.ts';
 import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getSymptom } from '../trials/symptom.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { abortAfter, setLongTimeout } from './long-timers.ts';
+import { abortAfter, setLongTimeout } from './timers.ts';
 
 const DAY_MS = 86_400_000;
 
