@@ -1,4 +1,5 @@
 /** Checks that running pods have recovered from a fault. Another fault could turn a degraded cluster into a lasting outage. */
+import { abortAfter } from '../base/timers.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
 import type { SupervisorClient } from './supervisor/supervisor-client.ts';
@@ -16,14 +17,11 @@ export async function awaitRecovery(
   stopping: AbortSignal,
 ): Promise<string | undefined> {
   // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
-  const timeout = new AbortController();
-  const timer = setTimeout(() => timeout.abort(), ms);
-  const deadline = AbortSignal.any([timeout.signal, stopping]);
+  const deadline = AbortSignal.any([abortAfter(ms), stopping]);
   const results = await Promise.allSettled([
     supervisor.call('awaitReadiness', { ms }),
     ...infos.map((info) => untilReady(target, info, deadline, ms)),
   ]);
-  clearTimeout(timer);
   const errors = results.flatMap((each) =>
     each.status === 'rejected' ? (each.reason as Error).message : [],
   );

@@ -3,7 +3,7 @@
  * supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setLongTimeout } from '../base/timers.ts';
+import { setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
@@ -17,7 +17,6 @@ import {
   type OwnedSupervisor,
 } from './supervisor/supervisor-client.ts';
 import { awaitRecovery } from './await-recovery.ts';
-import { withTimeout } from './with-timeout.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';

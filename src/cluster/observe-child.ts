@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { waitAtMost } from './with-timeout.ts';
+import { waitAtMost } from '../base/timers.ts';
 
 /** The number of characters to keep from the end of the output, where a failure is explained. */
 const MAX_OUTPUT = 16_384;

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
-import { setLongTimeout } from '../base/timers.ts';
+import { setLongTimeout, withTimeout } from '../base/timers.ts';
 import { aborted } from '../base/aborted.ts';
 import { targetError } from '../base/client-error.ts';
 import { fromKeys } from '../base/from-keys.ts';
@@ -22,7 +22,6 @@ import {
   startSupervisor,
   type SupervisorClient,
 } from './supervisor/supervisor-client.ts';
-import { withTimeout } from './with-timeout.ts';
 import { clusterDir, FILES } from './state/state-directory.ts';
 import { buildNodeCommands } from './target/node-commands.ts';
 import { reportsPortInUse } from './port-in-use.ts';

@@ -12,7 +12,7 @@ import { getSpec } from './target/target-spec.ts';
 import { ClusterSystem, type ClusterSystemOptions } from './cluster-system.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
-import { waitAtMost } from './with-timeout.ts';
+import { waitAtMost } from '../base/timers.ts';
 
 const READY_TIMEOUT_MS = 10_000;
 const SETUP_GRACE_MS = 2_000;

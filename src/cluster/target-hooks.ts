@@ -4,7 +4,7 @@ import { describeError, targetError } from '../base/client-error.ts';
 import { UserError } from '../base/user-error.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
-import { withTimeout } from './with-timeout.ts';
+import { withTimeout } from '../base/timers.ts';
 
 const SETUP_TIMEOUT_MS = 60_000;
 /** How long an aborted `setup` may take to report what it was waiting for. */

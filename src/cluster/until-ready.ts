@@ -1,13 +1,12 @@
 /** Polls a target until a node is ready, responds or has recovered. */
-import { aborted } from '../base/aborted.ts';
+import { raceAbort } from '../base/aborted.ts';
 import { describeError, targetError } from '../base/client-error.ts';
+import { waitUntil } from '../base/timers.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
 import { LoginError } from './target/login-error.ts';
 
-/** The initial and maximum polling intervals. The interval grows so that a slow node is not flooded with requests. */
-const INITIAL_POLL_MS = 5;
-const MAX_POLL_MS = 50;
+const POLLING = { intervalMs: 5, maxIntervalMs: 50 };
 
 /**
  * Resolves when the target reports the node as ready. If `signal` aborts, rejects with the last error. A `LoginError`
@@ -20,22 +19,14 @@ export function untilReady(
   loginGraceMs = 0,
 ): Promise<void> {
   let firstRejection: number | undefined;
-  const isFinal = (error: unknown): boolean => {
-    if (!(error instanceof LoginError)) return false;
+  const throwIfFinal = (error: unknown): void => {
+    // A `TypeError` may come from the incomplete response of a starting node, but a `ReferenceError` is never transient.
+    if (error instanceof ReferenceError) throw targetError('ready', error);
+    if (!(error instanceof LoginError)) return;
     firstRejection ??= performance.now();
-    return performance.now() - firstRejection >= loginGraceMs;
+    if (performance.now() - firstRejection >= loginGraceMs) throw error;
   };
-  const ready = async (): Promise<void> => target.ready(node, signal);
-  // A `TypeError` may come from the incomplete response of a starting node, but a `ReferenceError` is never transient.
-  const probe = (): Promise<unknown> =>
-    ready().catch((error: unknown) => {
-      if (error instanceof ReferenceError || isFinal(error)) return error;
-      throw error;
-    });
-  return poll(probe, `${node.name} is not ready`, signal).then((bug) => {
-    if (bug instanceof LoginError) throw bug;
-    if (bug instanceof ReferenceError) throw targetError('ready', bug);
-  });
+  return poll(() => target.ready(node, signal), `${node.name} is not ready`, signal, throwIfFinal);
 }
 
 /**
@@ -62,23 +53,23 @@ export async function untilSettled(
 }
 
 async function poll(
-  probe: () => Promise<unknown>,
+  probe: () => unknown,
   failure: string,
   signal: AbortSignal,
-): Promise<unknown> {
+  throwIfFinal?: (error: unknown) => void,
+): Promise<void> {
   let lastError = 'no response';
-  // A target that ignores the signal must not make hermes wait forever.
-  using timeout = aborted(signal);
-  timeout.catch(() => {});
-  let pauseMs = INITIAL_POLL_MS;
-  while (!signal.aborted) {
+  const succeeds = async (): Promise<boolean> => {
     try {
-      return await Promise.race([probe(), timeout]);
+      // A target that ignores the signal must not make hermes wait forever.
+      await raceAbort(probe(), signal);
+      return true;
     } catch (error) {
+      throwIfFinal?.(error);
       if (!signal.aborted) lastError = describeError(error);
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      pauseMs = Math.min(MAX_POLL_MS, pauseMs * 1.2);
+      return false;
     }
-  }
-  throw new Error(`${failure}: ${lastError}`);
+  };
+  if (!(await waitUntil(succeeds, { ...POLLING, signal })))
+    throw new Error(`${failure}: ${lastError}`);
 }

@@ -5,7 +5,7 @@
  */
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { waitAtMost } from './with-timeout.ts';
+import { waitAtMost } from '../base/timers.ts';
 
 /** A POSIX shell script that maintains a list of process groups and kills those still listed when its input closes. */
 const SCRIPT = `

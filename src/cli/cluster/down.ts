@@ -12,7 +12,7 @@ import {
   listClusters,
   type SupervisorClient,
 } from '../../cluster/supervisor/supervisor-client.ts';
-import { withTimeout } from '../../cluster/with-timeout.ts';
+import { withTimeout } from '../../base/timers.ts';
 
 export interface StopResult {
   readonly name: string;

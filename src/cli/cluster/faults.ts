@@ -1,5 +1,5 @@
 /** Implements `hermes cluster partition|fault|heal`. */
-import { setLongTimeout } from '../../base/timers.ts';
+import { sleep } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
@@ -86,7 +86,7 @@ export async function applyFault(
       else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
       return { report };
     }
-    await new Promise<void>((resolve) => setLongTimeout(resolve, seconds * 1000));
+    await sleep(seconds * 1000);
     const finalReport = await supervisor.call('undo', { id: report.id });
     print(`#${finalReport.id} healed: ${formatEffect(finalReport)}`);
     return { report: finalReport };

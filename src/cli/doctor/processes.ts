@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { withTimeout } from '../../cluster/with-timeout.ts';
+import { withTimeout } from '../../base/timers.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 /** A loopback echo server that prints its port and exits when its stdin closes. */

@@ -2,7 +2,7 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { withTimeout } from '../../cluster/with-timeout.ts';
+import { withTimeout } from '../../base/timers.ts';
 import { splitInline } from '../../kv/resp/resp-request.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Emit, ProcessState, Signal } from '../driver.ts';
 import { lastLines } from '../local/node-process.ts';
-import { waitAtMost } from '../with-timeout.ts';
+import { waitAtMost } from '../../base/timers.ts';
 import { sendCommand, setFrozen } from './container-commands.ts';
 import type { ContainerEvent } from './container-events.ts';
 import type { Engine } from './engine.ts';

@@ -10,7 +10,7 @@ import { UserError } from '../../base/user-error.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import { type ObservedChild, observeChild } from '../observe-child.ts';
 import { spawnGroup } from '../watchdog.ts';
-import { withTimeout } from '../with-timeout.ts';
+import { withTimeout } from '../../base/timers.ts';
 import { forward } from '../proxy/forward.ts';
 import type { RemoteHost } from './remote-host.ts';
 import type { AgentEvent, HostMachine } from './inside/host-machine.ts';

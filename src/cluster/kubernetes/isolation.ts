@@ -2,7 +2,7 @@
  * Confines the network of a copy to its namespace. The API server accepts a NetworkPolicy even if no plugin enforces it,
  * so the copy counts as isolated only if the policy has blocked a connection.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitUntil } from '../../base/timers.ts';
 import { INSIDE } from '../docker/inside-paths.ts';
 import type { Agent } from './agent.ts';
 import { RUN_LABEL, toIdlePod } from './agent-specs.ts';
@@ -138,8 +138,6 @@ async function buildPolicy(kubectl: Kubectl): Promise<object> {
   };
 }
 
-async function eventually(check: () => Promise<boolean>): Promise<boolean> {
-  for (const end = performance.now() + SETTLE_MS; performance.now() < end; await sleep(POLL_MS))
-    if (await check()) return true;
-  return false;
+function eventually(check: () => Promise<boolean>): Promise<boolean> {
+  return waitUntil(check, { intervalMs: POLL_MS, timeoutMs: SETTLE_MS });
 }

@@ -19,7 +19,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Command, Exit, ProcessState } from '../driver.ts';
 import { runTool } from '../netns/tool.ts';
 import { spawnGroup } from '../watchdog.ts';
-import { waitAtMost } from '../with-timeout.ts';
+import { sleep, waitAtMost } from '../../base/timers.ts';
 import { prepareSpawn } from './drop-root.ts';
 
 const POLL_INTERVAL_MS = 2;
@@ -132,7 +132,7 @@ export class NodeProcess {
       const { pid } = this;
       if (pid === undefined) return false;
       if (matches(await processState(pid))) return true;
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      await sleep(POLL_INTERVAL_MS);
     }
     return false;
   }

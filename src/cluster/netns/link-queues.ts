@@ -8,6 +8,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { waitUntil } from '../../base/timers.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { Site } from './site.ts';
@@ -264,13 +265,9 @@ export class LinkQueues {
     // If the rate limit cannot be lifted, the queued packets drain at the limited rate.
     if (lines.length > 0) await this.#mutex.run(node, () => this.#run(node, lines)).catch(() => {});
     const handles = new Set(queues.map((each) => each.handle));
-    const end = performance.now() + DRAIN_TIMEOUT_MS;
-    for (;;) {
-      const counts = await this.#read(node);
-      const waiting = counts.some((count) => handles.has(count.handle) && count.waiting > 0);
-      if (!waiting || performance.now() > end) return;
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-    }
+    const isEmpty = async (): Promise<boolean> =>
+      !(await this.#read(node)).some((count) => handles.has(count.handle) && count.waiting > 0);
+    await waitUntil(isEmpty, { intervalMs: POLL_INTERVAL_MS, timeoutMs: DRAIN_TIMEOUT_MS });
   }
 
   /** Removes classes, and the root qdisc together with the last one. */

@@ -1,7 +1,7 @@
 /** Connects the fault engine to a real cluster. The target changes the membership, and the cluster does the rest. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import { sleep, waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultSite, Members } from '../../nemesis/fault-site.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
@@ -11,7 +11,6 @@ import { clientNodes, findNode } from '../find-node.ts';
 import { LIST_SOCKETS, parseListeningPorts } from '../listening-ports.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgramFaults } from './program-faults.ts';
-import { retryUntil } from './retry.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
 export interface FaultSiteContext {
@@ -88,7 +87,10 @@ function createMembers(context: FaultSiteContext): Members {
   const retry = (ms: number, attempt: (signal: AbortSignal) => Promise<boolean>): Work<boolean> =>
     fromPromise(() => {
       const signal = AbortSignal.any([context.signal, AbortSignal.timeout(ms)]);
-      return retryUntil(signal, RETRY_DELAY_MS, () => attempt(signal));
+      return waitUntil(() => attempt(signal).catch(() => false), {
+        intervalMs: RETRY_DELAY_MS,
+        signal,
+      });
     });
   const change = (op: 'join' | 'leave', node: NodeName, ms: number): Work<boolean> =>
     retry(ms, async (signal) => {

@@ -4,13 +4,13 @@
  * the fault rather than as a crash. If the target has no injection points, clock faults go through the driver.
  */
 import type { NodeName } from '../../base/operation.ts';
+import { waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { ProgramFaults as TargetFaults, Target } from '../target.ts';
 import { type ClockFaultContext, ClockFaults } from '../clock/clock-faults.ts';
 import { findNode } from '../find-node.ts';
 import { ReplicaError } from '../target/refused.ts';
-import { retryUntil } from './retry.ts';
 import { isThirdParty } from '../../base/deployment-facts.ts';
 
 export interface ProgramFaultContext extends ClockFaultContext {
@@ -160,7 +160,7 @@ export class ProgramFaults {
     faults: TargetFaults,
   ): Promise<void> {
     const { fault, counters } = applied;
-    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, async () => {
+    await this.#retry(START_TIMEOUT_MS, async () => {
       if (applied.healing || this.#applied.get(fault.id) !== applied) return true;
       add(
         counters,
@@ -181,8 +181,8 @@ export class ProgramFaults {
         return this.#reapplyOthers(applied, node, faults);
       }
       // If the node has not exited, it may be paused, so the fault is healed as soon as it responds.
-      const end = this.#deadline(fault.kind === 'disk' ? DISK_EXIT_TIMEOUT_MS : EXIT_TIMEOUT_MS);
-      if (!(await retryUntil(end, RETRY_DELAY_MS, () => this.#context.down(node))))
+      const exitMs = fault.kind === 'disk' ? DISK_EXIT_TIMEOUT_MS : EXIT_TIMEOUT_MS;
+      if (!(await this.#retry(exitMs, () => this.#context.down(node))))
         // A node that is removed in the meantime needs no healing.
         return void this.#untilUndone(fault, node, faults).catch(() => {});
     }
@@ -208,7 +208,7 @@ export class ProgramFaults {
   }
 
   async #untilUndone(fault: Fault, node: NodeName, faults: TargetFaults): Promise<void> {
-    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, () =>
+    await this.#retry(START_TIMEOUT_MS, () =>
       faults.undo(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)).then(
         () => true,
         () => this.#context.down(node),
@@ -218,6 +218,11 @@ export class ProgramFaults {
 
   #info(node: NodeName): NodeInfo {
     return findNode(this.#context.infos(), node);
+  }
+
+  #retry(ms: number, attempt: () => Promise<boolean>): Promise<boolean> {
+    const polling = { intervalMs: RETRY_DELAY_MS, signal: this.#deadline(ms) };
+    return waitUntil(() => attempt().catch(() => false), polling);
   }
 
   #deadline(ms: number): AbortSignal {

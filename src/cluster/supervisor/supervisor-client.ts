@@ -13,7 +13,7 @@ import { Rpc } from '../control/rpc.ts';
 import { lastLines } from '../local/node-process.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-directory.ts';
-import { withTimeout } from '../with-timeout.ts';
+import { withTimeout } from '../../base/timers.ts';
 import type { ControlCalls, ClusterDescription, SupervisorConfig } from './supervisor-config.ts';
 
 /** A directory younger than this that has no listener belongs to a supervisor that is still starting. */

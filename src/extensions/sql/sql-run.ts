@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import { INVARIANTS } from '../../checkers/properties/invariants.ts';
 import { describeChanges } from '../../checkers/properties/invariants-changes.ts';
 import type { History } from '../../history/event.ts';
-import { waitAtMost } from '../../cluster/with-timeout.ts';
+import { waitAtMost } from '../../base/timers.ts';
 import type { Client } from '../../cluster/target/client.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { Session, System } from '../../cluster/system.ts';

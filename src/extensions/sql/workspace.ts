@@ -1,6 +1,6 @@
 /** The data of one run of a SQL workload: it is created in a sandbox, set up any number of times, and dropped. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { retry } from '../../base/timers.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { MysqlDatabases } from './sandbox/mysql-databases.ts';
 import { PostgresDatabase } from './sandbox/postgres-database.ts';
@@ -67,15 +67,11 @@ export class Workspace {
 
   /** Retries until the signal is aborted, because a failover may still be in progress. */
   async drop(signal: AbortSignal): Promise<void> {
-    const { access } = this.context;
-    for (;;) {
-      try {
-        return await this.withSessions(signal, (connect) => this.sandbox.drop(connect));
-      } catch (error) {
-        await sleep(RETRY_DELAY_MS);
-        if (signal.aborted || access.classify(error) === 'mistake') throw error;
-      }
-    }
+    await retry(
+      () => this.withSessions(signal, (connect) => this.sandbox.drop(connect)),
+      (error) => this.context.access.classify(error) === 'mistake',
+      { intervalMs: RETRY_DELAY_MS, signal },
+    );
   }
 
   /** Closes the sessions that `use` opens when it ends, or when the signal is aborted. */

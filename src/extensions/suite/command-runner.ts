@@ -4,7 +4,7 @@ import type { Outcome } from '../../base/operation.ts';
 import { truncate } from '../../base/truncate.ts';
 import { type CommandResult, runsUnderFaults } from '../../checkers/suite/suite-events.ts';
 import type { Remote } from '../../cluster/control/rpc.ts';
-import { waitAtMost } from '../../cluster/with-timeout.ts';
+import { waitAtMost } from '../../base/timers.ts';
 import type { Session } from '../../cluster/system.ts';
 import type { Collector } from './collector.ts';
 import type { default as SuiteHost, Exit } from './suite-host.ts';

@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path';
 import { duration } from '../../base/format.ts';
 import { random } from '../../base/random.ts';
+import { waitUntil } from '../../base/timers.ts';
 import { requireSupervisor } from '../../cluster/supervisor/supervisor-client.ts';
 import type { OpenOptions } from '../../runner/setup/deployment.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
@@ -9,7 +10,7 @@ import { Collector } from './collector.ts';
 import { CommandRunner } from './command-runner.ts';
 import { Services } from './services.ts';
 import { SuiteLog } from './suite-log.ts';
-import { type PreparedSuite, type SuiteParts, SuiteRun, waitUntil } from './suite-run.ts';
+import { POLL_MS, type PreparedSuite, type SuiteParts, SuiteRun } from './suite-run.ts';
 import {
   type Command,
   drawTemplate,
@@ -29,7 +30,8 @@ export function attachSuite(plan: SuiteParts['plan'], options: OpenOptions): Run
   const exits: SystemEvent[] = [];
   const wait: Wait = async (isDone) => {
     const isCancelled = (): boolean => options.signal.aborted || exits.length > 0;
-    const hasSucceeded = await waitUntil(isDone, isCancelled, plan.suite.timeoutMs);
+    const { timeoutMs } = plan.suite;
+    const hasSucceeded = await waitUntil(isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled });
     options.signal.throwIfAborted();
     return hasSucceeded;
   };

@@ -1,7 +1,7 @@
 /** Takes a suite through one run: the set-up and `first_`, the commands under faults, and one ending. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { duration } from '../../base/format.ts';
 import { random } from '../../base/random.ts';
+import { waitUntil } from '../../base/timers.ts';
 import type { Doubt } from '../../checkers/suite/suite-events.ts';
 import { recordInMemory } from '../../history/recorder.ts';
 import { ClientPool } from '../../runner/clients/client-pool.ts';
@@ -41,7 +41,7 @@ export interface PreparedSuite {
   readonly warnings: readonly string[];
 }
 
-const POLL_MS = 50;
+export const POLL_MS = 50;
 const RECOVERY_POLL_MS = 500;
 /** Short commands finish sooner than they can be terminated. */
 const GRACE_NS = 2e9;
@@ -221,8 +221,9 @@ export class SuiteRun {
     await this.#waitUntil(() => system.nowNs() >= untilNs);
   }
 
-  #waitUntil(isDone: () => boolean | Promise<boolean>, pollMs?: number): Promise<boolean> {
-    return waitUntil(isDone, () => this.#isHurried(), this.#parts.plan.suite.timeoutMs, pollMs);
+  #waitUntil(isDone: () => boolean | Promise<boolean>, intervalMs = POLL_MS): Promise<boolean> {
+    const { timeoutMs } = this.#parts.plan.suite;
+    return waitUntil(isDone, { intervalMs, timeoutMs, isCancelled: () => this.#isHurried() });
   }
 
   #isHurried(): boolean {
@@ -245,19 +246,4 @@ export class SuiteRun {
   #doubt(reason: Doubt['reason'], why: string): void {
     this.#parts.log.record('doubt', { reason, why });
   }
-}
-
-/** Polls a condition, and returns false if the wait was cancelled or timed out. */
-export async function waitUntil(
-  isDone: () => boolean | Promise<boolean>,
-  isCancelled: () => boolean,
-  timeoutMs: number,
-  pollMs: number = POLL_MS,
-): Promise<boolean> {
-  const deadline = performance.now() + timeoutMs;
-  while (!(await isDone())) {
-    if (isCancelled() || performance.now() >= deadline) return false;
-    await sleep(pollMs);
-  }
-  return true;
 }

@@ -1,6 +1,5 @@
 /** Takes a test through one run: its set-up, its clients, its custom faults, its observations and its teardown. */
 import { randomInt } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, WorkloadError } from '../../base/client-error.ts';
 import { describeException, toUserError } from '../../base/modules/user-exception.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -25,6 +24,7 @@ import { describeAddress } from './test-target.ts';
 import type { Address, UserClient } from './user-client.ts';
 import { catchStrayErrors, isMistake } from './user-code.ts';
 import { given } from '../../base/given.ts';
+import { retry } from '../../base/timers.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Injector, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
@@ -218,14 +218,7 @@ function trackKills({ inject, undo }: Injector, down: Set<NodeName>): Injector {
 }
 
 /** Retries `connect`, because a database may reject logins for a while after it has opened its port. */
-async function connectPatiently(clients: TestClients, signal: AbortSignal): Promise<UserClient> {
-  for (;;) {
-    try {
-      return await clients.openUser();
-    } catch (error) {
-      if (error instanceof UserError) throw error;
-      await sleep(CONNECT_RETRY_MS);
-      if (signal.aborted) throw error;
-    }
-  }
+function connectPatiently(clients: TestClients, signal: AbortSignal): Promise<UserClient> {
+  const isFinal = (error: unknown): boolean => error instanceof UserError;
+  return retry(() => clients.openUser(), isFinal, { intervalMs: CONNECT_RETRY_MS, signal });
 }
