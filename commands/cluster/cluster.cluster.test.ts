@@ -114,7 +114,7 @@ describe('hermes cluster, faults', () => {
       '--set',
       'percent=100',
       '--for',
-      '0.2',
+      '200ms',
       '--name',
       kind,
     );

@@ -27,6 +27,25 @@ export function duration(ms: number): string {
   return ms >= 99.95 ? `${Math.round(ms)} ms` : `${Number(ms.toPrecision(3))} ms`;
 }
 
+/** Formats a time in at most two units, such as `0.4 s`, `49 s`, `10 min` or `7 h 5 min`. */
+export function formatElapsed(ms: number): string {
+  if (ms < 9950) return `${Math.round(ms / 100) / 10} s`;
+  const seconds = Math.round(ms / 1000);
+  const minutes = Math.floor(seconds / 60);
+  const parts =
+    minutes < 60
+      ? { min: minutes, s: seconds % 60 }
+      : { h: Math.floor(minutes / 60), min: minutes % 60 };
+  return Object.entries(parts)
+    .flatMap(([unit, n]) => (n === 0 ? [] : [`${n} ${unit}`]))
+    .join(' ');
+}
+
+/** Formats a time within a run, given in nanoseconds, such as `12.345 s`. */
+export function formatSeconds(ns: number, decimals = 3): string {
+  return `${(ns / 1e9).toFixed(decimals)} s`;
+}
+
 /** Capitalizes the first letter, unless the text starts with a node name. */
 export function capitalize(text: string): string {
   if (/^n\d/.test(text)) return text;

@@ -1,5 +1,5 @@
 /** Formats the results of a test's assertions, and the evidence for a violated one. */
-import { count, joinList, plural } from '../base/format.ts';
+import { count, formatSeconds, joinList, plural } from '../base/format.ts';
 import type { Json } from '../base/operation.ts';
 import { truncate } from '../base/truncate.ts';
 import { wrap } from '../base/wrap.ts';
@@ -49,7 +49,7 @@ export function assertionLines(anomaly: Anomaly): string[] {
   if (detail === undefined) return [];
   const { kind, name, state, observedNs, calls } = detail;
   if (calls.length === 0) return paragraph(anomaly.why);
-  const time = `${formatSeconds(observedNs)} s`;
+  const time = formatSeconds(observedNs);
   const when = kind === 'eventually' ? `from ${time} on` : `at ${time}`;
   const omitted = anomaly.operations.length - calls.length;
   const hasMarks = calls.some(({ outcome }) => outcome === 'indeterminate');
@@ -75,7 +75,7 @@ function recoveryLines({ why, detail }: Anomaly): string[] {
   return [
     ...paragraph(why),
     '',
-    ...paragraph(`The last success was at ${formatSeconds(lastOkNs)} s${next.join('')}.`),
+    ...paragraph(`The last success was at ${formatSeconds(lastOkNs)}${next.join('')}.`),
   ];
 }
 
@@ -109,8 +109,7 @@ function formatCalls(calls: readonly CitedCall[]): string[] {
   const hasServices = new Set(calls.map(({ service }) => service)).size > 1;
   const rows = calls.map((call) => [
     `${call.outcome === 'indeterminate' ? '*' : ''}${call.id ?? ''}`,
-    formatSeconds(call.fromNs),
-    call.toNs === null ? '' : formatSeconds(call.toNs),
+    ...[call.fromNs, call.toNs].map((ns) => (ns === null ? '' : (ns / 1e9).toFixed(3))),
     call.service,
     ...formatCall(call).map((text) => truncate(text, MAX_CELL_LENGTH)),
   ]);
@@ -126,8 +125,8 @@ function describeFault({ kind, value, fromNs, toNs }: Omit<CitedFault, 'inFlight
   const fault = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
   const ofOne = shape === 'one' && nodes.length === 1 && `a ${kind} of ${nodes[0]}`;
   const name = kind === 'custom' ? `"${shape}"` : ofOne || formatFault(fault, []);
-  const end = toNs === null ? '' : ` to ${formatSeconds(toNs)} s`;
-  return `${name} from ${formatSeconds(fromNs)} s${end}`;
+  const end = toNs === null ? '' : ` to ${formatSeconds(toNs)}`;
+  return `${name} from ${formatSeconds(fromNs)}${end}`;
 }
 
 /** Lists the faults in the order of their start, because the history does not show which of them is the cause. */
@@ -137,13 +136,9 @@ function describeFaults(detail: AssertionDetail): string | undefined {
   if (since === undefined && faults.length === 0) return undefined;
   const start =
     since?.event === 'observation'
-      ? `the last good observation, at ${formatSeconds(since.timeNs)} s,`
+      ? `the last good observation, at ${formatSeconds(since.timeNs)},`
       : 'the first of these calls';
   const names = faults.slice(0, MAX_NAMED_FAULTS).map(describeFault);
   if (faults.length > names.length) names.push(plural(faults.length - names.length, 'later fault'));
   return `Between ${start} and the violation, there was ${joinList(names) || 'no fault'}.`;
-}
-
-function formatSeconds(ns: number): string {
-  return (ns / 1e9).toFixed(3);
 }

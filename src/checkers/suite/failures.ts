@@ -1,5 +1,5 @@
 /** Describes the violated assertions and the failed commands of a test suite, each by its first occurrence. */
-import { plural } from '../../base/format.ts';
+import { formatSeconds, plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import type { History } from '../../history/event.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -81,7 +81,7 @@ function citeLastInvocation({ events }: History, untilNs: number, name?: string)
 }
 
 function describeTime(ns: number): string {
-  return ns === 0 ? 'before the first fault' : `${(ns / 1e9).toFixed(1)} s into the run`;
+  return ns === 0 ? 'before the first fault' : `${formatSeconds(ns, 1)} into the run`;
 }
 
 function describeRepeats({ length }: readonly unknown[]): string {

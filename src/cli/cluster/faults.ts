@@ -1,4 +1,5 @@
 /** Implements `hermes cluster partition|fault|heal`. */
+import { parseDuration } from '../../base/parse-duration.ts';
 import { sleep } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
@@ -15,7 +16,6 @@ import {
 import { partitionLinks } from './partition-groups.ts';
 import { nameFlag } from './status-text.ts';
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
-import { parseBudget } from '../time-budget.ts';
 
 export interface FaultOutput {
   readonly report: FaultReport;
@@ -153,8 +153,9 @@ function parseParams(texts: readonly string[]): Record<string, number> {
 
 function parseSeconds(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const seconds = /[a-z]$/i.test(text) ? parseBudget(text) / 1000 : Number(text);
+  const ms = parseDuration(text);
+  const seconds = ms === undefined ? Number(text) : ms / 1000;
   if (text.trim() === '' || !(seconds >= 0) || seconds > 86_400)
-    throw new UserError(`Invalid --for "${text}": expected a number of seconds from 0 to 86400.`);
+    throw new UserError(`Invalid --for "${text}": expected a duration of up to 24h, such as 5s.`);
   return seconds;
 }

@@ -2,7 +2,7 @@
  * Prints progress without a terminal: a line for each set-up step, then one every few seconds. It all goes to stderr,
  * so that stdout carries only the result.
  */
-import { count, duration, plural } from '../../base/format.ts';
+import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../nemesis/fault.ts';
@@ -86,7 +86,7 @@ export function progressLine(plan: Plan, progress: Progress): string {
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress));
   return [
-    `  ${formatSeconds(progress.timeNs)}`,
+    `  ${formatSeconds(progress.timeNs, 1)}`,
     `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
     ...outcomeTexts(tally.outcomes).filter(
       (text) => !(plan.workload.isTest ?? plan.suite?.mode === 'commands') || text !== 'mismatch 0',
@@ -133,16 +133,12 @@ export function violationText({
   const what = isAssertion
     ? `an assertion${keyText.replace(' of', ' on')} is false`
     : `no order explains the ${f}${keyText} by process ${process}${nodeText}`;
-  return `  ✘ invalid since ${formatSeconds(timeNs)}: ${what}\n    ${next}`;
-}
-
-function formatSeconds(ns: number): string {
-  return `${(ns / 1e9).toFixed(1)} s`;
+  return `  ✘ invalid since ${formatSeconds(timeNs, 1)}: ${what}\n    ${next}`;
 }
 
 /** Describes the progress of the online check. Pending events depend on operations that are still in flight. */
 export function formatOnlineCheck({ followed, violation }: Progress): string | undefined {
-  if (violation !== undefined) return `invalid since ${formatSeconds(violation.timeNs)}`;
+  if (violation !== undefined) return `invalid since ${formatSeconds(violation.timeNs, 1)}`;
   if (followed === undefined) return undefined;
   const { checked: checkedEvents, waiting, left } = followed;
   const pendingText = waiting === 0 ? '' : `, ${count(waiting)} pending`;

@@ -8,6 +8,7 @@ import { readKnown } from './hunt-flags.ts';
 const dir = testDirectory();
 
 test.each([
+  ['1500ms', 1.5],
   ['90s', 90],
   ['10m', 600],
   ['1.5H', 5400],

@@ -1,7 +1,6 @@
 /** Lays out the live view of a hunt for the size of the terminal. */
-import { count } from '../../base/format.ts';
+import { count, formatElapsed } from '../../base/format.ts';
 import type { HuntProgress } from '../../search/hunt/hunt-result.ts';
-import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns } from '../../report/hunt/hunt-summary.ts';
 import { singleLine } from '../../report/hunt/safe-lines.ts';
@@ -21,13 +20,13 @@ export function liveLines(
   const bar = columns < 64 ? '' : `${'█'.repeat(filled).padEnd(BAR_WIDTH, '░')}  `;
   const header = [
     `hunting in ${system}, seed ${seed}`,
-    `  time    ${bar}${formatSeconds(durationMs)}, ${describeTimeLeft(result)}`,
+    `  time    ${bar}${formatWholeSeconds(durationMs)}, ${describeTimeLeft(result)}`,
     `  runs    ${describeRuns(result)}`,
     `  jobs    ${describeJobs(jobs)}`,
   ];
   const tasks = active.map(
     ({ kind, text, elapsedMs }) =>
-      `  ${kind.padEnd(6)}  ${formatSeconds(elapsedMs).padStart(4)}  ${text}`,
+      `  ${kind.padEnd(6)}  ${formatWholeSeconds(elapsedMs).padStart(4)}  ${text}`,
   );
   const failures = aligned(
     groups.map((group) => [
@@ -45,7 +44,7 @@ export function liveLines(
     .map(singleLine);
 }
 
-function formatSeconds(ms: number): string {
+function formatWholeSeconds(ms: number): string {
   return formatElapsed(Math.floor(ms / 1000) * 1000);
 }
 

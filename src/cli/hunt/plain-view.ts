@@ -1,10 +1,9 @@
 /** Reports the progress of a hunt as plain lines, which are few enough for the log of a CI job that runs for hours. */
-import { plural } from '../../base/format.ts';
+import { formatElapsed, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { describeCut, summarizeRecipe } from '../../search/diagnosis/recipe-text.ts';
 import type { HuntView } from '../../search/hunt/hunt.ts';
 import type { FailureGroup, HuntProgress } from '../../search/hunt/hunt-result.ts';
-import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { describeShrunk, STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns, huntHeadline } from '../../report/hunt/hunt-summary.ts';
 import { singleLine } from '../../report/hunt/safe-lines.ts';

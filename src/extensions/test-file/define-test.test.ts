@@ -20,6 +20,11 @@ test('reserve renumbers the threads of each part', () => {
   expect(chosen).toEqual(['first', '0/2', '1/2', '0/3', '1/3', '2/3']);
 });
 
+test('a duration has the same units as --for', () => {
+  const generator = phases(['1h', 'a'], ['1d', 'b']);
+  expect([3_599_999, 3_600_000].map((ms) => choose(generator, 0, ms))).toEqual(['a', 'b']);
+});
+
 test('phases restarts the time in each phase, and continues the last', () => {
   const generator = phases(['1s', 'a'], ['500ms', ({ timeMs }) => `b${timeMs}`]);
   expect([999, 1000, 9000].map((ms) => choose(generator, 0, ms))).toEqual(['a', 'b0', 'b8000']);

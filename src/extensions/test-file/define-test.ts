@@ -1,5 +1,6 @@
 /** The functions that a test file imports. They only build data, so importing them loads no harness. */
 import { locateFile } from '../../base/modules/user-exception.ts';
+import { parseDuration } from '../../base/parse-duration.ts';
 import { pickWeighted } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { BuiltInFault, Duration, Generator, Test } from './test.ts';
@@ -58,7 +59,7 @@ export function phases(...steps: [Duration, Generator][]): Generator {
   return (at) => {
     let { timeMs } = at;
     for (const [i, [duration, generator]] of steps.entries()) {
-      const lengthMs = parseDuration(duration, 'the duration of a phase');
+      const lengthMs = requireDuration(duration, 'the duration of a phase');
       if (timeMs < lengthMs || i === steps.length - 1)
         return generate(generator, { ...at, timeMs });
       timeMs -= lengthMs;
@@ -74,12 +75,10 @@ export function generate(
   return typeof generator === 'string' ? generator : generator(at);
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000 };
-
 /** Returns the milliseconds of a duration. Throws a `UserError` that mentions `name` if it is malformed. */
-export function parseDuration(duration: unknown, name: string): number {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(String(duration)) ?? [];
-  if (number !== undefined) return Number(number) * (UNIT_MS[unit] as number);
+export function requireDuration(duration: unknown, name: string): number {
+  const ms = parseDuration(String(duration));
+  if (ms !== undefined) return ms;
   throw new UserError(
     `${name} is ${JSON.stringify(duration)}, but must be a number with a unit.`,
     "For example: '500ms', '3s' or '2m'.",

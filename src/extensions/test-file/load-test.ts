@@ -11,7 +11,7 @@ import type { OptionValues } from '../../runner/options/option.ts';
 import { PLAN_OPTIONS, RUN_OPTIONS } from '../../runner/options/option-table.ts';
 import { findOption, readOptions } from '../../runner/options/read-options.ts';
 import { requireName } from '../../runner/setup/module-members.ts';
-import { getOrigin, parseDuration } from './define-test.ts';
+import { getOrigin, requireDuration } from './define-test.ts';
 import type { Test } from './test.ts';
 
 const TEST_OPTIONS = { ...PLAN_OPTIONS, ...RUN_OPTIONS };
@@ -121,7 +121,7 @@ function validateParts(test: Test, source: string): void {
   for (const name of Object.keys(test.inputs ?? {})) requireName('action', name, actions, source);
   if (typeof test.generator === 'string') requireName('action', test.generator, actions, source);
   for (const name of ['settle', 'timeout'] as const)
-    if (test[name] !== undefined) parseDuration(test[name], `${source}: "${name}"`);
+    if (test[name] !== undefined) requireDuration(test[name], `${source}: "${name}"`);
   const assertions = ASSERTION_KINDS.flatMap((kind) => Object.keys(test[kind] ?? {}));
   requireUnique('assertion', assertions, source);
   const faults = (test.faults ?? []).flatMap((fault, i) =>
@@ -148,7 +148,7 @@ function validateFault(fault: unknown, source: string): Readonly<Record<string, 
     : { kind: 'string', services: 'string', duration: 'string?' };
   const [misspelled] = validateMembers(fault, members, source, 'fault');
   if (misspelled !== undefined) throw new UserError(misspelled, 'Fix the file and try again.');
-  if (fault['duration'] !== undefined) parseDuration(fault['duration'], `${source}: "duration"`);
+  if (fault['duration'] !== undefined) requireDuration(fault['duration'], `${source}: "duration"`);
   return isCustom ? [fault] : [];
 }
 

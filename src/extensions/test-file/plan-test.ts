@@ -3,7 +3,7 @@ import type { DrawnFaults, FaultPlanning, PlanHooks } from '../../runner/plan/pl
 import { planNemesis } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { parseDuration } from './define-test.ts';
+import { requireDuration } from './define-test.ts';
 import { openingMs, planTestFaults } from './test-faults.ts';
 import type { Test } from './test.ts';
 
@@ -30,7 +30,7 @@ export function planTest(test: Test): PlanHooks {
 
 function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
   const { writeMs: _, ...final } = plan.final;
-  const timeoutMs = parseDuration(test.timeout ?? DEFAULT_TIMEOUT, 'timeout');
+  const timeoutMs = requireDuration(test.timeout ?? DEFAULT_TIMEOUT, 'timeout');
   return {
     ...plan,
     workload: { ...plan.workload, isTest: true },

@@ -9,7 +9,7 @@ import { requireName } from '../../runner/setup/module-members.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import { listApplicationSteps, type Step } from './application-faults.ts';
-import { parseDuration } from './define-test.ts';
+import { requireDuration } from './define-test.ts';
 import type { BuiltInFault, Test } from './test.ts';
 
 export interface TestFaultOptions {
@@ -110,7 +110,7 @@ function toSteps(
     return Array.from(byKind.values(), (faults) => source.pick(faults));
   }
   const { duration = `${DEFAULT_FAULT_MS}ms` } = entry;
-  const forNs = Math.round(parseDuration(duration, 'duration') * 1e6);
+  const forNs = Math.round(requireDuration(duration, 'duration') * 1e6);
   if (!('start' in entry)) return [{ ...aim(entry, turn, random, options), forNs }];
   const params = { seed: source.next() };
   return [{ kind: 'custom', shape: entry.name, nodes: [], links: [], params, forNs }];

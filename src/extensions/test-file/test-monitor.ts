@@ -3,7 +3,7 @@ import type { FailedAssert } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
-import { parseDuration } from './define-test.ts';
+import { requireDuration } from './define-test.ts';
 import { RecoveryCheck } from './recovery.ts';
 import { DEFAULT_SETTLE_MS } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
@@ -47,7 +47,7 @@ export class TestMonitor {
     if (!this.#hasFaults() || run.isHurried() || run.hasCrash()) return done();
     run.enter('probing');
     const { settle } = this.#clients.test;
-    const settleMs = settle === undefined ? DEFAULT_SETTLE_MS : parseDuration(settle, 'settle');
+    const settleMs = settle === undefined ? DEFAULT_SETTLE_MS : requireDuration(settle, 'settle');
     const options = {
       // A short `settle` describes the system's background work, and need not allow for a restart.
       limitMs: Math.max(settleMs, run.plan.final.timeoutMs),

@@ -8,7 +8,7 @@ import type { Json, Outcome } from '../../base/operation.ts';
 import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
-import { parseDuration } from './define-test.ts';
+import { requireDuration } from './define-test.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
 import { ObservationQueue } from './observation-queue.ts';
 import { decideSettlement } from './settling.ts';
@@ -179,7 +179,7 @@ export class TestObserver {
 
   async #settle(): Promise<Settlement> {
     const { settle, observe } = this.#clients.test;
-    const declaredMs = settle === undefined ? undefined : parseDuration(settle, 'settle');
+    const declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
     const fromNs = this.#run.nowNs();
     const states = [...this.#keys.values()].filter((state) => this.#isAtRest(state));
     for (let gapNs = RETRY_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {

@@ -11,7 +11,7 @@ import type { Target } from '../../cluster/target.ts';
 type Untyped = any;
 type Awaitable<T> = T | Promise<T>;
 
-export type Duration = `${number}ms` | `${number}s` | `${number}m`;
+export type Duration = `${number}${'us' | 'ms' | 's' | 'm' | 'h' | 'd' | 'w'}`;
 
 /** Resolves with the body of a 2xx response, parsed if it is JSON. Any other status is an `HttpError`. */
 type Request = <T = Untyped>(

@@ -46,11 +46,12 @@ test('selects for removal the named runs, or those that match every filter', asy
   expect(names(await selectRunsToRemove(store, [], { keep: 1, verdict: 'valid' }))).toEqual(['1']);
   expect(names(await selectRunsToRemove(store, ['2', join(store, 'set')], {}))).toEqual(['2', '4']);
   expect(await selectRunsToRemove(store, [], { olderThan: '5200w' })).toEqual([]);
+  expect(await selectRunsToRemove(store, [], { olderThan: '36500 days' })).toEqual([]);
 });
 
 test('rejects a removal with no filter, an invalid filter, or a run outside the store', async () => {
   await expect(selectRunsToRemove(store, [], {})).rejects.toThrow('No runs specified');
-  await expect(selectRunsToRemove(store, [], { olderThan: '7 days' })).rejects.toThrow(
+  await expect(selectRunsToRemove(store, [], { olderThan: '6M' })).rejects.toThrow(
     'expected a duration',
   );
   await expect(selectRunsToRemove(store, ['2'], { keep: 1 })).rejects.toThrow(

@@ -1,6 +1,7 @@
 /** Lists the runs in a store with their results, and removes them. */
 import { lstat, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { parseDuration } from '../../base/parse-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 import { locate, updateLatestLink, runDirectory, runsIn } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -102,11 +103,10 @@ async function resolveRunNames(store: string, names: readonly string[]): Promise
   return [...dirs];
 }
 
-const UNITS_MS = { m: 60e3, h: 3600e3, d: 86_400e3, w: 604_800e3 };
-
 function parseAgeMs(text: string): number {
-  const [, amount, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
-  if (unit !== undefined) return Number(amount) * UNITS_MS[unit as keyof typeof UNITS_MS];
+  // A user who means months by `6M` must not lose the runs that are six minutes old.
+  const ms = text.includes('M') ? undefined : parseDuration(text);
+  if (ms !== undefined) return ms;
   throw new UserError(
     `Invalid --older-than "${text}": expected a duration.`,
     'Examples: 30m, 12h, 7d, 4w.',

@@ -1,5 +1,5 @@
 /** Draws faults as labelled bars below a plot and as bands behind it. */
-import { count, duration } from '../../base/format.ts';
+import { count, duration, formatSeconds } from '../../base/format.ts';
 import { truncate } from '../../base/truncate.ts';
 import { escapeXml } from '../../base/escape-xml.ts';
 import {
@@ -56,7 +56,7 @@ function formatTooltip({ text, tookEffect, counters = {}, fromNs, toNs }: FaultS
   const effects = Object.entries(counters).map(([name, n]) => `${name} ${count(n)}`);
   const effect =
     tookEffect === false ? ': had no effect' : effects.length > 0 ? `: ${effects.join(', ')}` : '';
-  return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${(fromNs / 1e9).toFixed(3)} s${effect}`;
+  return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${formatSeconds(fromNs)}${effect}`;
 }
 
 function truncateLabel(text: string): string {

@@ -2,7 +2,7 @@
  * Draws a run on one time axis: throughput, faults, latencies, and a row per node with its throughput, outages, views
  * and lease. The page's script adds zooming and panning; without it the chart shows the whole run.
  */
-import { duration } from '../../base/format.ts';
+import { duration, formatSeconds } from '../../base/format.ts';
 import {
   type Frame,
   LEFT,
@@ -63,7 +63,7 @@ function anomalyMark(operation: Operation, { x, top, bottom }: Frame): string[] 
   const atNs = (operation.end ?? operation.invoke).time;
   const markX = round(x(atNs));
   const text = escapeXml(
-    `${formatInvocation(operation)} → ${formatResult(operation)}: anomalous, at ${(atNs / 1e9).toFixed(3)} s`,
+    `${formatInvocation(operation)} → ${formatResult(operation)}: anomalous, at ${formatSeconds(atNs)}`,
   );
   return [
     `<line class="wrong" x1="${markX}" y1="${top - 4}" x2="${markX}" y2="${bottom}"><title>${text}</title></line>`,
@@ -150,15 +150,13 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
         ? subtractGaps({ fromNs: atNs, toNs: leases[i + 1]?.atNs ?? series.endNs }, silentPeriods)
         : [],
     )
-    .map((part) =>
-      bar('lease', part, `${node} holds a lease from ${(part.fromNs / 1e9).toFixed(3)} s`),
-    );
+    .map((part) => bar('lease', part, `${node} holds a lease from ${formatSeconds(part.fromNs)}`));
   const roles = samplesOfType('role');
   const leaderMarks = roles.flatMap(({ atNs, sample }, i) => {
     const { of } = sample;
     if (typeof of !== 'string') return [];
     const toNs = roles[i + 1]?.atNs ?? series.endNs;
-    const text = escapeXml(`${node} is the leader from ${(atNs / 1e9).toFixed(3)} s: ${of}`);
+    const text = escapeXml(`${node} is the leader from ${formatSeconds(atNs)}: ${of}`);
     const name = `<text class="own" x="${round(x(atNs) + 3)}" y="${base - ROW + 13}">${escapeXml(of)}<title>${text}</title></text>`;
     return [
       ...subtractGaps({ fromNs: atNs, toNs }, silentPeriods).map((part) =>
@@ -172,7 +170,7 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     const epoch = Number(sample['epoch']);
     const markX = x(atNs);
     if (!(epoch > 0)) return [];
-    const text = escapeXml(`${node} in view ${epoch} at ${(atNs / 1e9).toFixed(3)} s`);
+    const text = escapeXml(`${node} in view ${epoch} at ${formatSeconds(atNs)}`);
     const line = `<line class="joined" x1="${round(markX)}" y1="${base - ROW + 8}" x2="${round(markX)}" y2="${base - ROW + 14}"><title>${text}</title></line>`;
     if (markX < nextFreeX) return [line];
     nextFreeX = markX + String(epoch).length * 5 + 6;

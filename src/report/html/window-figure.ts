@@ -2,7 +2,7 @@
  * Draws the time around an anomaly to scale. Each process has a row, and each operation has a bar from invocation to
  * response, open-ended if it is indeterminate. Other operations on the key provide context, and each bar has a tooltip.
  */
-import { duration } from '../../base/format.ts';
+import { duration, formatSeconds } from '../../base/format.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { formatCompact, ticks } from '../charts/axis.ts';
 import { faultClass, round, WIDTH } from '../charts/frame.ts';
@@ -117,7 +117,7 @@ function drawTimeAxis({ window: { fromNs, toNs }, timed, x, bottom }: View): str
   const begin = timed ? fromNs / 1e6 : Math.ceil(fromNs / 1e6);
   const marks = ticks(toNs / 1e6 - begin, 8).filter((mark) => timed || Number.isInteger(mark));
   const label = timed
-    ? `milliseconds since ${(fromNs / 1e9).toFixed(6)} s into the run`
+    ? `milliseconds since ${formatSeconds(fromNs, 6)} into the run`
     : 'event index (the history has no real timestamps)';
   return [
     ...marks.flatMap((mark) =>

@@ -1,6 +1,6 @@
 /** Describes a group of failed runs. */
 import { shellQuote } from '../../base/shell-quote.ts';
-import { count, joinList, plural } from '../../base/format.ts';
+import { count, formatElapsed, joinList, plural } from '../../base/format.ts';
 import type {
   FailureGroup,
   GroupStatus,
@@ -9,7 +9,6 @@ import type {
 } from '../../search/hunt/hunt-result.ts';
 import { describeSize } from '../../search/trials/explicit-plan.ts';
 import { type Line, withText } from '../text.ts';
-import { formatElapsed } from './elapsed.ts';
 
 interface StatusText {
   readonly label: string;

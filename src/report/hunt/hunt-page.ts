@@ -1,6 +1,6 @@
 /** Renders the report of a hunt, which links to the reports of its failed runs. */
 import { basename, dirname } from 'node:path';
-import { capitalize, count, plural } from '../../base/format.ts';
+import { capitalize, count, formatElapsed, plural } from '../../base/format.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { escapeBidi } from '../../base/printable.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -13,7 +13,6 @@ import { formatRunDate } from '../html/verdict-section.ts';
 import { labelRows } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
-import { formatElapsed } from './elapsed.ts';
 import { describeSize } from '../../search/trials/explicit-plan.ts';
 import { commandLines, groupLines, STATUSES } from './group-lines.ts';
 import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';

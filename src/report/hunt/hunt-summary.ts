@@ -1,10 +1,9 @@
 /** Describes a hunt as a whole, in the words that the terminal, the HTML page and the JUnit file share. */
-import { count, plural } from '../../base/format.ts';
+import { count, formatElapsed, plural } from '../../base/format.ts';
 import type { GroupStatus, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { countUseful } from '../../search/hunt/hunt-tally.ts';
 import { type Line, withText } from '../text.ts';
 import { STATUSES } from './group-lines.ts';
-import { formatElapsed } from './elapsed.ts';
 
 /** Summarizes the outcome, such as `3 distinct failures (2 new, 1 known) in 96 runs`. */
 export function huntHeadline(result: HuntResult): string {

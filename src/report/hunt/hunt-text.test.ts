@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HuntResult } from '../../search/hunt/hunt-result.ts';
-import { formatElapsed } from './elapsed.ts';
+import { formatElapsed } from '../../base/format.ts';
 import { formatHunt } from './hunt-text.ts';
 import {
   DIAGNOSIS,

@@ -1,5 +1,5 @@
 /** Describes the recipes of a diagnosis, in the words that the terminal, the HTML page and bug reports share. */
-import { count, plural } from '../../base/format.ts';
+import { count, formatElapsed, plural } from '../../base/format.ts';
 import type { Counts } from '../../search/trials/run-batch.ts';
 import type {
   Control,
@@ -9,7 +9,6 @@ import type {
 } from '../../search/diagnosis/diagnosis-result.ts';
 import { describeCut } from '../../search/diagnosis/recipe-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
-import { formatElapsed } from './elapsed.ts';
 
 export const RECIPE_MEANING =
   'A recipe suffices to repeat a failure. One defect may have several recipes, and one recipe may reach several defects.';

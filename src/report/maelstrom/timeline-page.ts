@@ -2,7 +2,7 @@
  * Renders a timeline with a column for each client and a box for each operation, from invocation to completion. Time
  * runs downwards, one row per event.
  */
-import { count, duration } from '../../base/format.ts';
+import { count, duration, formatSeconds } from '../../base/format.ts';
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { valueText } from '../../maelstrom/store/history-text.ts';
 import { type Html, html } from '../html/html.ts';
@@ -69,7 +69,7 @@ function box({ invoke, end }: Operation, style: string): Html {
   const why = end?.exception ?? (end?.error === undefined ? '' : JSON.stringify(end.error));
   const title = [
     `${invoke.f} ${truncate(value, 800)}`,
-    `${took}, ${(invoke.time / 1e9).toFixed(3)} s after the test began`,
+    `${took}, ${formatSeconds(invoke.time)} after the test began`,
     `process ${invoke.process}, event ${invoke.index}`,
     ...(why === '' ? [] : [truncate(why, 800)]),
   ];

@@ -1,5 +1,5 @@
 /** Renders a failed run, and its recipe if it has one, as a bug report in Markdown. */
-import { plural } from '../../base/format.ts';
+import { formatSeconds, plural } from '../../base/format.ts';
 import { escapeBidi, printable } from '../../base/printable.ts';
 import { redact } from '../../base/secrets.ts';
 import type { Invalid } from '../../checkers/verdict.ts';
@@ -127,10 +127,10 @@ function describeLogs({ focus, nodes }: LogExcerpt): string[] {
     const shown = lines.slice(0, before + Math.ceil(limit * AFTER_SHARE)).slice(-limit);
     return [
       `### ${span(node)}`,
-      block(shown.map(({ timeNs, text }) => `${(timeNs / 1e9).toFixed(3)} s  ${text}`)),
+      block(shown.map(({ timeNs, text }) => `${formatSeconds(timeNs)}  ${text}`)),
     ];
   });
-  const introduction = `These lines surround ${span(focus.name)}, at ${(focus.timeNs / 1e9).toFixed(3)} s.`;
+  const introduction = `These lines surround ${span(focus.name)}, at ${formatSeconds(focus.timeNs)}.`;
   return excerpts.length === 0 ? [] : ['## Logs', introduction, ...excerpts];
 }
 

@@ -1,5 +1,5 @@
 /** Checks `--max-outage`: the longest time for which the clients of all nodes together got no response. */
-import { duration } from '../../base/format.ts';
+import { duration, formatSeconds } from '../../base/format.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -40,6 +40,6 @@ export function findLongOutage(
   }
   const outageMs = Math.round(longest.lengthNs / 1e6);
   if (outageMs < maxOutageMs) return undefined;
-  const why = `No client was served for ${duration(outageMs)}, beginning ${(longest.fromNs / 1e9).toFixed(1)} s into the run. --max-outage is ${duration(maxOutageMs)}.`;
+  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(longest.fromNs, 1)} into the run. --max-outage is ${duration(maxOutageMs)}.`;
   return { type: 'outage', why, operations: [], detail: { outageMs, fromNs: longest.fromNs } };
 }

@@ -4,7 +4,7 @@
  * kind of fault that never took effect makes it unknown. Invalid outranks unknown, which outranks valid. If the
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
-import { capitalize } from '../../base/format.ts';
+import { capitalize, formatSeconds } from '../../base/format.ts';
 import { maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -153,7 +153,7 @@ function crashAnomaly(
   return {
     type: 'crash',
     form: panic === undefined ? `exited ${exitStatus}` : maskNumbers(panic.excerpt[0] ?? ''),
-    why: `${node} exited unexpectedly ${exitStatus}, ${(timeNs / 1e9).toFixed(1)} s into the run.${evidence}`,
+    why: `${node} exited unexpectedly ${exitStatus}, ${formatSeconds(timeNs, 1)} into the run.${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
   };
@@ -183,7 +183,7 @@ function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation)
       operations: [],
       detail: { reason: 'no-response' },
     };
-  const timeText = `${(timeNs / 1e9).toFixed(3)} s into the run`;
+  const timeText = `${formatSeconds(timeNs)} into the run`;
   const consequence = means === undefined ? '' : `${capitalize(means)}. `;
   return {
     type: kind === 'invariant' ? 'invariant' : 'crash',

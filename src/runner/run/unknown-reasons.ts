@@ -1,5 +1,5 @@
 /** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
-import { count, joinList } from '../../base/format.ts';
+import { count, formatSeconds, joinList } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
 import { nameKind } from '../../nemesis/fault.ts';
@@ -104,7 +104,7 @@ function byNode(errors: Readonly<Record<string, string>>): string {
 export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
   return {
     reason: 'livelock',
-    why: `The simulation was stopped ${(timeNs / 1e9).toFixed(3)} s into the run by a livelock or message storm. ${text}`,
+    why: `The simulation was stopped ${formatSeconds(timeNs)} into the run by a livelock or message storm. ${text}`,
   };
 }
 
@@ -116,7 +116,7 @@ export function supervisorExited({ text, log, timeNs, hint }: SupervisorExit): U
   const last = log.at(-1);
   return {
     reason: 'holder-gone',
-    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. ${advice}`,
+    why: `${text}, ${formatSeconds(timeNs, 1)} into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. ${advice}`,
     detail: { log },
   };
 }

@@ -1,6 +1,7 @@
 /** Parses and formats requests, results and durations in script syntax. */
 import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
 import type { Bytes, Command, Result } from '../../../base/operation.ts';
+import { parseDuration } from '../../../base/parse-duration.ts';
 
 /** Formats a value as quoted text, truncated to 40 characters, or as `nothing` if it is absent. */
 export function formatValue(value: Bytes | null): string {
@@ -53,7 +54,7 @@ function bytes(text: string | undefined): Bytes {
 
 /** Parses a duration such as `50ms`, `2s` or `10us` into microseconds. */
 export function parseMicros(text: string | undefined): number {
-  const [, number, unit] = /^(\d+)(us|ms|s)$/.exec(text ?? '') ?? [];
-  if (number === undefined) throw new TypeError(`Invalid duration: ${text}`);
-  return Number(number) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1);
+  const ms = parseDuration(text ?? '');
+  if (ms === undefined) throw new TypeError(`Invalid duration: ${text}`);
+  return Math.round(ms * 1000);
 }
