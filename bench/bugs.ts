@@ -107,8 +107,8 @@ async function searchReal({ name }: BugInfo): Promise<Detections[DetectionMethod
 
 const bugFilters = flags.only?.toLowerCase().split(',');
 const selected = PROTOCOL_NAMES.flatMap((name) => loadProtocol(name)?.bugs ?? []).filter(
-  ({ name, zoo }) =>
-    bugFilters?.some((filter) => filter === name || filter === zoo.toLowerCase()) ?? true,
+  ({ name, id }) =>
+    bugFilters?.some((filter) => filter === name || filter === id.toLowerCase()) ?? true,
 );
 const methods = flags.worlds.split(',') as DetectionMethod[];
 const before = JSON.parse(readFileSync(RESULTS_FILE, 'utf8')) as DetectionResults;
@@ -121,12 +121,12 @@ for (const bug of selected)
   for (const method of methods) {
     if (isOutOfTime()) break;
     const detection = await SEARCHES[method](bug).catch((error: unknown) => {
-      console.log(`${bug.zoo} ${method}: ${String(error)}`);
+      console.log(`${bug.id} ${method}: ${String(error)}`);
       return undefined;
     });
     if (detection === undefined) continue;
-    bugs[bug.zoo] = { ...bugs[bug.zoo], [method]: detection };
-    console.log(`${bug.zoo.padEnd(5)} ${method.padEnd(8)} ${JSON.stringify(detection)}`);
+    bugs[bug.id] = { ...bugs[bug.id], [method]: detection };
+    console.log(`${bug.id.padEnd(5)} ${method.padEnd(8)} ${JSON.stringify(detection)}`);
     const results: DetectionResults = { machine, bugs };
     writeFileSync(RESULTS_FILE, `${JSON.stringify(results, null, 2)}\n`);
     const listedBugs = listBugs();

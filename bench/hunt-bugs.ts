@@ -76,7 +76,7 @@ async function search(
 const isSelected = (...names: string[]): boolean =>
   flags.only?.split(',').some((name) => names.includes(name)) ?? true;
 const isInvolved = (protocol: string): boolean =>
-  isSelected(protocol, ...(loadProtocol(protocol)?.bugs ?? []).map(({ zoo }) => zoo));
+  isSelected(protocol, ...(loadProtocol(protocol)?.bugs ?? []).map(({ id }) => id));
 const fixed = JSON.parse(flags.flags) as PlanRequest;
 const protocols = await Promise.all(
   PROTOCOL_NAMES.filter((protocol) => protocol !== 'solo' && isInvolved(protocol)).map(
@@ -88,7 +88,7 @@ const protocols = await Promise.all(
 );
 const bugs = protocols.flatMap(({ protocol, space }) =>
   (loadProtocol(protocol)?.bugs ?? [])
-    .filter(({ zoo }) => isSelected(zoo, protocol))
+    .filter(({ id }) => isSelected(id, protocol))
     .map((bug) => ({ ...bug, space })),
 );
 
@@ -101,15 +101,15 @@ const missedSets = new Map<string, number>();
 for (const set of parseSeeds(flags.sets, 1, 1)) {
   const missed: typeof bugs = [];
   for (const bug of bugs)
-    if (!(await search(bug.space, [bug.name], `${set} ${bug.zoo}`, Number(flags.seconds))))
+    if (!(await search(bug.space, [bug.name], `${set} ${bug.id}`, Number(flags.seconds))))
       missed.push(bug);
-  for (const { zoo } of missed) missedSets.set(zoo, (missedSets.get(zoo) ?? 0) + 1);
+  for (const { id } of missed) missedSets.set(id, (missedSets.get(id) ?? 0) + 1);
   counts.push(bugs.length - missed.length);
   console.log(`set ${set}: ${counts.at(-1)} of ${bugs.length} bugs in ${flags.seconds} s each`);
   if (Number(flags.more) === 0) continue;
   const left: string[] = [];
-  for (const { space, name, zoo } of missed)
-    if (!(await search(space, [name], `${set} ${zoo} more`, Number(flags.more)))) left.push(zoo);
+  for (const { space, name, id } of missed)
+    if (!(await search(space, [name], `${set} ${id} more`, Number(flags.more)))) left.push(id);
   console.log(
     `set ${set}: ${bugs.length - left.length} with ${flags.more} s more; missed ${left.join(' ')}`,
   );

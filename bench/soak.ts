@@ -269,7 +269,7 @@ async function searchForBugs(): Promise<SoakRow[]> {
   const bugs = listBugs().filter((bug) =>
     bugFilters === undefined
       ? bug.cannot.real === undefined
-      : bugFilters.includes(bug.name) || bugFilters.includes(bug.zoo),
+      : bugFilters.includes(bug.name) || bugFilters.includes(bug.id),
   );
   const [shard = 1, shards = 1] = flags.shard.split('/').map(Number);
   const first = Number(flags.first);
@@ -278,7 +278,7 @@ async function searchForBugs(): Promise<SoakRow[]> {
     for (let seed = first; seed < first + Number(flags.tries); seed++) {
       if (signals.interrupt.aborted) return rows;
       const request = { ...requestFromFlags(), ...placement, bugs: [bug.name] };
-      const row = await runSeed(`${bug.zoo} ${bug.name}`, request, seed, false);
+      const row = await runSeed(`${bug.id} ${bug.name}`, request, seed, false);
       rows.push(row);
       await write(rows);
       if (row.good) break;

@@ -5,7 +5,7 @@ test('counts only the attempts that detected a bug, and links to its shrunk run'
   const bug = {
     protocol: 'p',
     name: 'one',
-    zoo: 'M1',
+    id: 'M1',
     breaks: 'a | b',
     anomaly: 'wrong',
     smallest: '1 node',

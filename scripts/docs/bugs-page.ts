@@ -44,15 +44,15 @@ export function renderBugTable(
   return `${blocks.join('\n\n')}\n`;
 }
 
-function nameBug({ zoo, name }: ListedBug, examples: BugExamples): string {
-  const path = /\]\((.*)\)/.exec(examples[zoo]?.join(' ') ?? '')?.[1];
-  return `${path === undefined ? zoo : `[${zoo}](../${path})`} \`${name}\``;
+function nameBug({ id, name }: ListedBug, examples: BugExamples): string {
+  const path = /\]\((.*)\)/.exec(examples[id]?.join(' ') ?? '')?.[1];
+  return `${path === undefined ? id : `[${id}](../${path})`} \`${name}\``;
 }
 
 function describeTraces(bugs: readonly ListedBug[], examples: BugExamples): string {
   const lacking = bugs
-    .map(({ zoo }) => zoo)
-    .filter((zoo) => examples[zoo]?.[0]?.startsWith('`') !== true);
+    .map(({ id }) => id)
+    .filter((id) => examples[id]?.[0]?.startsWith('`') !== true);
   return `\`hermes replay NUMBER --rules published\` draws a trace of any bug except ${lacking.join(', ')}.`;
 }
 
@@ -61,7 +61,7 @@ function countDetected(
   results: DetectionResults,
   method: keyof Detections,
 ): string {
-  const attempts = bugs.map(({ zoo }) => results.bugs[zoo]?.[method]);
+  const attempts = bugs.map(({ id }) => results.bugs[id]?.[method]);
   return String(
     attempts.filter((attempt) => attempt !== undefined && !('tried' in attempt)).length,
   );

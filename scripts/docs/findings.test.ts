@@ -17,9 +17,9 @@ test(
     expect(await findingsDoc()).toBe(page);
     for (const { id, bugs } of FINDINGS)
       for (const name of bugs) {
-        const { zoo } = hermes.bugs.find((bug) => bug.name === name)!;
+        const { id: bugId } = hermes.bugs.find((bug) => bug.name === name)!;
         expect(page).toContain(`\`${name}\``);
-        expect(page).toMatch(new RegExp(`\\| ${id} \\|.*${zoo} `));
+        expect(page).toMatch(new RegExp(`\\| ${id} \\|.*${bugId} `));
       }
   },
 );

@@ -114,11 +114,11 @@ function scheduleWarnings({ faults, nodes, regions }: Plan, { survives }: Protoc
  */
 function hiddenBugWarnings(plan: Plan, protocol: Protocol): string[] {
   if (isSimulated(plan)) return [];
-  return protocol.bugs.flatMap(({ name, zoo, run, explore }) => {
+  return protocol.bugs.flatMap(({ name, id, run, explore }) => {
     if (!plan.bugs.includes(name) || run?.cannot === undefined) return [];
     const hint =
       typeof explore === 'string'
-        ? `. To see it, run hermes explore --config ${explore} --bug ${zoo}`
+        ? `. To see it, run hermes explore --config ${explore} --bug ${id}`
         : '';
     return [`${name} cannot be observed on real replicas: ${run.cannot}${hint}`];
   });

@@ -28,7 +28,7 @@ function injectFault(
 }
 
 /**
- * Creates two nodes with fault injection points. Nodes in `down` are not running, and nodes in `deaf` do not respond.
+ * Creates two nodes with fault injection points. Nodes in `down` are not running, and nodes in `unresponsive` do not respond.
  */
 function lab() {
   const down = new Set<NodeName>();
@@ -36,11 +36,10 @@ function lab() {
   const kept = new Set<NodeName>();
   const log: string[] = [];
   const output =
-    (word: string, counters: Record<string, number>) =>
-    async (node: NodeInfo, injectFault: Fault) => {
+    (word: string, counters: Record<string, number>) => async (node: NodeInfo, fault: Fault) => {
       if (down.has(node.name) || unresponsive.has(node.name))
         throw Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
-      log.push(`${word} ${injectFault.id} ${node.name}`);
+      log.push(`${word} ${fault.id} ${node.name}`);
       return counters;
     };
   const faults = {
@@ -63,7 +62,7 @@ function lab() {
   const bare = (): void => {
     target = { name: 'mine' } as unknown as Target;
   };
-  return { program, down, deaf: unresponsive, kept, log, bare };
+  return { program, down, unresponsive, kept, log, bare };
 }
 
 const until = async (is: () => boolean): Promise<void> => {
@@ -81,7 +80,7 @@ describe('an in-process fault', () => {
   });
 
   test('is applied to a down or starting node as soon as it responds', async () => {
-    const { program, down, deaf: unresponsive, log } = lab();
+    const { program, down, unresponsive, log } = lab();
     down.add('n1');
     unresponsive.add('n2');
     await injectFault(program, 1, 'clock', 'n1', 'n2');
@@ -95,7 +94,7 @@ describe('an in-process fault', () => {
   });
 
   test('is applied after the restart if the node dies during injection', async () => {
-    const { program, deaf: unresponsive, log } = lab();
+    const { program, unresponsive, log } = lab();
     unresponsive.add('n1');
     await Promise.all([
       injectFault(program, 1, 'disk', 'n1'),
@@ -133,7 +132,7 @@ describe('a node that crashed because of a disk fault', () => {
   });
 
   test('is recognized as crashed even if the engine reports the exit late', async () => {
-    const { program, down, deaf: unresponsive, log } = lab();
+    const { program, down, unresponsive, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
     unresponsive.add('n1');
     const healed = program.heal(1);

@@ -11,10 +11,10 @@ const SHRUNK_DIRECTORY = 'src/kv/sim/found';
 /** Returns the name of the trace and the link that demonstrate each bug, as Markdown for a page in `docs/`. */
 export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugExamples> {
   const files = await readdir(join(await packageRoot(), SHRUNK_DIRECTORY));
-  const examples = bugs.map(async ({ zoo, name }) => {
-    const file = `${zoo}-${name}.txt`;
+  const examples = bugs.map(async ({ id, name }) => {
+    const file = `${id}-${name}.txt`;
     // Also try the bug's number without its suffix, because bugs M3a and M3b share the trace M3.
-    const trace = [zoo, zoo.replace(/[ab]$/, '')];
+    const trace = [id, id.replace(/[ab]$/, '')];
     const namedTraces = (
       await Promise.all(trace.map(async (t) => ((await isTraceName(t)) ? [t] : [])))
     ).flat();
@@ -22,7 +22,7 @@ export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugEx
       ...namedTraces.slice(0, 1).map((t) => `\`${t}\``),
       ...(files.includes(file) ? [`[shrunk](../${SHRUNK_DIRECTORY}/${file})`] : []),
     ];
-    return [zoo, references] as const;
+    return [id, references] as const;
   });
   return Object.fromEntries(await Promise.all(examples));
 }

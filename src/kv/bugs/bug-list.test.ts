@@ -11,11 +11,11 @@ test('docs/reference/bugs.md matches the generated table', async () => {
 test('hermes bugs prints one paragraph per bug and an example command', () => {
   const bugs = listBugs();
   const lines = formatBugs(bugs);
-  for (const { name, cannot, explore, zoo } of bugs) {
+  for (const { name, cannot, explore, id } of bugs) {
     expect(lines.some((line) => line.includes(` ${name} `))).toBe(true);
     for (const [, why] of unsuitableMethods(cannot)) expect(lines.join('\n')).toContain(`: ${why}`);
     if (explore !== undefined)
-      expect(lines).toContain(`     hermes explore --config ${explore} --bug ${zoo}`);
+      expect(lines).toContain(`     hermes explore --config ${explore} --bug ${id}`);
   }
   expect(lines.at(-1)).toMatch(/^try {2}hermes fuzz --bug /);
   expect(formatBugs([])).toEqual([]);

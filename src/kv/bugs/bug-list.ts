@@ -7,7 +7,7 @@ import { PLAN_OPTIONS } from '../../runner/options/option-table.ts';
 
 export interface ListedBug extends Pick<
   BugInfo,
-  'name' | 'zoo' | 'breaks' | 'anomaly' | 'smallest'
+  'name' | 'id' | 'breaks' | 'anomaly' | 'smallest'
 > {
   readonly protocol: string;
   /** The `hermes explore` configuration that exposes the bug, if there is one. */
@@ -22,8 +22,8 @@ export interface ListedBug extends Pick<
 export function listBugs(): ListedBug[] {
   return PROTOCOL_NAMES.flatMap((protocol) =>
     (loadProtocol(protocol)?.bugs ?? []).map((bug) => {
-      const { name, zoo, breaks, anomaly, smallest, explore } = bug;
-      const summary = { name, protocol, zoo, breaks, anomaly, smallest };
+      const { name, id, breaks, anomaly, smallest, explore } = bug;
+      const summary = { name, protocol, id, breaks, anomaly, smallest };
       const exploreField = given({ explore: typeof explore === 'string' ? explore : undefined });
       return { ...summary, ...exploreField, needs: formatFlags(bug.run), cannot: reasons(bug) };
     }),
@@ -57,14 +57,14 @@ export const METHOD_NAMES = {
 /** Formats one paragraph per bug, followed by an example command. */
 export function formatBugs(bugs: readonly ListedBug[]): string[] {
   const [first] = bugs.filter(({ cannot }) => cannot.real === undefined);
-  const paragraphs = bugs.flatMap(({ name, zoo, protocol, breaks, anomaly, ...bug }) => [
-    `${zoo.padEnd(4)} ${name}  (${protocol})`,
+  const paragraphs = bugs.flatMap(({ name, id, protocol, breaks, anomaly, ...bug }) => [
+    `${id.padEnd(4)} ${name}  (${protocol})`,
     `     ${breaks}`,
     `     expected anomaly: ${anomaly}`,
     `     smallest known example: ${bug.smallest}`,
     ...(bug.explore === undefined
       ? []
-      : [`     hermes explore --config ${bug.explore} --bug ${zoo}`]),
+      : [`     hermes explore --config ${bug.explore} --bug ${id}`]),
     ...unsuitableMethods(bug.cannot).map(
       ([method, reason]) => `     not detectable ${METHOD_NAMES[method]}: ${reason}`,
     ),

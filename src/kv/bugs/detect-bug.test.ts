@@ -25,8 +25,8 @@ const { bugs: hunted } = JSON.parse(
   readFileSync(new URL('../../../docs/bugs.json', import.meta.url), 'utf8'),
 ) as DetectionResults;
 
-function getDetection(zoo: string, world: keyof Detections): Detection | undefined {
-  const found = hunted[zoo]?.[world];
+function getDetection(id: string, world: keyof Detections): Detection | undefined {
+  const found = hunted[id]?.[world];
   return found !== undefined && 'effort' in found ? found : undefined;
 }
 
@@ -36,18 +36,18 @@ const { bugs } = hermes;
 
 test('every bug is detected by at least one method or by a dedicated script', async () => {
   const examples = await findBugExamples(listBugs());
-  for (const { zoo } of bugs) {
-    const found = DETECTION_METHODS.filter((world) => getDetection(zoo, world) !== undefined);
-    expect([...found, ...(examples[zoo] ?? [])], zoo).not.toEqual([]);
+  for (const { id } of bugs) {
+    const found = DETECTION_METHODS.filter((world) => getDetection(id, world) !== undefined);
+    expect([...found, ...(examples[id] ?? [])], id).not.toEqual([]);
   }
 });
 
 const explored = bugs.filter(
-  ({ zoo }) => (getDetection(zoo, 'explore')?.effort ?? Infinity) < CHEAP_STATES,
+  ({ id }) => (getDetection(id, 'explore')?.effort ?? Infinity) < CHEAP_STATES,
 );
 
-describe.each(explored)('$zoo $name', (bug) => {
-  const before = getDetection(bug.zoo, 'explore') as Detection;
+describe.each(explored)('$id $name', (bug) => {
+  const before = getDetection(bug.id, 'explore') as Detection;
 
   test('is detected by model checking, as the table states', { timeout: 60_000 }, async () => {
     const found = await detectByExploration(bug, { states: CHEAP_STATES });
@@ -64,10 +64,10 @@ describe.each(explored)('$zoo $name', (bug) => {
 
 /** The seed that exposes a bug changes whenever the use of the PRNG changes, so a few extra seeds are tried. */
 const simulated = bugs.filter(
-  ({ zoo }) => (getDetection(zoo, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS,
+  ({ id }) => (getDetection(id, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS,
 );
 
-test.each(simulated)('$zoo $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
+test.each(simulated)('$id $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
   const limits = { seeds: 10 * CHEAP_SEEDS, seconds: 80, invariants: true };
   expect(await detectBySimulation(bug, limits)).toHaveProperty('effort');
 });

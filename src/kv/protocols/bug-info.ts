@@ -6,7 +6,7 @@ export interface BugInfo {
   /** The kebab-case name that `--bug` accepts. */
   readonly name: string;
   /** The bug's identifier in the protocol's bug table, such as `M1`. */
-  readonly zoo: string;
+  readonly id: string;
   /** A one-sentence description of the broken rule. */
   readonly breaks: string;
   /** The anomaly or invariant violation that the bug must cause. */
@@ -42,6 +42,6 @@ export const LIVENESS_ONLY = {
 } as const;
 
 /** Matches a bug by its name or, case-insensitively, by its number. */
-export function matchesBug({ name, zoo }: BugInfo, query: string): boolean {
-  return name === query || zoo.toLowerCase() === query.toLowerCase();
+export function matchesBug({ name, id }: BugInfo, query: string): boolean {
+  return name === query || id.toLowerCase() === query.toLowerCase();
 }

@@ -133,7 +133,7 @@ describe('returns the error messages of Redis', () => {
 });
 
 test('string commands neither modify nor create a collection', () => {
-  const push = packEdit('rpush', [b('a')], { version: 2, nowMs: 0, chance: 0 });
+  const push = packEdit('rpush', [b('a')], { version: 2, nowMs: 0, seed: 0 });
   const list = evaluate({ f: 'edit', key: 'k', value: push }, null, 100).next as Bytes;
   for (const f of ['setxx', 'getset', 'append'] as const)
     expect(evaluate({ f, key: 'k', value: b('v') }, list, 100)).toMatchObject({

@@ -125,18 +125,18 @@ export function testConformance(
 
   if (!bugs) return;
   const explored = protocol.bugs.filter(({ explore: where }) => typeof where === 'string');
-  describe.each(explored)('$zoo $name', ({ name, explore: configuration, options }) => {
+  describe.each(explored)('$id $name', ({ name, explore: configuration, options }) => {
     test('is detected by model checking', async () => {
       const bounds = parseConfiguration(configuration as string, protocol)!;
-      const rng = (injected: readonly string[]) =>
+      const createModel = (injected: readonly string[]) =>
         buildModel(protocol, {
           ...bounds,
           options: { ...bounds.options, ...options },
           bugs: injected,
         });
       const limits = { states: 100_000 };
-      expect((await explore(rng([name]), { limits })).valid).toBe(false);
-      expect((await explore(rng([]), { limits: { states: 5_000 } })).valid).not.toBe(false);
+      expect((await explore(createModel([name]), { limits })).valid).toBe(false);
+      expect((await explore(createModel([]), { limits: { states: 5_000 } })).valid).not.toBe(false);
     });
   });
 }

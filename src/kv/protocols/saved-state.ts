@@ -9,21 +9,32 @@ import type { Config } from './machine.ts';
 interface PlainState {
   readonly config: Config;
   /** The PRNG, if the state machine uses randomness. */
-  readonly chance?: Random | null;
+  readonly random?: Random | null;
   /** The time of the current step, if the state machine keeps it in its state. */
   readonly nowUs?: number;
   readonly out?: unknown;
 }
 
-type Saved = { readonly chance?: ReturnType<Random['state']> | null };
+/** A trace of an earlier version begins with a state whose fields have these former names. */
+const RENAMED_FIELDS = Object.entries({
+  chance: 'random',
+  fillTo: 'fillThrough',
+  tops: 'highestAccepted',
+  wish: 'pendingChange',
+});
 
 export function savePlain(s: PlainState): Uint8Array {
   const { config: _, nowUs: __, out: ___, ...rest } = s;
-  return toCanonical(rest.chance ? { ...rest, chance: rest.chance.state() } : rest);
+  return toCanonical(rest.random ? { ...rest, random: rest.random.state() } : rest);
 }
 
 export function loadPlain<S extends PlainState>(bytes: Uint8Array, config: Config): S {
-  const savedState = fromCanonical(bytes) as Saved;
-  const prng = savedState.chance && { chance: resumeRandom(savedState.chance) };
-  return { config, ...savedState, ...prng } as PlainState as S;
+  const saved = fromCanonical(bytes) as Record<string, unknown>;
+  for (const [former, name] of RENAMED_FIELDS.filter(([field]) => field in saved)) {
+    saved[name] = saved[former];
+    delete saved[former];
+  }
+  if (saved['random'])
+    saved['random'] = resumeRandom(saved['random'] as ReturnType<Random['state']>);
+  return { config, ...saved } as PlainState as S;
 }

@@ -85,8 +85,7 @@ function fromString(write: WriteValue): WriteResult {
 export function asCollection(command: CollectionCommand, args: readonly Bytes[]): WriteResult {
   return fromValue((w, value, version) => {
     const entries = openEntries(command.kind, value);
-    const reply =
-      entries && executeCommand(command, entries, args, { version, nowMs: 0, chance: 0 });
+    const reply = entries && executeCommand(command, entries, args, { version, nowMs: 0, seed: 0 });
     writeCollectionReply(w, reply ?? WRONG_TYPE_REPLY, { command, args, version });
   });
 }

@@ -17,11 +17,11 @@ export function toEditCommand(
   { name, key, args }: InterpretedRequest & { kind: 'edit' },
   version: RespVersion,
 ): Command & { f: 'edit' } {
-  const random = Math.floor(Math.random() * 2 ** 32);
+  const seed = Math.floor(Math.random() * 2 ** 32);
   return {
     f: 'edit',
     key,
-    value: packEdit(name, args, { version, nowMs: Date.now(), chance: random }),
+    value: packEdit(name, args, { version, nowMs: Date.now(), seed }),
   };
 }
 

@@ -66,7 +66,7 @@ class PipelinedRun {
       hasCapacity: () => true,
       submit: (request: ClientRequest) => this.#submit(node, request),
     };
-    const advance = (): void => this.#soon(node, () => sequencer.advance());
+    const advance = (): void => this.#defer(node, () => sequencer.advance());
     const sequencer = new Sequencer(sink, { isOrdered }, advance);
     return (commands, done) => {
       let missing = commands.length;
@@ -76,7 +76,7 @@ class PipelinedRun {
           record(result as Result);
           sequencer.complete(result?.type === 'error' ? result : undefined);
           if (--missing === 0)
-            this.#soon(node, () => done?.(!sequencer.hasFailed || sequencer.recover()));
+            this.#defer(node, () => done?.(!sequencer.hasFailed || sequencer.recover()));
         };
         sequencer.add(new SingleCommandRequest({ decided }, 2, command, () => {}));
       }
@@ -84,7 +84,7 @@ class PipelinedRun {
     };
   }
 
-  #soon(node: NodeId, callback: () => void): void {
+  #defer(node: NodeId, callback: () => void): void {
     this.driver.at(this.#world.atUs, () => this.driver.whenRunning(node, callback));
   }
 

@@ -80,8 +80,8 @@ interface BugSearch {
 }
 
 function searchFor(bug: BugInfo): BugSearch {
-  const views = NEEDS_VIEWS.has(bug.zoo);
-  const stuck = LIVENESS_BUGS.has(bug.zoo);
+  const views = NEEDS_VIEWS.has(bug.id);
+  const stuck = LIVENESS_BUGS.has(bug.id);
   return {
     protocol: views ? SCRIPTED : FIXED,
     options: {
@@ -96,7 +96,7 @@ function searchFor(bug: BugInfo): BugSearch {
       bugs: [bug.name],
       deadlines: false,
       views,
-      options: { ...bug.options, ...NEEDED_OPTIONS[bug.zoo] },
+      options: { ...bug.options, ...NEEDED_OPTIONS[bug.id] },
     },
   };
 }
@@ -114,7 +114,7 @@ function find(
   for (let seed = 1; seed <= last && found.length < count; seed++) {
     const scenario = hermesScenario(seed, search.limits);
     const { failure } = simulate(search.protocol, scenario, options);
-    if (!failure || (failure.kind === 'progress') !== LIVENESS_BUGS.has(bug.zoo)) continue;
+    if (!failure || (failure.kind === 'progress') !== LIVENESS_BUGS.has(bug.id)) continue;
     found.push(scenario);
     last = Math.min(seeds, scenario.seed + EXTRA_SEEDS);
   }
@@ -138,7 +138,7 @@ function write(bug: BugInfo, search: BugSearch, small: ShrunkRun): void {
   const settle = small.failure.kind === 'progress';
   const options = toReplayOptions({ ...search.options, settle });
   const text = formatAnnotatedRun(search.protocol, small.config, small.steps, options);
-  writeFileSync(new URL(`${bug.zoo}-${bug.name}.txt`, directory), text);
+  writeFileSync(new URL(`${bug.id}-${bug.name}.txt`, directory), text);
 }
 
 /**
@@ -147,14 +147,14 @@ function write(bug: BugInfo, search: BugSearch, small: ShrunkRun): void {
  */
 const TOO_RARE = 'M24';
 
-describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== TOO_RARE))('$zoo $name', (bug) => {
+describe.each(FIXED.bugs.filter(({ id }) => id !== TOO_RARE))('$id $name', (bug) => {
   test(
     'is detected and shrinks to a schedule that fails only with the bug',
     { timeout: 120_000 },
     () => {
       const search = searchFor(bug);
       const { protocol, options } = search;
-      const stuck = LIVENESS_BUGS.has(bug.zoo);
+      const stuck = LIVENESS_BUGS.has(bug.id);
       const maxSeeds = stuck ? MAX_SEEDS_LIVENESS : MAX_SEEDS;
       const maxTries = stuck ? 500 : 4000;
       const shrinkBest = (count: number): ShrunkRun => {
@@ -175,13 +175,13 @@ describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== TOO_RARE))('$zoo $name', (b
       if (IS_WRITING) {
         const [byHistory] = find(bug, search, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
         rows.push([
-          bug.zoo,
+          bug.id,
           bug.name,
           String(firstSeed),
           byHistory ? `seed ${byHistory.seed}` : '–',
           name,
           String(small.steps.length),
-          SHORTEST[bug.zoo] ?? '–',
+          SHORTEST[bug.id] ?? '–',
         ]);
         write(bug, search, small);
       }

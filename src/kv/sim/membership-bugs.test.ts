@@ -63,13 +63,13 @@ afterAll(() => {
   for (const row of rows) console.log(row.map((cell, i) => cell.padEnd(widths[i]!)).join('  '));
 });
 
-const searched = MEMBERSHIP_BUGS.filter(({ zoo }) => zoo in SEARCHES);
+const searched = MEMBERSHIP_BUGS.filter(({ id }) => id in SEARCHES);
 /** This bug is in the host's clock handling, so only real processes expose it (`kv/server/leases.cluster.test.ts`). */
 const HOST_BUG = 'M34';
-const scripted = MEMBERSHIP_BUGS.filter(({ zoo }) => !(zoo in SEARCHES) && zoo !== HOST_BUG);
+const scripted = MEMBERSHIP_BUGS.filter(({ id }) => !(id in SEARCHES) && id !== HOST_BUG);
 
-describe.each(searched)('$zoo $name', ({ zoo, name }) => {
-  const limits = SEARCHES[zoo] as BugSearch;
+describe.each(searched)('$id $name', ({ id, name }) => {
+  const limits = SEARCHES[id] as BugSearch;
   const options = limits.stuck ? LIVENESS_OPTIONS : FAST;
 
   test(
@@ -84,18 +84,18 @@ describe.each(searched)('$zoo $name', ({ zoo, name }) => {
       const few = { ...limits, seeds: Math.min(60, limits.seeds) };
       const alone = limits.stuck ? undefined : search(name, few, { ...FAST, checkEvery: 0 });
       const byHistory = alone === undefined ? '–' : `seed ${alone.seed}`;
-      rows.push([zoo, name, `seed ${scenario!.seed}`, failure!.name, byHistory]);
+      rows.push([id, name, `seed ${scenario!.seed}`, failure!.name, byHistory]);
     },
   );
 });
 
-describe.each(scripted)('$zoo $name', ({ zoo, name }) => {
+describe.each(scripted)('$id $name', ({ id, name }) => {
   test('is reproduced by a script', () => {
     const block = blocks.find((text) => text.includes(` bug=${name}`));
     expect(block, `no script with bug=${name}`).toBeDefined();
     const broken = [...block!.matchAll(/^!! (\w+):/gm)].map(([, id]) => id);
-    rows.push([zoo, name, 'script', broken.join(' ') || 'progress', '–']);
+    rows.push([id, name, 'script', broken.join(' ') || 'progress', '–']);
     // M40 violates no invariant; its reader just replays forever.
-    expect(broken.length > 0 || zoo === 'M40').toBe(true);
+    expect(broken.length > 0 || id === 'M40').toBe(true);
   });
 });

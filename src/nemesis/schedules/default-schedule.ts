@@ -151,6 +151,7 @@ function assign(
   const outlastsFailover = failoverNs > 0;
   const minPauseNs =
     external === true ? Math.round(1.2 * (failoverNs || ASSUMED_FAILOVER_MS.thirdParty * MS)) : 0;
+  // The labels of the splits determine every seed's schedule, so they cannot be renamed.
   const priorities = mix.map((choice) =>
     slots.map((_, i) => random.split(`${choice.kind} wish ${i}`).next()),
   );

@@ -4,7 +4,7 @@ import type { BugInfo } from '../bug-info.ts';
 export const ABD_BUGS: readonly BugInfo[] = [
   {
     name: 'no-write-back',
-    zoo: 'A1',
+    id: 'A1',
     breaks: 'a read returns the newest value without writing it back to a majority',
     anomaly: 'one client reads the new value, and a later client reads the old one',
     smallest: '3 nodes, 1 write, 2 reads: 10 steps',
@@ -16,7 +16,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'no-writer',
-    zoo: 'A2',
+    id: 'A2',
     breaks: 'timestamps do not include the id of the writer',
     anomaly: 'two values share a timestamp, and replicas diverge permanently',
     smallest: '3 nodes, 2 writes: 8 steps',
@@ -24,7 +24,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'no-number',
-    zoo: 'A3',
+    id: 'A3',
     breaks: 'timestamps do not distinguish concurrent writes from the same node',
     anomaly: 'two values share a timestamp',
     smallest: '3 nodes, 2 writes at one node: 8 steps',
@@ -34,7 +34,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'blind-timestamp',
-    zoo: 'A4',
+    id: 'A4',
     breaks: 'a write skips the query phase and increments the timestamp of the local replica',
     anomaly: 'a completed write is superseded by an older one',
     smallest: '3 nodes, 2 writes',
@@ -44,7 +44,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'one-too-few',
-    zoo: 'A5',
+    id: 'A5',
     breaks: 'the quorum size is one less than a majority',
     anomaly: 'a stale read',
     smallest: '3 nodes, 1 write, 1 read',
@@ -52,7 +52,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ok-before-disk',
-    zoo: 'A6',
+    id: 'A6',
     breaks: 'a replica responds before the version that it reports is durable',
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 restart',
@@ -61,7 +61,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'take-any',
-    zoo: 'A7',
+    id: 'A7',
     breaks: 'a replica stores every value that it receives, even one with an older timestamp',
     anomaly: 'a completed write is overwritten by an older, delayed write',
     smallest: '3 nodes, 2 writes',
@@ -69,7 +69,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'unsynced-log',
-    zoo: 'A8',
+    id: 'A8',
     breaks: 'a restarted replica does not sync the log that it has read',
     anomaly: 'a value that was acknowledged or read is lost in a power failure',
     smallest: '1 node, 1 write, 1 kill before its sync, 1 read, 1 power failure',

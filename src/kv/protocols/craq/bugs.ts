@@ -4,7 +4,7 @@ import { READ_HEAVY, type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 export const CRAQ_BUGS: readonly BugInfo[] = [
   {
     name: 'read-dirty',
-    zoo: 'C1',
+    id: 'C1',
     breaks: 'a read returns the newest version even if it is dirty',
     anomaly: 'one client reads the new value, and a later client reads the old one',
     smallest: '2 nodes, 1 write, 2 reads',
@@ -13,7 +13,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'read-clean-while-dirty',
-    zoo: 'C2',
+    id: 'C2',
     breaks: 'a node with a dirty version returns the clean one instead of querying the tail',
     anomaly: 'a stale read after the newer version was committed',
     smallest: '3 nodes, 1 write, 1 read',
@@ -22,7 +22,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'query-without-lease',
-    zoo: 'C3',
+    id: 'C3',
     breaks: 'a removed tail keeps responding to version queries',
     anomaly: 'a stale read at a node that has not installed the new view',
     smallest: '3 nodes, 1 write, 1 removal',
@@ -30,7 +30,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'dirty-tail-answers',
-    zoo: 'C4',
+    id: 'C4',
     breaks: 'the tail reports its clean version while a joining node still lacks the newer one',
     anomaly: 'a stale read after the previous tail committed the newer version',
     smallest: '3 nodes, 1 write, 1 restart, 1 removal',
@@ -38,7 +38,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'shadow-not-counted',
-    zoo: 'C5',
+    id: 'C5',
     breaks: 'the tail marks versions clean before a joining node has received them',
     anomaly: 'a committed write is missing at the new tail',
     smallest: '3 nodes, 1 write, 1 restart',
@@ -46,7 +46,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'not-sent-again',
-    zoo: 'C6',
+    id: 'C6',
     breaks: 'in-flight versions are never retransmitted, even after a view change',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '3 nodes, 1 write, 1 removal',
@@ -54,7 +54,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'forward-again',
-    zoo: 'C7',
+    id: 'C7',
     breaks: 'the head does not deduplicate forwarded updates',
     anomaly: 'an addition is applied twice, or an old value overwrites a newer one',
     smallest: '2 nodes, 2 writes',
@@ -62,7 +62,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'compare-at-once',
-    zoo: 'C8',
+    id: 'C8',
     breaks: 'a failed comparison is reported before the version that it read is clean',
     anomaly: 'a client observes a value that is then lost with the head',
     smallest: '2 nodes, 1 write, 1 removal',

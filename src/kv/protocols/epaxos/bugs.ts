@@ -11,7 +11,7 @@ const RECOVERIES = { nemesis: 'fitted', nodes: 3, keys: 2, ops: 400, timeLimitS:
 export const EPAXOS_BUGS: readonly BugInfo[] = [
   {
     name: 'single-ballot',
-    zoo: 'E1',
+    id: 'E1',
     breaks: 'one variable holds both the joined ballot and the ballot of the last accepted value',
     anomaly: 'an instance commits with two values, and an acknowledged write is lost',
     smallest: '3 nodes, 1 write, 3 recoveries: 18 steps',
@@ -21,7 +21,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'no-validation',
-    zoo: 'E2',
+    id: 'E2',
     breaks: 'recovery commits a proposal that may have taken the fast path without validating it',
     anomaly: 'two conflicting commands do not depend on each other, and replicas diverge',
     smallest: '5 nodes, 2 writes, 1 recovery',
@@ -30,7 +30,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ignore-fast-votes',
-    zoo: 'E3',
+    id: 'E3',
     breaks: 'recovery commits a no-op whenever no node has accepted a value',
     anomaly: 'a command that committed on the fast path is lost',
     smallest: '3 nodes, 1 write, 1 recovery: 8 steps',
@@ -39,7 +39,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'skip-accept',
-    zoo: 'E4',
+    id: 'E4',
     breaks: 'the owner commits the merged attributes without an Accept phase',
     anomaly: 'recovery replaces a committed command with a no-op',
     smallest: '3 nodes, 2 writes, 1 recovery: 9 steps',
@@ -48,7 +48,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'committed-deps-only',
-    zoo: 'E5',
+    id: 'E5',
     breaks: 'a node reports only committed commands as dependencies',
     anomaly: 'replicas execute concurrent updates in different orders',
     smallest: '3 nodes, 2 writes: 6 steps',
@@ -56,7 +56,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'execute-at-commit',
-    zoo: 'E6',
+    id: 'E6',
     breaks: 'a command executes as soon as it commits, without waiting for its dependencies',
     anomaly: 'a stale read, or replicas that diverge',
     smallest: '3 nodes, 2 writes: 6 steps',
@@ -64,7 +64,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'volatile-commit',
-    zoo: 'E7',
+    id: 'E7',
     breaks: 'the owner does not persist a commit on the fast path',
     anomaly: 'after a restart, recovery replaces an acknowledged write with a no-op',
     smallest: '2 nodes, 1 write, 1 restart, 1 recovery: 16 steps',
@@ -73,7 +73,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'order-by-id',
-    zoo: 'E8',
+    id: 'E8',
     breaks: 'a strongly connected component executes in the order of ids, not of sequence numbers',
     anomaly: 'a write executes before one that was acknowledged before it began',
     smallest: '3 nodes, 3 updates, 1 read',
@@ -82,7 +82,7 @@ export const EPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ack-any-commit',
-    zoo: 'E9',
+    id: 'E9',
     breaks:
       'a blind write is acknowledged at commit even if the slow path raised its sequence number',
     anomaly: 'a recovered write executes before one that was acknowledged before it began',

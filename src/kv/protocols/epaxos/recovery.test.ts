@@ -51,9 +51,9 @@ test('the explorer finds single-ballot', { timeout: 120_000 }, async () => {
   expect(counterexample?.violation.name).toBe('agreement');
 });
 
-test.each(epaxos.bugs)('the trace of $name fails only with the bug', async ({ zoo }) => {
-  expect((await runNamedTrace(zoo, { rules: 'published' })).broken).not.toEqual([]);
-  expect((await runNamedTrace(zoo, { rules: 'ours' })).broken).toEqual([]);
+test.each(epaxos.bugs)('the trace of $name fails only with the bug', async ({ id }) => {
+  expect((await runNamedTrace(id, { rules: 'published' })).broken).not.toEqual([]);
+  expect((await runNamedTrace(id, { rules: 'ours' })).broken).toEqual([]);
 });
 
 test('rejects a compare-and-set that does not fit into a message', () => {

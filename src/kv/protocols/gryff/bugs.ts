@@ -4,7 +4,7 @@ import type { BugInfo } from '../bug-info.ts';
 export const GRYFF_BUGS: readonly BugInfo[] = [
   {
     name: 'rmw-as-write',
-    zoo: 'Y1',
+    id: 'Y1',
     breaks:
       'a read-modify-write increments the version number, as a write does, instead of its own counter',
     anomaly:
@@ -14,7 +14,7 @@ export const GRYFF_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ignore-base',
-    zoo: 'Y2',
+    id: 'Y2',
     breaks:
       'a read-modify-write executes on the result of the previous one, even if its base is newer',
     anomaly: 'a read-modify-write misses a completed write',
@@ -23,7 +23,7 @@ export const GRYFF_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ignore-previous',
-    zoo: 'Y3',
+    id: 'Y3',
     breaks:
       'a read-modify-write executes on its base, even if the result of the previous one is newer',
     anomaly: 'two concurrent read-modify-writes read the same value',
@@ -32,7 +32,7 @@ export const GRYFF_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'respond-at-execution',
-    zoo: 'Y4',
+    id: 'Y4',
     breaks: 'a read-modify-write completes before a majority stores its result',
     anomaly: 'a later read misses the result',
     smallest: '3 nodes, 1 read-modify-write, 1 read',
@@ -40,7 +40,7 @@ export const GRYFF_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'reader-stores-nothing',
-    zoo: 'Y5',
+    id: 'Y5',
     breaks:
       'the coordinator of a read counts itself towards the quorum without storing the newest version',
     anomaly: 'one client reads the new value, and a later client reads the old one',
@@ -49,7 +49,7 @@ export const GRYFF_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'result-before-commit',
-    zoo: 'Y6',
+    id: 'Y6',
     breaks: 'a node sends the result of a read-modify-write before its fast commit is durable',
     anomaly:
       'a value remains whose command is later replaced by a no-op, so two values share a carstamp',

@@ -1,6 +1,6 @@
 /**
  * The injectable bugs of Hermes. Each disables one rule, at the line that enforces it, and the checkers must detect
- * every one of them. `zoo` is the number in the table of docs/reference/bugs.md.
+ * every one of them. `id` is the number in the table of docs/reference/bugs.md.
  */
 import { type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 import type { Config } from '../machine.ts';
@@ -9,7 +9,7 @@ import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 export const HERMES_BUGS = [
   {
     name: 'commit-before-all-acks',
-    zoo: 'M1',
+    id: 'M1',
     breaks:
       'a coordinator commits when one acknowledgement is still missing (requires 3 or more nodes)',
     anomaly: 'a stale read at the member whose acknowledgement was missing',
@@ -19,7 +19,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'read-while-invalid',
-    zoo: 'M2',
+    id: 'M2',
     breaks: 'a read is served although the key is not Valid',
     anomaly: 'a read returns a new value, and a later read at another node returns the old one',
     smallest: '3 nodes, 1 write: 2 steps',
@@ -27,7 +27,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'epoch-not-checked',
-    zoo: 'M4',
+    id: 'M4',
     breaks: 'messages from other epochs and from removed members are not dropped',
     anomaly: 'an update completes although it is ordered before a value that was already read',
     smallest: '3 nodes, 2 writes, 1 removal: 12 steps',
@@ -36,7 +36,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'keep-rmw-acks',
-    zoo: 'M6',
+    id: 'M6',
     breaks: 'acknowledgements of a read-modify-write still count after a view change',
     anomaly: 'two read-modify-writes share a base version, and one is lost',
     smallest: '3 nodes, 2 read-modify-writes, 1 removal: 13 steps',
@@ -45,7 +45,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'replay-new-timestamp',
-    zoo: 'M7',
+    id: 'M7',
     breaks: 'a replay uses a new timestamp instead of the original one',
     anomaly: 'an older value overwrites a newer, completed write',
     smallest: '2 nodes, 2 writes by one node: 12 steps',
@@ -54,7 +54,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'ack-stale-rmw',
-    zoo: 'M8',
+    id: 'M8',
     breaks: 'a read-modify-write below the local timestamp receives an ACK instead of an INV',
     anomaly: 'two read-modify-writes of the same base version both succeed, so an update is lost',
     smallest: '2 nodes, 2 read-modify-writes: 8 steps',
@@ -63,7 +63,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'published-rmw',
-    zoo: 'M9',
+    id: 'M9',
     breaks: 'the sup bit is ignored, as in the published rules for read-modify-writes',
     anomaly:
       'a read observes a write that is ordered between a read-modify-write and its base version',
@@ -80,7 +80,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'abort-at-once',
-    zoo: 'M10',
+    id: 'M10',
     breaks: 'a read-modify-write is reported as aborted on the first higher INV',
     anomaly: 'an operation that was reported as failed takes effect',
     smallest: '3 nodes, 2 read-modify-writes, 2 removals: 9 steps',
@@ -89,7 +89,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'ack-own-replay',
-    zoo: 'M11',
+    id: 'M11',
     breaks: 'a coordinator acknowledges the replay of its own pending read-modify-write',
     anomaly: 'an operation that was reported as failed takes effect',
     smallest: '2 nodes, 2 read-modify-writes: 11 steps',
@@ -112,7 +112,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'write-plus-one',
-    zoo: 'M12',
+    id: 'M12',
     breaks: 'writes increment the version by one, like read-modify-writes, instead of by two',
     anomaly: 'a completed write is lost because a read-modify-write used the preceding value',
     smallest: '2 nodes, 1 write by the lower id, 1 read-modify-write by the higher: 8 steps',
@@ -120,7 +120,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'rmw-from-invalid',
-    zoo: 'M13',
+    id: 'M13',
     breaks: 'a read-modify-write starts on an Invalid key',
     anomaly: 'a read-modify-write uses the value of an update that is later aborted or superseded',
     smallest: '2 nodes, 2 read-modify-writes: 7 steps',
@@ -128,7 +128,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'ack-any-timestamp',
-    zoo: 'M14',
+    id: 'M14',
     breaks: 'acknowledgements are counted without checking their timestamp',
     anomaly: 'a write completes on the acknowledgements of an older one and is missing at a peer',
     smallest: '2 nodes, 2 writes: 7 to 9 steps',
@@ -137,7 +137,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'replay-drops-flag',
-    zoo: 'M15',
+    id: 'M15',
     breaks: 'replays and retransmissions of a read-modify-write are sent as writes',
     anomaly: 'two read-modify-writes of the same base version both succeed',
     smallest: '3 nodes, 2 read-modify-writes: 13 steps',
@@ -152,7 +152,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'no-tie-break',
-    zoo: 'M16',
+    id: 'M16',
     breaks: 'timestamps are compared by version only',
     anomaly: 'replicas store different values for one version, and reads alternate between them',
     smallest: '2 nodes, 2 writes: 8 steps',
@@ -160,7 +160,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'val-any-timestamp',
-    zoo: 'M17',
+    id: 'M17',
     breaks: 'a VAL validates the key regardless of its timestamp',
     anomaly: 'a read returns an uncommitted or superseded value',
     smallest: '2 nodes, 2 writes: 7 steps',
@@ -168,7 +168,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'complete-on-higher-inv',
-    zoo: 'M23',
+    id: 'M23',
     breaks: 'a superseded write completes as soon as the higher INV arrives',
     anomaly: 'a write completes although no other node has it, which causes stale reads elsewhere',
     smallest: '3 nodes, 2 writes: 3 steps',
@@ -184,7 +184,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'complete-on-higher-val',
-    zoo: 'M24',
+    id: 'M24',
     breaks:
       'a superseded write completes on the VAL of the higher timestamp, and updates need no lease',
     anomaly: 'a completed write is ordered before a value that was read before the write began',
@@ -194,7 +194,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'validate-current',
-    zoo: 'M25',
+    id: 'M25',
     breaks: 'a superseded write validates the superseding timestamp when it completes',
     anomaly: 'a value is read before all members have it',
     smallest: '3 nodes, 2 writes: 9 steps',
@@ -203,7 +203,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'o3-one-ack-too-few',
-    zoo: 'M26',
+    id: 'M26',
     breaks:
       'with o3, a follower validates while one acknowledgement is missing (requires 3 or more nodes)',
     anomaly: 'a stale read at the member that was not yet invalidated',
@@ -221,7 +221,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'o3-validates-rmw',
-    zoo: 'M27',
+    id: 'M27',
     breaks: 'with o3, followers also validate read-modify-writes',
     anomaly: 'a read-modify-write is read and then reported as aborted',
     smallest: '2 nodes, 1 read-modify-write, 1 write: 6 steps',
@@ -231,7 +231,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'node-wide-version',
-    zoo: 'M29',
+    id: 'M29',
     breaks:
       'new timestamps are derived from the last INV of any key instead of from the key itself',
     anomaly: 'a new write is ordered before an older write to the same key and is lost',
@@ -241,7 +241,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'reject-overtaken',
-    zoo: 'M30',
+    id: 'M30',
     breaks: 'a write that is superseded by a higher INV is reported as failed',
     anomaly: 'a read returns the value of a write that was reported as failed',
     smallest: '3 nodes, 2 writes, 1 removal',
@@ -266,7 +266,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'val-own-ignored',
-    zoo: 'M35',
+    id: 'M35',
     breaks: 'a superseded write ignores the VAL of its own timestamp',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '3 nodes, 2 writes, 1 removal: no further progress',
@@ -275,7 +275,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'no-help',
-    zoo: 'M36',
+    id: 'M36',
     breaks:
       'an Invalid node does not send its newer update in response to a stale, retransmitted INV',
     anomaly: 'no incorrect value, but a read blocks forever',
@@ -285,7 +285,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'doomed-not-waiting',
-    zoo: 'M37',
+    id: 'M37',
     breaks: 'a read-modify-write with an undecided outcome does not trigger a replay of its key',
     anomaly: 'no incorrect value, but the request blocks until its deadline',
     smallest: '2 nodes, 2 read-modify-writes, 1 lost VAL: no further progress',
@@ -294,7 +294,7 @@ export const HERMES_BUGS = [
   },
   {
     name: 'ignore-claims',
-    zoo: 'M41',
+    id: 'M41',
     breaks: 'a coordinator ignores the claims of nodes whose requests it has overtaken',
     anomaly: 'no incorrect value, but a read or a read-modify-write can starve',
     smallest: '2 nodes, 3 writes, 1 read-modify-write: 10 steps',

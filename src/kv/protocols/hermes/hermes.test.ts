@@ -48,7 +48,7 @@ test('lists each data path bug and membership bug once', () => {
   const names = hermes.bugs.map(({ name }) => name);
   expect(names.length).toBe(HERMES_BUGS.length + MEMBERSHIP_BUGS.length);
   expect(new Set(names).size).toBe(names.length);
-  expect(new Set(hermes.bugs.map(({ zoo }) => zoo)).size).toBe(names.length);
+  expect(new Set(hermes.bugs.map(({ id }) => id)).size).toBe(names.length);
 });
 
 // Views, leases and state transfer have their own simulation tests, which also cover the injectable bugs.

@@ -1,6 +1,6 @@
 /**
  * The injectable bugs of views, leases and rejoining. Each disables one rule, and they require `reliableMembership`.
- * `zoo` is the number in the table of docs/reference/bugs.md. `cached-clock` is implemented in the host, which
+ * `id` is the number in the table of docs/reference/bugs.md. `cached-clock` is implemented in the host, which
  * reads the clock for each step (`kv/server/machine-loop.ts`).
  */
 import { READ_HEAVY, type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
@@ -14,7 +14,7 @@ const MEMBERSHIP_NOT_EXPLORED = {
 export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-check',
-    zoo: 'M3a',
+    id: 'M3a',
     breaks: 'a full member serves requests without a lease',
     anomaly: 'a stale read at a member that is unaware of its removal',
     smallest: '3 nodes, 1 write, 1 removal: 7 steps',
@@ -23,7 +23,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'no-lease-wait',
-    zoo: 'M3b',
+    id: 'M3b',
     breaks: 'a view that removes a member is accepted before its lease has expired',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 nodes, 1 write, a partially partitioned member: 7 steps',
@@ -34,7 +34,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'waits-for-the-removed',
-    zoo: 'M5',
+    id: 'M5',
     breaks: 'after a view change, updates still wait for acknowledgements from removed members',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '2 nodes, 1 write, 1 crash: no further progress',
@@ -43,7 +43,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'no-incarnation',
-    zoo: 'M18',
+    id: 'M18',
     breaks: 'a restarted node keeps its identity and therefore stays in the view',
     anomaly: 'an empty replica acknowledges updates and reports keys as absent',
     smallest: '2 nodes, 1 write, 1 restart: 5 steps',
@@ -53,7 +53,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'promote-early',
-    zoo: 'M19',
+    id: 'M19',
     breaks: 'a joining node becomes a full member before it has copied the data',
     anomaly: 'a completed write is missing at a full member',
     smallest: '3 nodes, 1 write, 1 restart: 9 steps',
@@ -71,7 +71,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'chunk-from-old-epoch',
-    zoo: 'M20',
+    id: 'M20',
     breaks: 'a joining node copies from a member that has not installed the view that includes it',
     anomaly: 'a write that completed in the meantime is missing at the joining node',
     smallest: '3 nodes, 1 write, 1 join: 11 steps',
@@ -83,7 +83,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'shadows-not-counted',
-    zoo: 'M21',
+    id: 'M21',
     breaks: 'updates do not wait for the acknowledgements of members that are still copying',
     anomaly: 'a write that completed during the state transfer is missing at the joining node',
     smallest: '3 nodes, 1 write, 1 join: 11 steps',
@@ -94,7 +94,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'no-generation',
-    zoo: 'M22',
+    id: 'M22',
     breaks: 'timestamps do not include the generation of their coordinator',
     anomaly: 'after a restart, two values share a timestamp',
     smallest: '3 nodes, 2 writes by one node, before and after its restart: 18 steps',
@@ -103,7 +103,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'keep-entries',
-    zoo: 'M28',
+    id: 'M28',
     breaks: 'a removed node that rejoins as a new incarnation keeps its keys in state Invalid',
     anomaly: 'a read-modify-write that lost to another with the same base version reappears',
     smallest: '3 nodes, 2 read-modify-writes, 1 removal, 1 rejoin: 22 steps',
@@ -118,7 +118,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'lease-from-receipt',
-    zoo: 'M31',
+    id: 'M31',
     breaks: 'a lease starts when the grant is received instead of when it was requested',
     anomaly: 'a stale read after a delayed grant',
     smallest: '3 acceptors, 1 leaseholder, a grant delayed by the lease duration',
@@ -134,7 +134,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'no-cold-wait',
-    zoo: 'M32a',
+    id: 'M32a',
     breaks:
       'a restarted acceptor accepts a view although grants that it has forgotten may still be in use',
     anomaly: 'a stale read at the member that was removed',
@@ -144,7 +144,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'forget-promises',
-    zoo: 'M32b',
+    id: 'M32b',
     breaks: 'a restarted acceptor forgets what it promised and accepted',
     anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart',
@@ -153,7 +153,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'grant-after-exclusion',
-    zoo: 'M33',
+    id: 'M33',
     breaks: 'an acceptor renews the lease of a member whose removal it has accepted',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 acceptors, 1 removal',
@@ -162,7 +162,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'serve-after-relinquish',
-    zoo: 'M38',
+    id: 'M38',
     breaks: 'a member keeps serving after it has relinquished its leases',
     anomaly: 'a stale read at the member that left',
     smallest: '3 acceptors, a grant in flight while a member leaves',
@@ -171,7 +171,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'cached-clock',
-    zoo: 'M34',
+    id: 'M34',
     breaks: 'the lease is checked against a clock reading taken before the request arrived',
     anomaly: 'a stale read right after a pause that was longer than the lease',
     smallest: '1 replica that is paused while a request arrives',
@@ -185,7 +185,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'ballot-reuse',
-    zoo: 'M39',
+    id: 'M39',
     breaks: 'a restarted proposer reuses its ballots for different views',
     anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart of a proposer',
@@ -194,7 +194,7 @@ export const MEMBERSHIP_BUGS = [
   },
   {
     name: 'help-by-full-members',
-    zoo: 'M40',
+    id: 'M40',
     breaks:
       'a member that is still copying does not send its newer update in response to a stale INV',
     anomaly: 'no incorrect value, but a read blocks forever',

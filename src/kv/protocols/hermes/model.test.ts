@@ -110,8 +110,8 @@ const BUGS = [
 ] as const;
 
 describe('injected bugs', () => {
-  test.each(BUGS)('detects %s in %s after %i steps', async (zoo, name, steps) => {
-    const bug = hermes.bugs.find((known) => known.zoo === zoo)!;
+  test.each(BUGS)('detects %s in %s after %i steps', async (id, name, steps) => {
+    const bug = hermes.bugs.find((known) => known.id === id)!;
     const bounds = parseBounds(name);
     const options = { ...bounds.options, ...bug.options };
     const found = await explore(hermesModel({ ...bounds, bugs: [bug.name], options }));

@@ -441,7 +441,7 @@ describe('protocol metadata', () => {
   test('gives every bug a unique name and number, and only existing options', () => {
     const names = HERMES_BUGS.map((bug) => bug.name);
     expect(new Set(names).size).toBe(names.length);
-    expect(new Set(HERMES_BUGS.map((bug) => bug.zoo)).size).toBe(names.length);
+    expect(new Set(HERMES_BUGS.map((bug) => bug.id)).size).toBe(names.length);
     for (const bug of hermes.bugs) {
       expect(bug.name).toMatch(/^[a-z0-9]+(-[a-z0-9]+)*$/);
       for (const option of Object.keys(bug.options ?? {}))

@@ -4,7 +4,7 @@ import type { BugInfo } from '../bug-info.ts';
 export const PAXOS_BUGS: readonly BugInfo[] = [
   {
     name: 'own-value-first',
-    zoo: 'P1',
+    id: 'P1',
     breaks: 'a new leader proposes its own accepted value, regardless of what the promises report',
     anomaly: 'two values are chosen for one slot',
     smallest: '3 nodes, 2 writes, 2 leader changes',
@@ -12,7 +12,7 @@ export const PAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'any-accepted',
-    zoo: 'P2',
+    id: 'P2',
     breaks: 'a new leader proposes any accepted value instead of the one with the highest ballot',
     anomaly: 'two values are chosen for one slot',
     smallest: '3 nodes, 2 writes, 3 ballots',
@@ -20,7 +20,7 @@ export const PAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'accept-below-promise',
-    zoo: 'P3',
+    id: 'P3',
     breaks: 'an acceptor accepts a ballot lower than the one that it promised',
     anomaly: 'two values are chosen for one slot',
     smallest: '3 nodes, 2 concurrent leaders',
@@ -28,7 +28,7 @@ export const PAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'quorum-read-applied',
-    zoo: 'P6',
+    id: 'P6',
     breaks: 'a quorum read asks for the highest applied slot instead of the highest accepted slot',
     anomaly: 'a stale read in quorum mode',
     smallest: '3 nodes, 1 write, 1 read',
@@ -36,7 +36,7 @@ export const PAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'quorum-read-at-once',
-    zoo: 'P7',
+    id: 'P7',
     breaks: 'a quorum read does not wait until the highest accepted slot is applied',
     anomaly: 'a stale read in quorum mode',
     smallest: '3 nodes, 1 write, 1 read',
@@ -44,7 +44,7 @@ export const PAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'trimmed-is-empty',
-    zoo: 'P8',
+    id: 'P8',
     breaks: 'a promise omits compacted slots instead of including a snapshot',
     anomaly: 'a new leader fills already chosen slots with no-ops',
     smallest: '3 nodes, 3 writes, 1 leader change',

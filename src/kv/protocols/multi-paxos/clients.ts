@@ -57,7 +57,7 @@ function startQuorumRead(s: PaxosState, { life, id }: ReadBatchId): boolean {
     else s.out.send(leader, { kind: 'FILL', slot: awaitedSlot }, 0);
     return true;
   }
-  s.tops = new Map([[config.self, highestSlot(s)]]);
+  s.highestAccepted = new Map([[config.self, highestSlot(s)]]);
   for (const to of otherMembers(s)) s.out.send(to, { kind: 'ASK', life, id }, 0);
   finishQuorumRead(s, { life, id });
   return true;
@@ -78,14 +78,16 @@ export function onHighestSlotRequest(
 export function onHighestSlotResponse(s: PaxosState, from: NodeRef, m: HighestSlotResponse): void {
   const { batch } = s.clients;
   if (m.life !== s.incarnation || m.id !== batch?.id || batch.index !== null) return;
-  s.tops.set(from.id, m.slot);
+  s.highestAccepted.set(from.id, m.slot);
   finishQuorumRead(s, m);
 }
 
 /** PQ-2: the read waits until the highest reported slot has been applied. */
 function finishQuorumRead(s: PaxosState, readRequest: ReadBatchId): void {
-  const { config, tops, commit } = s;
-  if (!hasActiveQuorum(s, (node) => tops.has(node))) return;
-  const slot = config.bugs.has('quorum-read-at-once') ? commit : Math.max(...tops.values());
+  const { config, highestAccepted, commit } = s;
+  if (!hasActiveQuorum(s, (node) => highestAccepted.has(node))) return;
+  const slot = config.bugs.has('quorum-read-at-once')
+    ? commit
+    : Math.max(...highestAccepted.values());
   sendReadIndex(s, config.self, readRequest, slot);
 }

@@ -91,8 +91,8 @@ export function becomeLeader(s: PaxosState): void {
   if (role !== 'candidate' || promiseLsn > durableLsn || !hasActiveQuorum(s, hasPromised(s)))
     return;
   mergePromise(s, buildPromise(s, s.commit));
-  const fillTo = Math.max(s.begin, settledAt(s));
-  Object.assign(s, { role: 'leader', leader: config.self, proposed: s.commit, fillTo });
+  const fillThrough = Math.max(s.begin, settledAt(s));
+  Object.assign(s, { role: 'leader', leader: config.self, proposed: s.commit, fillThrough });
   s.peers = new Map(otherMembers(s).map((id) => [id, newPeer(s.commit + 1, s.nowUs)]));
   out.cancelTimer(ELECTION);
   out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
@@ -114,7 +114,7 @@ function fillSlots(s: PaxosState): void {
   const { promised: term, found, waiting } = s;
   const isPromised = isMajority(s.members, hasPromised(s));
   const end = Math.min(s.commit + getWindow(s), isPromised ? Infinity : lastOldConfigSlot(s));
-  while (s.proposed < end && (s.proposed < s.fillTo || waiting.length > 0)) {
+  while (s.proposed < end && (s.proposed < s.fillThrough || waiting.length > 0)) {
     const slot = s.proposed + 1;
     const entry = found.get(slot) ?? waiting.shift();
     found.delete(slot);
@@ -221,14 +221,14 @@ function beginChange(s: PaxosState): void {
   // The leader may have inherited the change from its predecessor and not track the new members yet.
   for (const id of otherMembers(s))
     if (!s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
-  s.fillTo = Math.max(s.fillTo, settledAt(s));
+  s.fillThrough = Math.max(s.fillThrough, settledAt(s));
   if (!isMajority(s.members, hasPromised(s))) sendPrepares(s);
 }
 
 /** PQ-3: fills the slots up to one that a quorum read is waiting for. */
 export function fillUpTo(s: PaxosState, slot: number): void {
-  if (s.role !== 'leader' || slot <= s.fillTo) return;
-  s.fillTo = slot;
+  if (s.role !== 'leader' || slot <= s.fillThrough) return;
+  s.fillThrough = slot;
   fillSlots(s);
   replicateToAll(s);
 }

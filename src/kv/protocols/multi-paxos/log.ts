@@ -61,7 +61,7 @@ function applyConfigChanges(s: PaxosState, after: number): void {
     if (members === undefined) continue;
     Object.assign(s, { before: s.members, members, changed: slot });
     // PQ-4: a read that queried the old configuration must query the new one.
-    s.tops = new Map();
+    s.highestAccepted = new Map();
     if (s.config.mode === 'quorum' && s.clients.batch !== null) s.clients.batch.index = null;
   }
 }

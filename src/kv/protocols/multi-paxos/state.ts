@@ -16,7 +16,7 @@ import type { PaxosTiming } from './timing.ts';
 export interface PaxosState extends LogState {
   readonly config: Config<PaxosTiming>;
   out: Effects<PaxosMessage, PaxosRecord>;
-  readonly chance: Random | null;
+  readonly random: Random | null;
 
   /** The highest ballot that this node has promised. */
   promised: number;
@@ -40,12 +40,13 @@ export interface PaxosState extends LogState {
 
   /** The last slot that this node has proposed as the leader. */
   proposed: number;
-  fillTo: number;
+  /** The last slot that the leader must fill, with a no-op if no request is waiting. */
+  fillThrough: number;
   waiting: LogEntry[];
   peers: Map<NodeId, Peer>;
 
   /** The highest accepted slot of each node that has responded to the current quorum read. */
-  tops: Map<NodeId, number>;
+  highestAccepted: Map<NodeId, number>;
 }
 
 export function newState(incarnation: BootContext<PaxosState>): PaxosState {
@@ -53,7 +54,7 @@ export function newState(incarnation: BootContext<PaxosState>): PaxosState {
   const state = newLogState<PaxosState>(incarnation);
   return {
     ...state,
-    chance: seed === undefined ? null : random(`${seed}/${self}`),
+    random: seed === undefined ? null : random(`${seed}/${self}`),
     promised: 0,
     promiseLsn: 0,
     seen: 0,
@@ -62,7 +63,7 @@ export function newState(incarnation: BootContext<PaxosState>): PaxosState {
     changing: 0,
     ...emptyLeaderState(),
     begin: 0,
-    tops: new Map(),
+    highestAccepted: new Map(),
   };
 }
 
@@ -72,7 +73,7 @@ export function emptyLeaderState() {
     promisedBy: [],
     found: new Map(),
     proposed: 0,
-    fillTo: 0,
+    fillThrough: 0,
     waiting: [],
     peers: new Map(),
     rounds: [],

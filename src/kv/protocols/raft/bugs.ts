@@ -4,7 +4,7 @@ import type { BugInfo } from '../bug-info.ts';
 export const RAFT_BUGS: readonly BugInfo[] = [
   {
     name: 'commit-old-term',
-    zoo: 'R1',
+    id: 'R1',
     breaks:
       'a leader commits an entry of an earlier term as soon as a majority has it, and appends no entry of its own term',
     anomaly: 'a committed entry is overwritten',
@@ -13,7 +13,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'vote-in-memory',
-    zoo: 'R2',
+    id: 'R2',
     breaks: 'votes are not persisted',
     anomaly: 'a restarted node votes again, so one term has two leaders',
     smallest: '3 nodes, 1 restart between two votes',
@@ -21,7 +21,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'read-from-leader',
-    zoo: 'R3',
+    id: 'R3',
     breaks: 'a leader serves reads without confirming its leadership',
     anomaly: 'a stale read',
     smallest: '3 nodes, 1 write, 1 read, 1 leader change',
@@ -29,7 +29,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'read-before-first-commit',
-    zoo: 'R4',
+    id: 'R4',
     breaks: 'a new leader serves reads before it has committed an entry of its own term',
     anomaly: 'a stale read',
     smallest: '3 nodes, 1 write, 1 read, 1 leader change',
@@ -37,7 +37,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'members-without-barrier',
-    zoo: 'R5',
+    id: 'R5',
     breaks: 'a leader changes the configuration before it has committed an entry of its own term',
     anomaly: 'disjoint majorities elect two leaders',
     smallest: '4 nodes, 2 configuration changes',
@@ -47,7 +47,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'short-log-wins',
-    zoo: 'R6',
+    id: 'R6',
     breaks: 'the election restriction compares only log lengths, not terms',
     anomaly: 'a committed entry is lost',
     smallest: '3 nodes, 2 writes, 2 leader changes',
@@ -55,7 +55,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'append-before-disk',
-    zoo: 'R7',
+    id: 'R7',
     breaks: 'a follower acknowledges entries before they are durable',
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 restart',
@@ -63,7 +63,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'repeat-applied',
-    zoo: 'R8',
+    id: 'R8',
     breaks: 'an update that appears twice in the log is applied twice',
     anomaly: 'a counter is incremented twice',
     smallest: '3 nodes, 1 addition, 1 duplicated message',
@@ -71,7 +71,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'lease-after-restart',
-    zoo: 'R9',
+    id: 'R9',
     breaks: "a node votes immediately after a restart, although a leader's lease may depend on it",
     anomaly: 'a stale read in lease mode',
     smallest: '3 nodes, 1 restart within 400 ms',
@@ -79,7 +79,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'truncate-always',
-    zoo: 'R10',
+    id: 'R10',
     breaks: 'a follower truncates its log after every AppendEntries, even a delayed one',
     anomaly: 'a completed write is lost',
     smallest: '3 nodes, 2 writes, 1 delayed message',

@@ -33,7 +33,7 @@ function proposeConfiguration(s: RaftState, members: Members): void {
 
 /** Completes a LEAD command once this node is the leader and has committed an entry of its term. */
 export function completeLeadCommand(s: RaftState): void {
-  const { wish: pending, role, commit, begin, incarnation: incarnationNumber } = s;
+  const { pendingChange: pending, role, commit, begin, incarnation: incarnationNumber } = s;
   if (pending === null) return;
   if (pending.command.f === 'lead' && role === 'leader' && commit >= begin)
     onChangeCompleted(s, { life: incarnationNumber, number: pending.number, index: 0 });

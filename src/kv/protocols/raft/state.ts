@@ -11,7 +11,7 @@ import type { RaftTiming } from './timing.ts';
 export interface RaftState extends MemberLog, LogState {
   readonly config: Config<RaftTiming>;
   out: Effects<RaftMessage, RaftRecord>;
-  readonly chance: Random | null;
+  readonly random: Random | null;
   /** The time in µs before which the node takes no part in elections, because a leader's lease may depend on it. */
   silentUntilUs: number;
 
@@ -47,7 +47,7 @@ export function newState(boot: BootContext<RaftState>): RaftState {
   const mayBackLease = mode === 'lease' && incarnation !== 1 && !bugs.has('lease-after-restart');
   return {
     ...state,
-    chance: seed === undefined ? null : random(`${seed}/${self}`),
+    random: seed === undefined ? null : random(`${seed}/${self}`),
     baseMembers: state.members,
     silentUntilUs: mayBackLease ? nowUs + timing.electionUs : 0,
     term: 0,

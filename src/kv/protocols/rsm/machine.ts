@@ -132,12 +132,12 @@ function dispatch<S extends LogState, M extends Tagged, R>(
     else s.out.reply(input.id, error, 0);
   } else if (input.kind === 'gone') {
     dropRequest(s.clients, input.id);
-    if (s.wish?.id === input.id) s.wish = null;
+    if (s.pendingChange?.id === input.id) s.pendingChange = null;
   } else if (input.kind === 'admin') {
     armTick(s);
-    changes.wish(s, input.id, input.command);
+    changes.submit(s, input.id, input.command);
   } else if (input.timer === TICK) {
-    clients.tick(s, s.wish !== null);
+    clients.tick(s, s.pendingChange !== null);
     changes.ask(s);
   } else if (input.timer === SESSION_LEASES) clients.proposeLeaseTick(s);
   else timers[input.timer]?.(s);

@@ -14,7 +14,7 @@ export interface Members {
   readonly next: readonly NodeId[] | null;
   /** The learners, which receive all entries but do not vote. */
   readonly learners: readonly NodeId[];
-  /** The last completed membership request of each node, so that older, delayed requests can be ignored. */
+  /** The last completed membership request of each node, so that delayed ones can be ignored. Traces store this name. */
   readonly wishes: readonly ChangeRequestId[];
   /** The number of configuration changes so far. */
   readonly epoch: number;

@@ -44,7 +44,7 @@ export interface ReconfigurableState extends ReplicatedLog {
   readonly sinceUs?: number;
   /** Whether this incarnation has caught up with a leader. Until then, it may have been removed without knowing it. */
   current: boolean;
-  wish: PendingMemberCommand | null;
+  pendingChange: PendingMemberCommand | null;
   /**
    * The log index of the configuration change that removed this node, as reported by the leader, or 0 if none has been
    * reported.
@@ -93,11 +93,11 @@ export class Reconfiguration<S extends ReconfigurableState> {
     this.#rules = rules;
   }
 
-  wish(s: S, id: number, command: MemberCommand): void {
+  submit(s: S, id: number, command: MemberCommand): void {
     // A new membership command supersedes the pending one, whose client may have timed out after requesting the
     // opposite change.
-    if (s.wish !== null) s.out.reply(s.wish.id, SUPERSEDED, 0);
-    s.wish = { id, number: ++s.clients.made, command };
+    if (s.pendingChange !== null) s.out.reply(s.pendingChange.id, SUPERSEDED, 0);
+    s.pendingChange = { id, number: ++s.clients.made, command };
     this.ask(s);
   }
 
@@ -106,8 +106,8 @@ export class Reconfiguration<S extends ReconfigurableState> {
    * recently for this node to know it.
    */
   ask(s: S): void {
-    if (s.wish === null) return;
-    const { number, command } = s.wish;
+    if (s.pendingChange === null) return;
+    const { number, command } = s.pendingChange;
     const { self, members } = s.config;
     const ids = 'ids' in command ? command.ids : [];
     const requestId = { who: self, life: s.incarnation, number };
@@ -159,13 +159,13 @@ export function notifyRemoved(s: ReconfigurableState, { id, inc: life }: NodeRef
 
 /** Handles the leader's notification that a membership request has taken effect. */
 export function onChangeCompleted(s: ReconfigurableState, m: Omit<ChangeCompleted, 'kind'>): void {
-  const { wish: pending, incarnation } = s;
+  const { pendingChange: pending, incarnation } = s;
   if (m.number === UNSOLICITED && m.life === incarnation)
     s.outSince = Math.max(s.outSince, m.index);
   if (pending === null || m.life !== incarnation || m.number !== pending.number) return;
   if (pending.command.f === 'leave') s.outSince = m.index;
   s.out.reply(pending.id, DONE, 0);
-  s.wish = null;
+  s.pendingChange = null;
 }
 
 /** Reports whether the node knows that it is not a member. `members` is its current configuration. */

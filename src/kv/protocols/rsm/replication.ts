@@ -59,18 +59,18 @@ export function addPeer<P extends Peer>(s: { peers: Map<NodeId, P> }, id: NodeId
  * to disrupt, so its nodes start elections early, one after another.
  */
 export function electionTimeout(
-  { config, chance, incarnation }: ElectionState,
+  { config, random, incarnation }: ElectionState,
   isNewCluster: boolean,
 ): number {
   const { electionUs, heartbeatUs } = config.timing;
   if (isNewCluster && incarnation === 1)
     return (1 + config.members.indexOf(config.self)) * heartbeatUs;
-  return electionUs + (chance?.below(electionUs) ?? 0);
+  return electionUs + (random?.below(electionUs) ?? 0);
 }
 
 interface ElectionState {
   readonly config: Config<{ readonly electionUs: number; readonly heartbeatUs: number }>;
-  readonly chance: Random | null;
+  readonly random: Random | null;
   readonly incarnation: number;
 }
 

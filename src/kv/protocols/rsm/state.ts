@@ -42,7 +42,7 @@ export function newLogState<S extends LogState>(boot: BootContext<S>) {
     confirmations: [],
     clients: newPendingRequests(),
     current: false,
-    wish: null,
+    pendingChange: null,
     outSince: 0,
   };
 }

@@ -7,7 +7,7 @@ const PARTITIONS = { nemesis: 'partition', nemesisIntervalS: 2 } as const;
 export const WPAXOS_BUGS: readonly BugInfo[] = [
   {
     name: 'one-zone-too-few',
-    zoo: 'W1',
+    id: 'W1',
     breaks: 'a phase-1 quorum spans one zone too few, so it may miss a phase-2 quorum',
     anomaly: 'a completed write is lost when its key is stolen',
     smallest: '3 nodes, 1 write, 1 read: 4 steps',
@@ -16,7 +16,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'partial-zone',
-    zoo: 'W2',
+    id: 'W2',
     breaks: 'phase 2 counts a zone after fn + 1 of its nodes have voted, as phase 1 does',
     anomaly: 'a completed write is lost when its key is stolen',
     smallest: '3 nodes in 1 zone, 1 write: 1 step',
@@ -26,7 +26,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'steal-without-recovery',
-    zoo: 'W3',
+    id: 'W3',
     breaks: 'a new owner continues from its own snapshot and ignores those in the promises',
     anomaly: 'a completed write is lost when its key is stolen',
     smallest: '3 nodes, 1 write, 1 read: 8 steps',
@@ -35,7 +35,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'slot-before-ballot',
-    zoo: 'W4',
+    id: 'W4',
     breaks: 'a new owner recovers the snapshot with the highest slot, even from a lower ballot',
     anomaly: 'the uncommitted writes of a former owner replace a completed write',
     smallest: '3 nodes, 3 writes, 1 read',
@@ -47,7 +47,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'accept-stolen',
-    zoo: 'W5',
+    id: 'W5',
     breaks: 'an acceptor votes for a proposal although it has promised a higher ballot',
     anomaly: 'a former owner completes a write that the new owner never sees',
     smallest: '3 nodes, 1 write, 1 read: 8 steps',
@@ -56,7 +56,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'owner-reads-locally',
-    zoo: 'W6',
+    id: 'W6',
     breaks: 'an owner serves reads without confirming its ballot with a phase-2 quorum',
     anomaly: 'a former owner returns a stale value',
     smallest: '3 nodes, 2 writes, 1 read: 9 steps',
@@ -65,7 +65,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'forward-applied-twice',
-    zoo: 'W7',
+    id: 'W7',
     breaks: 'an owner does not check whether a command has already been applied',
     anomaly: 'an update takes effect twice when its key is stolen or its result is lost',
     smallest: '3 nodes, 1 read-modify-write, 1 read: 10 steps',
@@ -74,7 +74,7 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'vote-before-sync',
-    zoo: 'W8',
+    id: 'W8',
     breaks: 'an acceptor votes before its promise or snapshot is durable',
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 restart: 6 steps',

@@ -57,7 +57,7 @@ export const wpaxosMachine: Machine<WPaxosState, Message, WPaxosRecord, never, W
       logLength: records.length,
       isTicking: false,
       counters: { steals: 0, forwards: 0, preemptions: 0 },
-      chance: config.seed === undefined ? null : random(config.seed),
+      random: config.seed === undefined ? null : random(config.seed),
       nowUs,
       out,
     };

@@ -56,7 +56,7 @@ export function advance(s: WPaxosState, key: Key): void {
 /** WP-12: a preempted node forwards its requests to the winner, and does not steal again for a random time. */
 function backOff(s: WPaxosState, pending: PendingKey): void {
   const minUs = s.config.timing.backoffUs * 2 ** Math.min(pending.preemptions++, MAX_DOUBLINGS);
-  pending.backoffUntilUs = s.nowUs + minUs + (s.chance?.below(minUs + 1) ?? 0);
+  pending.backoffUntilUs = s.nowUs + minUs + (s.random?.below(minUs + 1) ?? 0);
 }
 
 function transmit(s: WPaxosState, id: number, request: Request, isRetry: boolean): void {

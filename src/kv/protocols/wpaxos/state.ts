@@ -98,7 +98,7 @@ export interface WPaxosState {
   logLength: number;
   isTicking: boolean;
   readonly counters: Record<'steals' | 'forwards' | 'preemptions', number>;
-  readonly chance: Random | null;
+  readonly random: Random | null;
   /** The time and the effects sink of the current step. They are not saved. */
   nowUs: number;
   out: Effects<Message, WPaxosRecord>;

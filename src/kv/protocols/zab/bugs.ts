@@ -6,7 +6,7 @@ const SCRIPT_ONLY = { cannot: 'an election takes too many steps; a script reprod
 export const ZAB_BUGS: readonly BugInfo[] = [
   {
     name: 'ready-before-disk',
-    zoo: 'Z1',
+    id: 'Z1',
     breaks: "a follower acknowledges NEWLEADER before the leader's history is durable",
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 leader change, power failure at 2 nodes',
@@ -14,7 +14,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'epoch-first',
-    zoo: 'Z2',
+    id: 'Z2',
     breaks: "a follower persists a new leader's epoch before its history",
     anomaly:
       'a node with an incomplete history wins the next election and truncates committed entries',
@@ -23,7 +23,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'serve-before-sync',
-    zoo: 'Z3',
+    id: 'Z3',
     breaks: 'a new leader serves requests before a majority has synchronized with it',
     anomaly: 'a completed write is lost, or an uncommitted one reappears',
     smallest: '3 nodes, 2 writes, 1 leader change',
@@ -31,7 +31,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'ack-before-ready',
-    zoo: 'Z4',
+    id: 'Z4',
     breaks: "a follower's acknowledgements count before it has adopted the new epoch",
     anomaly: 'a node with an older history wins the next election and truncates committed entries',
     smallest: '3 nodes, 1 write, 2 elections',
@@ -39,7 +39,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'sync-without-quorum',
-    zoo: 'Z5',
+    id: 'Z5',
     breaks: 'a leader serves reads without confirming its leadership',
     anomaly: 'a stale read',
     smallest: '3 nodes, 1 write, 1 read, a partitioned leader',
@@ -47,7 +47,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
   },
   {
     name: 'worse-history-leads',
-    zoo: 'Z6',
+    id: 'Z6',
     breaks: 'the node with the highest id is elected, regardless of its history',
     anomaly: 'a committed entry is truncated',
     smallest: '3 nodes, 1 write, 1 leader change',

@@ -15,7 +15,7 @@ export interface CommandContext {
   /** The Unix time in milliseconds at the replica that received the command. */
   readonly nowMs: number;
   /** A random unsigned 32-bit integer. */
-  readonly chance: number;
+  readonly seed: number;
 }
 
 export interface Action {

@@ -14,7 +14,7 @@ const MAX = 8 * 1024 * 1024;
 
 function edit(line: string, nowMs = 5, random = 0): Bytes {
   const [name = '', ...args] = line.split(' ');
-  return packEdit(name, args.map(utf8Bytes), { version: 2, nowMs, chance: random });
+  return packEdit(name, args.map(utf8Bytes), { version: 2, nowMs, seed: random });
 }
 
 function after(edits: readonly Bytes[], value: Bytes | null = null, maxBytes = MAX) {

@@ -40,8 +40,7 @@ interface Edit extends CommandContext {
 export function packEdit(name: string, args: readonly Bytes[], context: CommandContext): Bytes {
   const w = new Writer(64);
   w.latin1(name);
-  for (const number of [context.version, context.nowMs, context.chance, args.length])
-    w.uint(number);
+  for (const number of [context.version, context.nowMs, context.seed, args.length]) w.uint(number);
   for (const arg of args) w.bytes(arg);
   return w.view();
 }
@@ -54,9 +53,9 @@ function readEdit(r: Reader): Edit {
   const command = COLLECTION_COMMANDS.get(r.latin1()) as CollectionCommand;
   const version = r.uint() as 2 | 3;
   const nowMs = r.uint();
-  const random = r.uint();
+  const seed = r.uint();
   const args = Array.from({ length: r.uint() }, () => r.bytes());
-  return { command, args, version, nowMs, chance: random };
+  return { command, args, version, nowMs, seed };
 }
 
 /**

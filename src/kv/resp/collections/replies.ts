@@ -33,7 +33,7 @@ export function writeCollectionReply(
       ? executeCommand(command, new Entries(command.kind, null), args, {
           version,
           nowMs: 1,
-          chance: 0,
+          seed: 0,
         })
       : undefined;
   writeReply(w, onAbsentKey?.type === 'error' ? onAbsentKey : reply, version, formatScore);

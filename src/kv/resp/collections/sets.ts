@@ -30,7 +30,7 @@ export const SETS: Actions = {
     arity: -2,
     does: 'removes',
     summary: 'Removes and returns random members of a set.',
-    run(set, args, { chance: seed }) {
+    run(set, args, { seed }) {
       const requestedCount = parsePopCount(args);
       const poppedMembers = popRandom(set, Math.min(requestedCount ?? 1, set.count), seed);
       return requestedCount === undefined ? bulk(poppedMembers[0]) : array(poppedMembers, 'set');

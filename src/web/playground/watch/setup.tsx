@@ -65,8 +65,8 @@ export function Setup({ scene, onChange }: SetupProps) {
             <option value="">correct</option>
             {protocol.published !== undefined && option(PUBLISHED)}
             <optgroup label="With an injected bug">
-              {protocol.bugs.map(({ name, zoo }) => (
-                <option key={name} value={name}>{`${zoo} ${name}`}</option>
+              {protocol.bugs.map(({ name, id }) => (
+                <option key={name} value={name}>{`${id} ${name}`}</option>
               ))}
             </optgroup>
           </Choice>
