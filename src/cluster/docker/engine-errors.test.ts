@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { toEngineError } from './engine-errors.ts';
 
-const output = (stderr: string): UserError => toEngineError('do it', stderr, new Error('exit 1'));
+const explain = (stderr: string): UserError => toEngineError('do it', stderr, new Error('exit 1'));
 
 test.each([
   [
@@ -32,21 +32,24 @@ test.each([
     /limits/,
   ],
 ])('%s', (stderr, reason) => {
-  const { message, hint } = output(stderr);
+  const { message, hint } = explain(stderr);
   expect(message).toMatch(reason);
   expect(message).toMatch(/^docker could not do it: .*\.$/);
   // The hint ends with Docker's own message in parentheses.
   expect(hint).toMatch(/\w+.*\(.*\)$/s);
 });
 
-test('passes an unrecognized error through verbatim', () => {
-  expect(
-    output('Error response from daemon: the moon is full\nSee "docker run --help".').message,
-  ).toBe('docker could not do it: See "docker run --help".');
-  expect(output('Error response from daemon: the moon is full').message).toBe(
-    'docker could not do it: the moon is full',
-  );
-  expect(output('').message).toBe('docker could not do it: exit 1');
+test.each([
+  '',
+  "\nSee 'docker run --help'.",
+  "\n\nUsage:  docker run [OPTIONS] IMAGE\n\nRun 'docker run --help' for more information\n",
+])('reports the cause of an unrecognized error without the footer %j', (footer) => {
+  const { message } = explain(`Error response from daemon: the moon is full${footer}`);
+  expect(message).toBe('docker could not do it: the moon is full');
+});
+
+test('falls back on the error itself if Docker printed nothing', () => {
+  expect(explain('').message).toBe('docker could not do it: exit 1');
   const own = new UserError('mine');
   expect(toEngineError('do it', 'x', own)).toBe(own);
 });

@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
+import { waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
@@ -35,7 +36,7 @@ function lab() {
   const unresponsive = new Set<NodeName>();
   const kept = new Set<NodeName>();
   const log: string[] = [];
-  const output =
+  const createHook =
     (word: string, counters: Record<string, number>) => async (node: NodeInfo, fault: Fault) => {
       if (down.has(node.name) || unresponsive.has(node.name))
         throw Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
@@ -43,8 +44,8 @@ function lab() {
       return counters;
     };
   const faults = {
-    apply: output('apply', { clockMovedUs: 400 }),
-    undo: output('undo', { clockMovedUs: 700 }),
+    apply: createHook('apply', { clockMovedUs: 400 }),
+    undo: createHook('undo', { clockMovedUs: 700 }),
   };
   let target = { name: 'mine', faults } as unknown as Target;
   const program = new ProgramFaults({
@@ -65,11 +66,7 @@ function lab() {
   return { program, down, unresponsive, kept, log, bare };
 }
 
-const until = async (is: () => boolean): Promise<void> => {
-  while (!is()) {
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-};
+const until = (isDone: () => boolean) => waitUntil(isDone, { intervalMs: 5 });
 
 describe('an in-process fault', () => {
   test('is applied, measured and healed on each node, and reports the largest clock skew', async () => {
@@ -116,8 +113,8 @@ describe('an in-process fault', () => {
   test('fails if the target has no injection points', async () => {
     const { program, bare } = lab();
     bare();
-    const output = 'mine has no fault injection points';
-    await expect(injectFault(program, 1, 'disk', 'n1')).rejects.toThrow(output);
+    const message = 'mine has no fault injection points';
+    await expect(injectFault(program, 1, 'disk', 'n1')).rejects.toThrow(message);
   });
 });
 
@@ -135,10 +132,13 @@ describe('a node that crashed because of a disk fault', () => {
     const { program, down, unresponsive, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
     unresponsive.add('n1');
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     const healed = program.heal(1);
-    await new Promise((resolve) => setTimeout(resolve, 1500));
+    await vi.advanceTimersByTimeAsync(1500);
     program.exited('n1');
     down.add('n1');
+    await vi.runAllTimersAsync();
     expect(await healed).toMatchObject({ died: 1, restarted: 1 });
     expect(log.at(-1)).toBe('start n1');
   });

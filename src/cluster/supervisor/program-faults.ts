@@ -4,7 +4,7 @@
  * the fault rather than as a crash. If the target has no injection points, clock faults go through the driver.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { waitUntil } from '../../base/timers.ts';
+import { abortAfter, waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { ProgramFaults as TargetFaults, Target } from '../target.ts';
@@ -226,7 +226,7 @@ export class ProgramFaults {
   }
 
   #deadline(ms: number): AbortSignal {
-    return AbortSignal.any([this.#context.signal, AbortSignal.timeout(ms)]);
+    return AbortSignal.any([this.#context.signal, abortAfter(ms)]);
   }
 }
 
