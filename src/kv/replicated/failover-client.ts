@@ -1,9 +1,12 @@
 /** Sends requests to one replica at a time, and moves to the next when that one fails. */
+import { raceAbort } from '../../base/aborted.ts';
 import { Definite } from '../../base/operation.ts';
 import { DEFINITE } from '../../base/outcomes.ts';
 import { RespClient } from '../../cluster/target/resp-client.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
 import type { HostPort } from '../server/listen.ts';
+
+const TIMED_OUT = 'The request timed out';
 
 /** The delay between attempts, in ms. */
 export const RETRY_DELAY_MS = 100;
@@ -35,13 +38,13 @@ export class FailoverClient {
     const connection = (this.#connection ??= RespClient.open(address, signal));
     let isSent = false;
     try {
-      const client = await withAbort(connection, signal);
+      const client = await raceAbort(connection, signal);
       isSent = true;
-      return this.#toAttempt(await withAbort(client.request(args), signal), connection);
+      return this.#toAttempt(await raceAbort(client.request(args), signal), connection);
     } catch (error) {
       this.#failOver(connection);
-      const failure = isSent ? (error as Error) : new Definite((error as Error).message);
-      return { error: failure, isPermanent: false };
+      const cause = error === signal.reason ? new Error(TIMED_OUT) : (error as Error);
+      return { error: isSent ? cause : new Definite(cause.message), isPermanent: false };
     }
   }
 
@@ -64,19 +67,5 @@ export class FailoverClient {
   /** Concurrent requests fail together, and only the first of them may move to the next replica. */
   #failOver(failed: Promise<RespClient>): void {
     if (this.#connection === failed) this.close();
-  }
-}
-
-const TIMED_OUT = 'The request timed out';
-
-async function withAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  const aborted = Promise.withResolvers<never>();
-  const abort = (): void => aborted.reject(new Error(TIMED_OUT));
-  if (signal.aborted) abort();
-  signal.addEventListener('abort', abort, { once: true });
-  try {
-    return await Promise.race([promise, aborted.promise]);
-  } finally {
-    signal.removeEventListener('abort', abort);
   }
 }
