@@ -121,6 +121,7 @@ export default defineConfig({
     'prefer-const': 'error',
     'no-fallthrough': 'error',
     'no-console': 'error',
+    'hermes/no-directory-cycle': 'error',
     'hermes/no-literal-spread': 'error',
     'hermes/no-nullish-or': 'error',
     'hermes/no-tuple-declaration': 'error',

@@ -53,7 +53,7 @@ export default class ShrinkCommand extends HermesCommand {
       return this.config.runCommand('maelstrom:shrink', this.argv);
     const { shrinkRun } = await import('../src/search/shrink/shrink-run.ts');
     const { singleLine } = await import('../src/report/hunt/safe-lines.ts');
-    const { HARNESS_TOOLS } = await import('../src/cli/harness-tools.ts');
+    const { SEARCH_TOOLS } = await import('../src/cli/search-tools.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     const { parseBudgetSeconds } = await import('../src/cli/time-budget.ts');
     using signals = listenToSignals(() =>
@@ -68,7 +68,7 @@ export default class ShrinkCommand extends HermesCommand {
       jobs: flags.jobs,
       timeLimitS: parseBudgetSeconds(flags.for),
       reducesOperations: flags.operations,
-      tools: HARNESS_TOOLS,
+      tools: SEARCH_TOOLS,
       note: (line) => this.progress(singleLine(line)),
       interrupt: signals.interrupt,
       abort: signals.abort,

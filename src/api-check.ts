@@ -1,4 +1,4 @@
-/** `hermes/check`: the part of the public API that records and checks histories. It loads no harness, store or driver. */
+/** `hermes/check`: the part of the public API that records and checks histories. It loads no runner, store or driver. */
 export type { Json, NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
 export { Definite, Unavailable } from './base/operation.ts';
 export type {

@@ -62,7 +62,7 @@ export {
   type UrlSettings,
 } from './cluster/target-api.ts';
 
-/** Performs a complete run, as `hermes fuzz` does. The first call loads the harness. */
+/** Performs a complete run, as `hermes fuzz` does. The first call loads the runner. */
 export const fuzz: typeof runFuzz = async (...args) =>
   (await import('./extensions/fuzz.ts')).fuzz(...args);
 

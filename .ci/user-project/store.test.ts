@@ -68,7 +68,7 @@ test('both entry points share their classes', () => {
   expect(MainDefinite).toBe(Definite);
 });
 
-test('loads the harness and the store on demand', async () => {
+test('loads the runner and the store on demand', async () => {
   const { verdict } = await fuzz({ runtime: 'sim', ops: 200, seed: 1, allowMissingFaults: true });
   expect(verdict.valid, explain(verdict)).toBe(true);
   await expect(serve({ protocol: 'none' } as never)).rejects.toThrow('"none"');

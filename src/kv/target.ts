@@ -1,4 +1,4 @@
-/** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
+/** The built-in store as a system under test. This is the only module of `kv` that the runner loads. */
 import { findViolation, killsNodes } from '../nemesis/constraints.ts';
 import { stretchFaults } from '../nemesis/fault.ts';
 import type { Plan } from '../runner/plan/plan.ts';

@@ -13,7 +13,7 @@ export function throughLinks(onLink: OnLink): Pick<FaultKindSpec, 'begin' | 'onL
       active.undo = function* () {
         const { counters, certain } = yield* links.heal(active.fault.id);
         Object.assign(active.counters, counters);
-        if (certain === true) active.bitten = true;
+        if (certain === true) active.tookEffect = true;
       };
     },
   };

@@ -149,12 +149,12 @@ export function rejectionReport({ id, links }: Fault, error: string): FaultRepor
 }
 
 function buildReport(active: TrackedFault): FaultReport {
-  const { fault, nodes, counters, details, bitten, error } = active;
+  const { fault, nodes, counters, details, tookEffect, error } = active;
   const { id, links, kind } = fault;
   const hasProvenEffect = Object.entries(KINDS[kind].proof).some(
     ([name, threshold]) => (counters[name] ?? 0) >= threshold,
   );
   const base = { id, links, nodes, counters: { ...counters }, ...(details && { details }) };
   if (error !== undefined) return { ...base, bitten: false, error };
-  return { ...base, bitten: bitten ?? hasProvenEffect };
+  return { ...base, bitten: tookEffect ?? hasProvenEffect };
 }

@@ -127,7 +127,7 @@ export interface ActiveFault {
   readonly counters: Record<string, number>;
   details?: string[];
   /** Whether the fault took effect. If it is omitted, that is inferred from the fault's counters. */
-  bitten?: boolean;
+  tookEffect?: boolean;
   error?: string;
   /** Heals the fault. If healing throws, the fault is still active. */
   undo: () => Work<void>;

@@ -25,7 +25,7 @@ export interface FaultChoice {
   readonly strength?: number;
 }
 
-const JEPSEN_ALIASES: Readonly<Record<string, FaultKind>> = { packet: 'loss' };
+const JEPSEN_ALIASES: ReadonlyMap<string, FaultKind> = new Map([['packet', 'loss']]);
 
 /** Parses the values of `--nemesis` as one list. Throws a `UserError` that lists the valid choices. */
 export function parseNemesis(texts: readonly string[]): FaultChoice[] {
@@ -80,9 +80,9 @@ function splitItems(text: string): string[] {
 
 function parseItem(item: string): FaultChoice {
   const [, name = '', , list, single] = /^([\w-]+)(:(?:\[([^\]]*)\]|([\w-]+)))?$/.exec(item) ?? [];
-  const kind = JEPSEN_ALIASES[name] ?? FAULT_KINDS.find((each) => each === name);
+  const kind = JEPSEN_ALIASES.get(name) ?? FAULT_KINDS.find((each) => each === name);
   if (kind === undefined) {
-    const kindNames = [...FAULT_KINDS, ...Object.keys(JEPSEN_ALIASES)];
+    const kindNames = [...FAULT_KINDS, ...JEPSEN_ALIASES.keys()];
     throw new UserError(
       `Unknown fault "${item}" in --nemesis.`,
       `${didYouMean(name, kindNames)}Kinds: ${kindNames.join(', ')}; none; all; swarm; fitted; sweep; combined. A shape follows a colon: partition:halves.`,
@@ -94,7 +94,7 @@ function parseItem(item: string): FaultChoice {
     .filter((shape) => shape !== '');
   if (shapes.length === 0) return { ...allShapesChoice(kind), asked: true };
   for (const shape of shapes) {
-    if (KINDS[kind].shapes[shape] === undefined) {
+    if (!shapeNames(kind).includes(shape)) {
       throw new UserError(
         `${kind} has no shape "${shape}".`,
         `Shapes of ${kind}: ${shapeNames(kind).join(', ')}.`,

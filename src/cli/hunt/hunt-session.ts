@@ -4,7 +4,7 @@ import { hunt, type HuntOptions, type HuntView } from '../../search/hunt/hunt.ts
 import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { listenToSignals, type Signals } from '../fuzz/signals.ts';
-import { HARNESS_TOOLS } from '../harness-tools.ts';
+import { SEARCH_TOOLS } from '../search-tools.ts';
 
 export interface HuntSession extends HuntOptions {
   readonly openView: () => Promise<HuntView>;
@@ -18,7 +18,7 @@ export async function runHunt(session: HuntSession): Promise<HuntResult> {
   try {
     return await hunt(session, {
       worker: HUNT_WORKER,
-      drawFailure: HARNESS_TOOLS.drawFailure,
+      drawFailure: SEARCH_TOOLS.drawFailure,
       page: huntPage,
       async start() {
         const view = await session.openView();

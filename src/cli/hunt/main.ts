@@ -1,5 +1,5 @@
 /** The entry point of a hunt's worker process. */
 import { serveTasks } from '../../search/hunt/serve-tasks.ts';
-import { HARNESS_TOOLS } from '../harness-tools.ts';
+import { SEARCH_TOOLS } from '../search-tools.ts';
 
-serveTasks(HARNESS_TOOLS);
+serveTasks(SEARCH_TOOLS);

@@ -204,7 +204,7 @@ function mergeSimulated(
   return {
     ...sums.overallVerdict(requireFaults),
     seeds: sums.kept,
-    bitten: sums.bitten,
+    bitten: sums.effective,
     interrupted: batches.some(({ interrupted }) => interrupted),
     totals: {
       ...sums.totals,

@@ -50,7 +50,7 @@ export interface Script {
 const PLAIN_COMMANDS = ['else', 'endif', 'startpipeline', 'syncpipeline', 'endpipeline'] as const;
 /** pg_dump writes these commands of psql. Only `\connect` matters, because it selects a database. */
 const DUMP_COMMANDS = /^(?:restrict|unrestrict|encoding|connect|c)$/;
-/** The harness gives these operations a meaning of its own. */
+/** The runner gives these operations a meaning of its own. */
 const RESERVED = ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', INVARIANTS];
 
 /** Throws a `WorkloadError` that names the line of the first mistake. */

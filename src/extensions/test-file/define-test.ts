@@ -1,4 +1,4 @@
-/** The functions that a test file imports. They only build data, so importing them loads no harness. */
+/** The functions that a test file imports. They only build data, so importing them loads no runner. */
 import { locateFile } from '../../base/modules/user-exception.ts';
 import { parseDuration } from '../../base/parse-duration.ts';
 import { pickWeighted } from '../../base/random.ts';

@@ -9,7 +9,7 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { replayRun } from '../../search/replay/replay-run.ts';
-import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
+import { SEARCH_TOOLS } from '../../cli/search-tools.ts';
 import { shrinkRun } from '../../search/shrink/shrink-run.ts';
 import type { ShrinkRequest } from '../../search/shrink/shrink-search.ts';
 import type { ShrinkResult } from '../../search/shrink/shrink-result.ts';
@@ -55,7 +55,7 @@ function shrink(options: Partial<ShrinkRequest> = {}): Promise<ShrinkResult> {
     system: undefined,
     tries: 1,
     timeLimitS: 60,
-    tools: HARNESS_TOOLS,
+    tools: SEARCH_TOOLS,
     note: () => undefined,
     interrupt: never,
     abort: never,

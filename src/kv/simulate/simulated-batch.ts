@@ -163,7 +163,7 @@ class WorkerPool {
   }
 
   #result(): SimulatedBatch {
-    const { kept, bitten: effectiveFaults } = this.#sums;
+    const { kept, effective: effectiveFaults } = this.#sums;
     const interrupted = this.#options.interrupt.aborted;
     return {
       ...this.#sums.overallVerdict(!this.#options.allowMissingFaults && !interrupted),

@@ -37,8 +37,8 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
     steps: 20 * (count + 1),
     simulatedNs: 4 * (count + 1),
   });
-  expect(sums.bitten).toEqual({ kill: count / 2 + 1, clock: 0 });
-  expect(sums.toothless).toEqual(['clock']);
+  expect(sums.effective).toEqual({ kill: count / 2 + 1, clock: 0 });
+  expect(sums.ineffective).toEqual(['clock']);
   expect(sums.kept).toHaveLength(KEPT_SEEDS + 2);
   expect(sums.kept.slice(-2).map(({ seed }) => seed)).toEqual([unknownSeeds, count + 1]);
 });

@@ -36,7 +36,7 @@ export class SimulatedSums {
   /** The retained seeds, in the order in which they were added. */
   readonly kept: SimulatedSeed[] = [];
   /** The number of faults that took effect, by type. 0 means that the type was planned but never took effect. */
-  readonly bitten: Record<string, number> = {};
+  readonly effective: Record<string, number> = {};
   readonly #totals = Object.fromEntries(TOTAL_FIELDS.map((name) => [name, 0])) as Sums;
   #invalid = false;
 
@@ -72,7 +72,7 @@ export class SimulatedSums {
   #add(more: Readonly<Sums>, tookEffect: SimulatedSeed['bitten']): void {
     for (const name of TOTAL_FIELDS) this.#totals[name] += more[name];
     for (const kind in tookEffect)
-      this.bitten[kind] = (this.bitten[kind] ?? 0) + (tookEffect[kind] ?? 0);
+      this.effective[kind] = (this.effective[kind] ?? 0) + (tookEffect[kind] ?? 0);
   }
 
   get totals(): Readonly<Sums> {
@@ -80,8 +80,8 @@ export class SimulatedSums {
   }
 
   /** The requested fault types that took effect in no seed. */
-  get toothless(): readonly string[] {
-    return Object.keys(this.bitten).filter((kind) => this.bitten[kind] === 0);
+  get ineffective(): readonly string[] {
+    return Object.keys(this.effective).filter((kind) => this.effective[kind] === 0);
   }
 
   /** Returns the overall verdict. With `requireEffect`, every fault type must have taken effect in some seed. */
@@ -90,7 +90,7 @@ export class SimulatedSums {
     toothless: readonly string[];
   } {
     const { valid } = this;
-    const ineffectiveKinds = requireEffect ? this.toothless : [];
+    const ineffectiveKinds = requireEffect ? this.ineffective : [];
     return {
       valid: valid === true && ineffectiveKinds.length > 0 ? 'unknown' : valid,
       toothless: ineffectiveKinds,

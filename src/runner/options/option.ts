@@ -6,7 +6,7 @@ import { parseHosts } from '../../cluster/hosts/host-names.ts';
 /** How a flag takes values: not at all, once, once per occurrence, or as all the words that follow it. */
 type Form = 'switch' | 'text' | 'integer' | 'repeated' | 'words';
 
-/** `Input` is what a program or a test file may give, and `Value` what the harness receives. */
+/** `Input` is what a program or a test file may give, and `Value` what the runner receives. */
 export interface OptionType<Value = unknown, Input = never, F extends Form = Form> {
   readonly form: F;
   /** Throws a `UserError` that mentions `name` if the value is malformed. */

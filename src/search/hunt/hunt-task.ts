@@ -14,7 +14,7 @@ import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import type { RunRecord } from '../../runner/run/run-record.ts';
 import type { ShrinkTools } from '../shrink/shrink-search.ts';
 
-/** The parts of a hunt that need the simulator or the reports, which the harness does not import. */
+/** The parts of a hunt that need the simulator or the reports, which the search does not import. */
 export interface HuntTools extends ShrinkTools {
   simulatePlan(
     plan: Plan,

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { HARNESS_TOOLS } from '../../cli/harness-tools.ts';
+import { SEARCH_TOOLS } from '../../cli/search-tools.ts';
 import { fuzz } from '../../extensions/fuzz.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { shrinkRun } from './shrink-run.ts';
@@ -41,7 +41,7 @@ test('an interrupt aborts the candidates, removes their clusters and keeps the r
     tries: 3,
     jobs: 2,
     timeLimitS: 100,
-    tools: HARNESS_TOOLS,
+    tools: SEARCH_TOOLS,
     // The next trials have already started when the recipe is reported.
     note: (line) => line.includes('recipe 1') && interrupt.abort(),
     interrupt: interrupt.signal,
@@ -64,7 +64,7 @@ test('a run with an unknown verdict is repeated instead of counting as a pass', 
   const reproducer = new RealReproducer({
     setup: await restoreSetup(plan, undefined, undefined),
     sought: { symptom: 'consistency' },
-    drawFailure: HARNESS_TOOLS.drawFailure,
+    drawFailure: SEARCH_TOOLS.drawFailure,
     store,
     tries: 1,
     jobs: 1,

@@ -10,7 +10,7 @@ import { describeSize, type ExplicitPlan, sizeOf } from '../trials/explicit-plan
 import type { DrawFailure } from '../trials/failed-run.ts';
 import type { Reproducer } from './shrink-result.ts';
 
-/** The parts of shrinking that need the simulator or the reports, which the harness does not import. */
+/** The parts of shrinking that need the simulator or the reports, which the search does not import. */
 export interface ShrinkTools {
   searchSimulated(
     search: Search,

@@ -19,7 +19,7 @@ export interface Queue {
   emptySince?: number | undefined;
 }
 
-/** This is less than the harness's shortest timeout, which would leave the dequeue indeterminate and so excuse a loss. */
+/** This is less than the runner's shortest timeout, which would leave the dequeue indeterminate and so excuse a loss. */
 const DEQUEUE_TIMEOUT_MS = 1_200;
 /** How long the drain waits for the broker to requeue the deliveries of closed channels. */
 const REQUEUE_MS = 5_000;

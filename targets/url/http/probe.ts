@@ -8,7 +8,7 @@ import { type Entry, type EntryName, findCreatingEntry, type Template } from './
 
 /**
  * How long `setup` waits. A cluster in Compose may still be forming, whereas one that was already running most likely
- * fails because of the template. Both are shorter than the harness's timeout, so that the error names the entry.
+ * fails because of the template. Both are shorter than the runner's timeout, so that the error names the entry.
  */
 const SETUP_MS = { compose: 55_000, running: 10_000 };
 const PROBE_TIMEOUT_MS = 3_000;
@@ -114,7 +114,7 @@ export async function tryEntries(
     if (await succeeds(name, { expected: value, value: ++value, version }))
       throw conditionError(name, 'succeeded with an outdated version', 'how it passes {version}');
   }
-  // The harness's initial check of `cas` starts from an absent key, so it cannot run without a `create` entry.
+  // The runner's initial check of `cas` starts from an absent key, so it cannot run without a `create` entry.
   const comparesValues = entries.cas?.isVersioned === false && creating === 'write';
   for (const expected of comparesValues ? [-PROBE_VALUE, PROBE_VALUE] : []) {
     const succeeded = await succeeds('cas', { expected });

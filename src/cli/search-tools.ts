@@ -4,7 +4,7 @@
  */
 import type { HuntTools } from '../search/hunt/hunt-task.ts';
 
-export const HARNESS_TOOLS: HuntTools = {
+export const SEARCH_TOOLS: HuntTools = {
   simulatePlan: async (...args) =>
     (await import('../kv/simulate/simulate-plan.ts')).simulatePlan(...args),
   searchSimulated: async (...args) =>
