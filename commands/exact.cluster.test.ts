@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { findDescendants } from '../src/cluster/local/node-process.ts';
+import { findDescendants } from '../src/cluster/local/process-tree.ts';
 import { readExactRecord } from '../src/extensions/exact/exact-record.ts';
 import { runGuest } from '../src/extensions/exact/run-guest.ts';
 import { snapshotName } from '../src/extensions/exact/snapshot-cache.ts';

@@ -12,6 +12,7 @@ export {
   pause,
   phases,
   reserve,
+  restart,
 } from './extensions/test-file/define-test.ts';
 export type {
   Access,
@@ -25,6 +26,7 @@ export type {
   HttpResponse,
   Observation,
   Operation,
+  Process,
   Test,
 } from './extensions/test-file/test.ts';
 export type { Served, ServeOptions } from './kv/replicated/serve.ts';

@@ -36,9 +36,9 @@ export function isSimulated({ runtime }: Deployed): boolean {
   return runtime === 'sim';
 }
 
-/** Whether hermes knows only the addresses of the nodes (`--address`), and so cannot inject faults. */
+/** Whether hermes starts nothing, as with `--address`, and so cannot inject faults. */
 export function isUnmanaged(deployed: Deployed): boolean {
-  return getRuntimeKind(deployed) === 'address';
+  return ['address', 'library'].includes(getRuntimeKind(deployed));
 }
 
 /** Whether the nodes were started without hermes, so that they may hold other data and keep that of the run. */
@@ -48,7 +48,9 @@ export function holdsUserData(deployed: Deployed): boolean {
 
 /** Whether hermes chooses the nodes of each run, and starts them from the target's programs. */
 export function ownsNodes(deployed: Deployed): boolean {
-  return ![...ATTACHED, 'compose', 'kubernetes'].includes(getRuntimeKind(deployed));
+  return ![...ATTACHED, 'compose', 'kubernetes', 'processes', 'library'].includes(
+    getRuntimeKind(deployed),
+  );
 }
 
 /** Whether every run gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */
@@ -56,7 +58,9 @@ export function canRunInParallel(deployed: Deployed): boolean {
   const { hosts, services } = deployed;
   const { existing, hasFixedNamespace } = services?.kubernetes ?? {};
   if (existing || hasFixedNamespace || services?.hasFixedSubnet) return false;
-  return hosts === undefined && !ATTACHED.includes(getRuntimeKind(deployed));
+  // Processes and libraries share whatever database they are configured to use.
+  const sharing = [...ATTACHED, 'processes', 'library'];
+  return hosts === undefined && !sharing.includes(getRuntimeKind(deployed));
 }
 
 /** Whether the target lacks fault injection points, so that clock and disk faults act from outside its processes. */

@@ -114,11 +114,20 @@ export function rememberSecrets(env: Readonly<Record<string, string | undefined>
  * that start with `ownPrefix` are the run's keys, which are never secret.
  */
 export function rememberCredentials(value: unknown, ownPrefix?: string, name = ''): void {
-  if (Array.isArray(value)) for (const each of value) rememberCredentials(each, ownPrefix, name);
-  if (isPlainObject(value))
-    for (const [member, each] of Object.entries(value))
-      rememberCredentials(each, ownPrefix, member);
-  if (typeof value !== 'string' || !isSecretName(name)) return;
+  // The value may be a library's client, whose members refer to each other.
+  const seen = new Set<unknown>();
+  const pending: [string, unknown][] = [[name, value]];
+  for (const [member, each] of pending) {
+    if (typeof each === 'string' && isSecretName(member))
+      rememberCredential(member, each, ownPrefix);
+    if (typeof each !== 'object' || seen.has(each)) continue;
+    seen.add(each);
+    if (Array.isArray(each)) for (const element of each) pending.push([member, element]);
+    else if (isPlainObject(each)) for (const entry of Object.entries(each)) pending.push(entry);
+  }
+}
+
+function rememberCredential(name: string, value: string, ownPrefix: string | undefined): void {
   for (const secret of splitCredential(name, value))
     if (secret.length >= MIN_CREDENTIAL_LENGTH && !(ownPrefix && secret.startsWith(ownPrefix)))
       for (const form of listForms(secret)) {

@@ -30,6 +30,7 @@ import { unknownVerdict } from './undecided.ts';
 import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
 import { checkAssertions } from './assertions/check-assertions.ts';
 import { checkAsserts } from './assertions/check-asserts.ts';
+import { checkPreflight } from './assertions/check-preflight.ts';
 import { checkRecovery } from './assertions/check-recovery.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
 import { checkSuite } from './suite/check-suite.ts';
@@ -102,6 +103,8 @@ function listBuiltInChecks(
   request: CheckRequest,
   checkers: readonly string[],
 ): Check[] {
+  const failedPreflight = checkPreflight(history);
+  if (failedPreflight !== undefined) return [() => failedPreflight];
   const model = request.model ?? history.header.model;
   const checks: Check[] = [];
   // A transactional history is checked with Elle's rules instead of for linearizability. Any other history is checked

@@ -206,7 +206,10 @@ export abstract class HermesCommand extends Command {
 
   #withConfigNamed(status: ExitStatus): ExitStatus {
     if (status.code !== EXIT.user || this.#added === undefined) return status;
-    return { ...status, hint: [status.hint, this.#added].filter(Boolean).join('\n') };
+    const sources = this.#added
+      .split('\n')
+      .filter((line) => mentionsSameFlag(line, status.message ?? ''));
+    return { ...status, hint: [status.hint, ...sources].filter(Boolean).join('\n') };
   }
 
   /** Adds a hint to usage errors that have none: the likely intended flag and the help command. */
@@ -222,4 +225,9 @@ export abstract class HermesCommand extends Command {
     const hint = `${suggestion}All flags: ${help}`;
     return { ...status, hint };
   }
+}
+
+function mentionsSameFlag(a: string, b: string): boolean {
+  const [first = [], second = []] = [a, b].map((text): string[] => text.match(/--[\w-]+/g) ?? []);
+  return first.some((flag) => second.includes(flag));
 }

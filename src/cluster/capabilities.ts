@@ -1,6 +1,7 @@
 /** Determines which faults a runtime can inject into a target, based on probe results. */
 import { fromKeys } from '../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
+import { NO_CLIENT_RESETS } from '../nemesis/kinds/disconnect.ts';
 import { NO_CONTROLLERS } from '../nemesis/kinds/replace.ts';
 import { NO_UPGRADE } from '../nemesis/kinds/upgrade.ts';
 import { FAULT_KINDS, KINDS, listLeaderShapes } from '../nemesis/kinds.ts';
@@ -62,8 +63,10 @@ export function computeCapabilities(
       ? 'the link proxy is disabled (--links direct)'
       : `the nodes of ${name} connect to each other directly${kernel === undefined ? '; use --runtime netns to partition them' : ''}`);
   const { link, ...linkShapes } = linkCapabilities(features, proxy);
+  const program = target.program !== undefined || 'hermes did not start the nodes';
   const support: Readonly<Record<Requirement, true | string>> = {
-    program: target.program !== undefined || 'hermes did not start the nodes',
+    program,
+    shutdown: hasControllers === true ? 'pods stop gracefully with delete and rollout' : program,
     cut: kernel === undefined ? proxy : true,
     reset: kernel?.disconnect === true ? true : proxy,
     loss: features.loss,
@@ -83,6 +86,7 @@ export function computeCapabilities(
     ...kinds,
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
+    'disconnect:clients': NO_CLIENT_RESETS,
     ...(target.leader === undefined &&
       fromKeys(listLeaderShapes(FAULT_KINDS), () => `${name} has no leader`)),
     // Without injection points, these faults are injected from outside the processes.

@@ -20,7 +20,7 @@ import { awaitRecovery } from './await-recovery.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';
-import { untilResponds, untilSettled } from './until-ready.ts';
+import { untilListens, untilResponds, untilSettled } from './until-ready.ts';
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
@@ -236,25 +236,31 @@ export class ClusterSystem implements System {
    * upgrade, waits until the system has recovered, as an operator does before the next node.
    */
   async #undo(id: number): Promise<FaultReport> {
-    const { kind, awaitsRestart = true } = this.#activeFaults.get(id) ?? {};
+    const { kind, awaitsRestart = true, awaitsServices } = this.#activeFaults.get(id) ?? {};
     const { client, target } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
     this.#activeFaults.delete(id);
     if (this.#outlivesRun) return this.#confirmRecovery(report);
     if (!awaitsRestart) return report;
-    if ((kind !== 'kill' && kind !== 'upgrade') || report.error !== undefined) return report;
+    const restarts = awaitsServices || kind === 'kill' || kind === 'restart' || kind === 'upgrade';
+    if (!restarts || report.error !== undefined) return report;
     // Another active fault may still keep a node down.
-    const { nodes } = await client.call('describe', {});
-    const runningNodes = clientNodes(nodes).filter(
+    const { nodes, layout } = await client.call('describe', {});
+    const running = nodes.filter(
       ({ name, state }) => report.nodes.includes(name) && state !== 'down',
+    );
+    const probed = layout?.processes ? running : clientNodes(running);
+    const stores = running.filter(
+      (node) => awaitsServices && layout?.data?.includes(node.name) && !probed.includes(node),
     );
     // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
     const timeout = new AbortController();
     this.at(this.nowNs() + RESTART_TIMEOUT_MS * 1e6, () => timeout.abort());
     try {
       const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
-      await Promise.all(runningNodes.map((node) => untilResponds(target, node, deadline)));
+      await Promise.all(probed.map((node) => untilResponds(target, node, deadline)));
+      await Promise.all(stores.map(({ name }) => untilListens(client, name, deadline)));
       if (kind === 'upgrade') await untilSettled(target, this.infos, deadline);
       return report;
     } catch (error) {

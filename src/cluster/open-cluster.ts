@@ -27,7 +27,7 @@ import { buildNodeCommands } from './target/node-commands.ts';
 import { reportsPortInUse } from './port-in-use.ts';
 import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
-import { clientNodes } from './find-node.ts';
+import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
 import { withQueuedConnects } from './session.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
@@ -198,9 +198,8 @@ async function open(
     const { client } = supervisor;
     await client.call('events', {});
     const prepared = client.call('prepare', {});
-    const infos = clientNodes(
-      await runStep(timeouts.network, 'creating the network', abortedPromise, prepared),
-    );
+    const all = await runStep(timeouts.network, 'creating the network', abortedPromise, prepared);
+    const infos = clientNodes(all);
     system = new ClusterSystem({
       client,
       own: supervisor,
@@ -215,15 +214,15 @@ async function open(
     onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
-    const programs = layout === undefined ? buildPrograms(target, infos) : {};
+    const programs = layout === undefined || layout.processes ? buildPrograms(target, all) : {};
     const upgrades = buildUpgrades(options, programs, infos);
-    await runStep(
-      timeouts.start,
-      'starting the nodes',
-      stop,
-      client.call('start', { programs, upgrades }),
-    );
-    await waitUntilAllReady(target, infos, timeouts.ready, stop);
+    // A process may need the earlier ones, and two instances must not migrate their database at once.
+    for (const nodes of layout?.processes?.ports.map(([node]) => [node]) ?? [undefined]) {
+      const started = client.call('start', { nodes, programs, upgrades });
+      await runStep(timeouts.start, 'starting the nodes', stop, started);
+      const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
+      await waitUntilAllReady(target, awaited, timeouts.ready, stop);
+    }
     mayHaveData = true;
     if (target.setup !== undefined) {
       onPhase('set-up of the target');

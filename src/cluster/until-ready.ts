@@ -2,6 +2,9 @@
 import { raceAbort } from '../base/aborted.ts';
 import { describeError, targetError } from '../base/client-error.ts';
 import { waitUntil } from '../base/timers.ts';
+import type { NodeName } from '../base/operation.ts';
+import { LIST_SOCKETS, parseListeningPorts } from './listening-ports.ts';
+import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
 import { LoginError } from './target/login-error.ts';
@@ -41,6 +44,19 @@ export async function untilResponds(
   const probe = (): Promise<unknown> =>
     target.status === undefined ? target.ready(node, signal) : target.status(node, signal);
   await poll(probe, `${node.name} is not responding`, signal);
+}
+
+/** Resolves when a service that no client connects to has opened a port, or if that cannot be seen before `signal` aborts. */
+export async function untilListens(
+  client: Pick<SupervisorClient, 'call'>,
+  node: NodeName,
+  signal: AbortSignal,
+): Promise<void> {
+  const probe = async (): Promise<void> => {
+    const sockets = await client.call('exec', { node, argv: LIST_SOCKETS });
+    if (parseListeningPorts(sockets).length === 0) throw new Error('it has no open port');
+  };
+  await poll(probe, `${node} is not ready`, signal).catch(() => {});
 }
 
 /** Resolves when the target reports that the system has recovered from faults. */

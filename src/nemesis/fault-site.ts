@@ -26,6 +26,8 @@ export interface FaultSite {
   resume(node: NodeName, fault: number): Work<void>;
   /** Kills a node. Yields false if it was already down. */
   kill(node: NodeName): Work<boolean>;
+  /** Stops a node gracefully. Yields false if it was already down. */
+  readonly shutDown?: (node: NodeName) => Work<boolean>;
   /** Restarts a node with its existing disk. Yields false if it is already running. */
   start(node: NodeName): Work<boolean>;
   /**

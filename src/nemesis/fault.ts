@@ -16,6 +16,8 @@ export interface Fault extends FaultFields {
   readonly afterOnNode?: boolean;
   /** If false, healing a kill does not wait until the node responds, so that the next fault can interrupt its recovery. */
   readonly awaitsRestart?: boolean;
+  /** If set, healing waits until every service that the fault restarted is ready, including those without clients. */
+  readonly awaitsServices?: boolean;
   /** If set, the fault is injected only when such a message is delivered at or after `atNs`. */
   readonly onMessage?: MessageTrigger;
   /** How long the fault waits for its trigger before it is injected anyway. The default is `forNs`. */

@@ -22,6 +22,13 @@ export interface NodeGroups {
   readonly data?: readonly NodeName[];
   /** For a test file, the services of the application itself, as opposed to its dependencies. */
   readonly application?: readonly NodeName[];
+  /** For a test file, the dependencies that keep their data across a graceful restart. */
+  readonly persistent?: readonly NodeName[];
+  /** This is present if the nodes are processes of this machine. They start in the order of `ports`. */
+  readonly processes?: {
+    /** The port of each process, or null if hermes chooses it. */
+    readonly ports: readonly (readonly [NodeName, number | null])[];
+  };
   /** For a test suite, the words of each service's label that excludes it from faults. */
   readonly exclusions?: Readonly<Record<NodeName, readonly string[]>>;
   /** This is present if the nodes are pods. */

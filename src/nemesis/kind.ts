@@ -104,6 +104,8 @@ export type DiskAccess = 'mounted' | 'plain';
 export type Requirement =
   /** The nodes' processes are started by hermes, so that it can pause and kill them. */
   | 'program'
+  /** They can also be stopped gracefully. */
+  | 'shutdown'
   /** The cluster can cut links, reset connections, or inject faults into packets or messages. */
   | 'cut'
   | 'reset'

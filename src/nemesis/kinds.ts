@@ -19,6 +19,7 @@ import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { power } from './kinds/power.ts';
 import { deletion, rollout } from './kinds/replace.ts';
+import { restart } from './kinds/restart.ts';
 import { throttle } from './kinds/throttle.ts';
 import { upgrade } from './kinds/upgrade.ts';
 import type { FaultFields, Selector } from './selection.ts';
@@ -42,6 +43,7 @@ const DEFINITIONS = {
   delete: deletion,
   rollout,
   custom,
+  restart,
 };
 
 export const FAULT_KINDS = listKeys(DEFINITIONS);

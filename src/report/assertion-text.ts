@@ -34,7 +34,9 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
   const copies = mutants ? `; rejected ${count(rejected)} of ${count(mutants)} altered copies` : '';
   const counts =
     violatingKeys === undefined
-      ? `held in ${plural(held, 'observation')}${copies}`
+      ? held === 0 && valid !== true
+        ? 'never held'
+        : `held in ${plural(held, 'observation')}${copies}`
       : `violated on ${plural(violatingKeys, 'key')}`;
   return [
     [demands, `${verdictSign(valid).sign} ${name}`],

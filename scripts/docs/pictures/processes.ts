@@ -9,6 +9,7 @@ type Site = 'process' | 'machine' | 'links' | 'membership';
 /** Where the faults with each requirement act. A test file's own faults can act anywhere. */
 const SITES: Readonly<Record<Requirement, Site | undefined>> = {
   program: 'process',
+  shutdown: 'process',
   upgrades: 'process',
   faultPoints: 'machine',
   mountedDisks: 'machine',

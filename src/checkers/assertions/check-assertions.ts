@@ -90,6 +90,10 @@ function assess(
     const why = `"${name}" did not hold yet for ${plural(firsts.length, 'key')} when the run was stopped.`;
     return { ...assessment, doubt: { reason: 'not-settled', why } };
   }
+  if (kind !== 'sometimes' && relevant.length === 0) {
+    const why = `"${name}" was never evaluated, because no key was observed.`;
+    return { ...assessment, doubt: { reason: 'nothing-to-check', why } };
+  }
   if (kind === 'sometimes' && !settlement?.assertions[name]?.held) {
     const why = `"${name}" never held, so the run did not reach the situation that it describes. Try a longer --time-limit, or more --concurrency.`;
     return { ...assessment, doubt: { reason: 'nothing-to-check', why } };

@@ -64,6 +64,12 @@ export interface FailedAssert {
   readonly id?: number;
 }
 
+/** The value of the `failed-preflight` event, which ends a run before its first operation. */
+export interface FailedPreflight {
+  /** The last error of each function that never worked, by a subject such as `the action book`. */
+  readonly errors: Readonly<Record<string, string>>;
+}
+
 /** The value of the `recovery` event. It lists the actions that succeeded on a fresh key before the faults. */
 export interface Recovery {
   readonly actions: readonly ActionRecovery[];

@@ -13,6 +13,8 @@ export interface ContainerMount {
   readonly Destination?: string;
 }
 
+const DATA_PATH = /^\/(?:var\/lib|bitnami)\/|data(?:\/[\w-]+)?\/?$/;
+
 /**
  * Returns the writable volumes and copied host directories among a service's mounts. A directory is left out if one of
  * the other services' mounts can write to any part of it, because a power loss must not discard their writes.
@@ -33,6 +35,17 @@ export function selectDataDirectories(
   const paths = [...directories.keys()];
   return [...directories.values()].filter(
     ({ path }) => !paths.some((other) => other !== path && isWithin(path, other)),
+  );
+}
+
+/**
+ * Returns whether the project gives a service a place for its data. A volume that only the image declares does not count,
+ * because it says nothing about the user's intent, and most other mounts hold settings, scripts or sockets.
+ */
+export function hasDataVolume({ volumes = [] }: Service): boolean {
+  return volumes.some(
+    ({ type, read_only, target = '' }) =>
+      type !== 'tmpfs' && read_only !== true && DATA_PATH.test(target),
   );
 }
 

@@ -3,6 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { inferRoles } from '../roles/infer-roles.ts';
 import { applyScope, type FaultScope, matchNodes } from '../roles/scope.ts';
 import type { HostPort } from '../target/address.ts';
+import { hasDataVolume } from './data-directories.ts';
 import { gatherServiceEvidence } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
 import { withApplication } from '../roles/application.ts';
@@ -49,6 +50,9 @@ export function planLayout(
     : tested;
   return {
     ...applyScope(inferred, scope, jobs),
+    ...(tested.application && {
+      persistent: running.filter(([, each]) => hasDataVolume(each)).map(([name]) => name),
+    }),
     jobs,
     endpoints,
     images: [...new Set(running.flatMap(([, { image }]) => image ?? []))],

@@ -18,7 +18,7 @@ import { forward } from '../proxy/forward.ts';
 import type { LinkProxy } from '../proxy/link-proxy.ts';
 import { FILES } from '../state/state-directory.ts';
 import { Machine } from './machine.ts';
-import { findDescendants } from './node-process.ts';
+import { findDescendants } from './process-tree.ts';
 
 /** The netns runtime sets these to what its probe found to work. */
 export interface LocalOptions {

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { findDescendants, NodeProcess, processState } from './node-process.ts';
+import { NodeProcess, processState } from './node-process.ts';
+import { findDescendants } from './process-tree.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
 const PARENT = `require('node:child_process').spawn(process.execPath, ['-e', '${CHILD}'], { detached: true }); ${CHILD}`;

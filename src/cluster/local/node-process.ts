@@ -2,17 +2,9 @@
  * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
  * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
  */
-import { execFileSync, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  closeSync,
-  fchownSync,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  readSync,
-} from 'node:fs';
+import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
@@ -21,6 +13,7 @@ import { runTool } from '../netns/tool.ts';
 import { spawnGroup } from '../watchdog.ts';
 import { sleep, waitAtMost } from '../../base/timers.ts';
 import { prepareSpawn } from './drop-root.ts';
+import { findDescendants, findMarked, MARKER_VARIABLE } from './process-tree.ts';
 
 const POLL_INTERVAL_MS = 2;
 const STATE_TIMEOUT_MS = 1_000;
@@ -34,6 +27,7 @@ export class NodeProcess {
   readonly logFile: string;
   readonly #onExit: (exit: Exit) => void;
   #child: ChildProcess | undefined;
+  #marker: string | undefined;
   #paused = false;
   #expected = false;
 
@@ -66,6 +60,7 @@ export class NodeProcess {
     this.#expected = false;
     this.#paused = false;
     this.#child = child;
+    this.#marker = program.env?.[MARKER_VARIABLE];
     if (program.stdin !== undefined) child.stdin?.write(program.stdin);
     this.#gone = new Promise((resolve) => {
       child.once('exit', (code, signal) => this.#onChildExit(code, signal, resolve));
@@ -110,10 +105,14 @@ export class NodeProcess {
   #signal(signal: NodeJS.Signals): boolean {
     const { pid } = this;
     if (pid === undefined) return false;
-    const descendants = findDescendants(pid);
+    const descendants = [...findDescendants(pid), ...this.#findMarked()];
     const sent = sendSignal(-pid, signal);
     for (const each of descendants) sendSignal(each, signal);
     return sent;
+  }
+
+  #findMarked(): number[] {
+    return this.#marker === undefined ? [] : findMarked(this.#marker);
   }
 
   #onChildExit(code: number | null, signal: string | null, resolve: () => void): void {
@@ -122,6 +121,7 @@ export class NodeProcess {
     this.#paused = false;
     // The children of an exited node must not outlive it.
     if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
+    for (const each of this.#findMarked()) sendSignal(each, 'SIGKILL');
     resolve();
     if (!this.#expected)
       this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
@@ -174,31 +174,4 @@ export function lastLines(file: string, count = TAIL_LINES): string[] {
   } finally {
     if (log !== undefined) closeSync(log);
   }
-}
-
-/**
- * Returns all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
- * in its own group.
- */
-export function findDescendants(pid: number): readonly number[] {
-  const getChildren = process.platform === 'linux' ? childrenFromProc : childrenFromPs();
-  const pids = [pid];
-  // The loop also visits pids that are added while it runs.
-  for (const each of pids) pids.push(...getChildren(each));
-  return pids.slice(1);
-}
-
-function childrenFromProc(pid: number): readonly number[] {
-  try {
-    const output = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-    return output.split(' ').filter(Boolean).map(Number);
-  } catch {
-    return []; // The process has just exited.
-  }
-}
-
-function childrenFromPs(): (pid: number) => readonly number[] {
-  const output = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
-  const rows = output.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
-  return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
 }

@@ -68,7 +68,11 @@ export function withApplication(
 }
 
 /** Only the last word of a name says what a service is: `redis-worker` is no Redis. */
-function isServer({ name, image, program }: Evidence): boolean {
+export function isServer({
+  name,
+  image,
+  program,
+}: Pick<Evidence, 'name' | 'image' | 'program'>): boolean {
   if (RUNTIME.test(program)) return false;
   const [byName, byImage] = [nameStem(name), image].map((text) => splitWords(text).at(-1) ?? '');
   if (OWN_ROLE.test(byName ?? '')) return false;

@@ -59,6 +59,8 @@ export function applyScope(
     reasons: Object.fromEntries(reasons),
     data: inferred.data ?? [],
     ...(inferred.application && { application: inferred.application }),
+    ...(inferred.persistent && { persistent: inferred.persistent }),
+    ...(inferred.processes && { processes: inferred.processes }),
     ...(inferred.exclusions && { exclusions: inferred.exclusions }),
     ...(inferred.kubernetes && { kubernetes: inferred.kubernetes }),
   };

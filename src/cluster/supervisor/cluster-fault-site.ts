@@ -41,6 +41,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     pause: (node, fault) => fromPromise(() => cluster.pause(node, fault)),
     resume: (node, fault) => fromPromise(() => cluster.resume(node, fault)),
     kill: (node) => fromPromise(() => cluster.kill(node)),
+    shutDown: (node) => fromPromise(() => driver.signal(node, 'shutdown')),
     start: (node) => fromPromise(() => cluster.restart(node)),
     links: {
       inject: (fault) => fromPromise(() => linkFaults.inject(fault as Fault)),
@@ -151,7 +152,7 @@ async function listensLikeGroup(
 ): Promise<boolean> {
   const group = config.layout?.groups.find((each) => each.includes(node)) ?? [];
   const peers = group.filter((each) => each !== node && !cluster.isDown(each));
-  if (peers.length === 0) return true;
+  if (peers.length === 0 || config.layout?.processes) return true;
   const countPorts = async (member: NodeName): Promise<number> =>
     parseListeningPorts(await cluster.driver.exec(member, LIST_SOCKETS)).length;
   const [own = 0, ...others] = await Promise.all([node, ...peers].map(countPorts));

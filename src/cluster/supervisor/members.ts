@@ -46,22 +46,31 @@ export function createMember(
 
 /** Clients reach every member through loopback, wherever it runs, so that no other machine can connect. */
 export function toNodeInfos(
-  members: readonly Member[],
+  all: readonly Member[],
   { name: run, dir, ports: names, layout }: SupervisorConfig,
   cluster: string | undefined,
 ): NodeInfo[] {
+  const fixedPorts = new Map(layout?.processes?.ports);
+  const members = all.map((member) => {
+    const port = fixedPorts.get(member.node);
+    return port ? { ...member, ports: [port] } : member;
+  });
   const endpoints = layout?.endpoints.map(({ name, ...address }) => ({
     name,
     host: LOOPBACK,
     port: members.find(({ node }) => node === name)?.ports[0] ?? 0,
-    service: {
-      ...address,
-      gateway: FILES.gateway(dir),
-      ...(layout.kubernetes?.existing && { existing: true as const }),
-    },
+    ...(layout.processes === undefined && {
+      service: {
+        ...address,
+        gateway: FILES.gateway(dir),
+        ...(layout.kubernetes?.existing && { existing: true as const }),
+      },
+    }),
   }));
   const places = members
-    .filter(({ node }) => endpoints?.some(({ name }) => name === node) ?? true)
+    .filter(
+      ({ node }) => fixedPorts.has(node) || (endpoints?.some(({ name }) => name === node) ?? true),
+    )
     .map(({ node, host, ports }) => ({
       name: node,
       host,

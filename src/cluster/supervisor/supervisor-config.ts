@@ -20,7 +20,7 @@ export interface SupervisorConfig
   readonly driver: string;
   /** Where the members run, such as `in containers`. */
   readonly location: string;
-  /** The roles of the members, if the user's own deployment defines them and their programs. */
+  /** The roles of the members, if the user's own deployment defines them. */
   readonly layout?: Layout | undefined;
   /** The reason why the members have no networks of their own, and hence no packet faults. */
   readonly noPacketsReason: string | undefined;
@@ -81,6 +81,8 @@ export interface ControlCalls {
   prepare: { args: Record<never, never>; result: readonly NodeInfo[] };
   start: {
     args: {
+      /** The members to start. The default is all. */
+      nodes?: readonly NodeName[] | undefined;
       programs: Readonly<Record<NodeName, Programs>>;
       upgrades: Readonly<Record<NodeName, Command>>;
     };

@@ -130,8 +130,11 @@ export class Supervisor {
     return {
       describe: () => this.#describe(),
       prepare: () => cluster.prepare(),
-      start: ({ programs, upgrades }) =>
-        forEachNode(({ name }) => cluster.start(name, programs[name], upgrades[name])),
+      start: ({ nodes, programs, upgrades }) =>
+        forEachNode(
+          ({ name }) =>
+            nodes?.includes(name) !== false && cluster.start(name, programs[name], upgrades[name]),
+        ),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),

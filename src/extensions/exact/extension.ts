@@ -1,12 +1,13 @@
 /** Performs the runs of `--exact` in an emulated guest, where they repeat exactly. */
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { deployOn } from '../../runner/setup/deployment.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 
 export async function createExactExtension(request: PlanRequest): Promise<Extension | undefined> {
   if (request.exact !== true) return undefined;
   const [runtime, exact] = (await import('./exact-runtime.ts')).createExactRuntime(request);
   return {
-    runtime,
+    deploy: (target) => deployOn(runtime, target),
     amendPlan: (plan) => ({ ...plan, exact }),
     record: async (run) => (await import('./record-in-guest.ts')).recordInGuest(run),
     addResults: async (...args) => ({

@@ -1,6 +1,6 @@
 /**
- * The default faults for an application and its dependencies. They assume nothing about what a dependency keeps on disk,
- * so only the application's own services are killed.
+ * The default faults for an application and its dependencies. They assume nothing about when a dependency syncs its
+ * data, so only the application's own services are killed.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -30,7 +30,7 @@ export function listApplicationSteps(
   { nodes, failoverMs = 0 }: { readonly nodes: Group; readonly failoverMs: number | undefined },
   random: Random,
 ): Step[] {
-  const { application = [], aimed, data = [] } = layout;
+  const { application = [], aimed, data = [], persistent = [] } = layout;
   const groups = layout.groups
     .map((group) => group.filter((node) => aimed.includes(node)))
     .filter(({ length }) => length > 0);
@@ -63,6 +63,9 @@ export function listApplicationSteps(
       .filter(({ length }) => length > 1)
       .flatMap(toIsolate)
       .map(isolate),
+    ...inTurn(dependencies, 0)
+      .filter((node) => persistent.includes(node))
+      .map((node) => createStep('restart', node, DOWN_MS)),
     ...dependencies.map((group) => pause(random.pick(group), pauseMs)),
     ...inTurn(own, 1).map((node) => pause(node, Math.max(LONG_PAUSE_MS, 2 * pauseMs))),
   ];

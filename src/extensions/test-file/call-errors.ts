@@ -4,7 +4,7 @@ import { locateAssertion } from '../../base/modules/user-exception.ts';
 import { Definite } from '../../base/operation.ts';
 import { redact, rememberCredentials } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
-import { isHttpFailure } from './http-client.ts';
+import { findRequestLine, isHttpFailure } from './http-client.ts';
 
 interface CallError extends Error {
   readonly status?: unknown;
@@ -39,12 +39,22 @@ export function isUnavailability(error: unknown): boolean {
 
 /** Describes an error with the start of its response's body, if it has one. */
 export function describeFailure(error: unknown): string {
-  if (listCauses(error).some(isTimeout)) return 'timeout';
+  if (isTimeoutError(error)) return 'timeout';
   const { body = null } = findResponse(error) ?? {};
   if (body === null) return describeError(error);
   rememberCredentials(body);
   const text = redact(typeof body === 'string' ? body : JSON.stringify(body));
   return `${describeError(error)}: ${truncate(text.replaceAll(/\s+/g, ' '), MAX_BODY_LENGTH)}`;
+}
+
+/** Describes an error together with the request that caused it, if `http` sent that. */
+export function describeRequestFailure(error: unknown): string {
+  const line = listCauses(error).map(findRequestLine).find(Boolean);
+  return `${line === undefined ? '' : `${redact(line)}: `}${describeFailure(error)}`;
+}
+
+export function isTimeoutError(error: unknown): boolean {
+  return listCauses(error).some(isTimeout);
 }
 
 function isTimeout({ name }: Error): boolean {

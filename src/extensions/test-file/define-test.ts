@@ -15,9 +15,16 @@ export interface Origin {
 }
 
 /** Returns the test, and remembers the file that defines it. */
-export function defineTest<Client, State = null, Inputs = object, Names extends string = string>(
-  test: Test<Client, State, Inputs, Names>,
-): Test<Client, State, Inputs, Names> {
+export function defineTest<
+  Client,
+  State = null,
+  Inputs = object,
+  Names extends string = string,
+  Setup = undefined,
+  Prepared = undefined,
+>(
+  test: Test<Client, State, Inputs, Names, Setup, Prepared>,
+): Test<Client, State, Inputs, Names, Setup, Prepared> {
   const origin: Origin = { file: locateFile(new Error('origin')), members: { ...test } };
   return Object.assign(test, { [ORIGIN]: origin });
 }
@@ -34,6 +41,11 @@ export function pause(services: string, duration?: Duration): BuiltInFault {
 /** Kills one of the services that match a pattern, and restarts it after the duration. */
 export function kill(services: string, duration?: Duration): BuiltInFault {
   return { kind: 'kill', services, ...(duration && { duration }) };
+}
+
+/** Stops one of the services that match a pattern gracefully, and starts it on its files after the duration. */
+export function restart(services: string, duration?: Duration): BuiltInFault {
+  return { kind: 'restart', services, ...(duration && { duration }) };
 }
 
 /** Separates one of the services that match a pattern from the other services. Clients still reach it. */

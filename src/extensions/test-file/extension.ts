@@ -3,6 +3,10 @@ import { listNodes } from '../../nemesis/groups.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 import { type LoadedTest, loadTest } from './load-test.ts';
+import { deployLibrary } from './library.ts';
+import { completeAddress } from './processes/layout.ts';
+import { deployProcesses } from './processes/deploy.ts';
+import { classifySystem, type TestSystem } from './test-system.ts';
 import { planTest } from './plan-test.ts';
 import { resolveTestSubject, resolveTestWorkload } from './resolve-test.ts';
 
@@ -15,18 +19,32 @@ export async function createTestExtension(request: TestRequest): Promise<Extensi
   const test =
     request.loadedTest ?? (request.test === undefined ? undefined : await loadTest(request.test));
   if (test === undefined) return undefined;
+  const system = classifySystem(request, test);
+  const complete = (address: string | undefined): PlanRequest =>
+    system.kind === 'processes' ? { address: completeAddress(address, system.instances) } : {};
+  const impliedOptions = test.savedOptions ?? test.options;
   return {
     ...planTest(test.value),
+    ...deploySystem(system),
     // The roles of the services depend on whether the subject is a store or an application.
-    options: { test: request.test ?? test.module?.path ?? test.name },
-    impliedOptions: test.savedOptions ?? test.options,
-    resolveSubject: (flags) => resolveTestSubject(flags, test),
+    options: {
+      test: request.test ?? test.module?.path ?? test.name,
+      ...complete(request.address ?? test.options.address),
+    },
+    impliedOptions: { ...impliedOptions, ...complete(impliedOptions.address ?? request.address) },
+    resolveSubject: (flags) => resolveTestSubject(flags, test, system),
     resolveWorkload: (flags) => resolveTestWorkload(flags, test),
-    async attach({ plan, flags }) {
+    async attach({ plan, flags, options: { signal } }) {
       const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
       const proxies = services.filter((name) => plan.services?.reasons?.[name] === 'proxy');
       const { attachTest } = await import('./test-run.ts');
-      return attachTest({ test: test.value, flags, services, proxies });
+      return attachTest({ test: test.value, system, plan, signal, flags, services, proxies });
     },
   };
+}
+
+function deploySystem(system: TestSystem): Pick<Extension, 'deploy'> {
+  if (system.kind === 'library') return { deploy: async () => deployLibrary() };
+  if (system.kind === 'other') return {};
+  return { deploy: (target, request) => deployProcesses(system.instances, target, request) };
 }

@@ -7,6 +7,7 @@ import { describeError, WorkloadError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { Definite } from '../../base/operation.ts';
 import type { TlsSettings } from '../../cluster/target/url-target.ts';
+import type { Cookies } from './cookies.ts';
 import type { Network } from './network.ts';
 import type { HttpResponse } from './test.ts';
 
@@ -16,6 +17,9 @@ export interface HttpRequest {
   readonly body: unknown;
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
+  readonly cookies?: Cookies | undefined;
+  /** Whether a redirect is a response like any other, instead of an error. */
+  readonly allowsRedirect?: boolean;
 }
 
 const MAX_RESPONSE_BYTES = 16 * 2 ** 20;
@@ -24,11 +28,16 @@ const DIAL_TIMEOUT_MS = 3000;
 /** After a timeout or a cancellation, the server may still apply the request. */
 const INDETERMINATE_STATUSES: ReadonlySet<number> = new Set([408, 499]);
 
-const ownErrors = new WeakSet<object>();
+/** The errors that `http` has thrown, each with the method and path of its request. */
+const ownErrors = new WeakMap<object, string>();
 
 /** Returns whether `http` threw the error, as opposed to the test's own code. */
 export function isHttpFailure(thrown: unknown): boolean {
   return thrown instanceof Error && ownErrors.has(thrown);
+}
+
+export function findRequestLine(error: Error): string | undefined {
+  return ownErrors.get(error);
 }
 
 export class HttpClient {
@@ -46,14 +55,15 @@ export class HttpClient {
   async send(call: HttpRequest): Promise<HttpResponse> {
     try {
       const response = await this.#exchange(call);
+      call.cookies?.store(this.#toCookieUrl(call.url), response.headers['set-cookie']);
       const body = await readBody(response);
       const { statusCode: status = 0, headers } = response;
       const whole = { status, headers, body };
-      if (status >= 200 && status < 300) return whole;
+      if (status >= 200 && status < (call.allowsRedirect ? 400 : 300)) return whole;
       const isRejection = status >= 400 && status < 500 && !INDETERMINATE_STATUSES.has(status);
       throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
     } catch (error) {
-      if (error instanceof Error) ownErrors.add(error);
+      if (error instanceof Error) ownErrors.set(error, `${call.method} ${call.url.pathname}`);
       throw error;
     }
   }
@@ -62,16 +72,30 @@ export class HttpClient {
     for (const agent of this.#agents.values()) agent.destroy();
   }
 
-  #exchange({ method, url, body, headers, signal }: HttpRequest): Promise<IncomingMessage> {
+  #toCookieUrl(url: URL): string {
+    // A service that expects a proxy to terminate TLS sets secure cookies over plain HTTP.
+    return `https://${this.#network.nameSite(url)}${url.pathname}`;
+  }
+
+  #exchange({
+    method,
+    url,
+    body,
+    headers,
+    signal,
+    cookies,
+  }: HttpRequest): Promise<IncomingMessage> {
     const { type, bytes } = encodeBody(body, headers);
-    const { host, username, password } = url;
+    const { username, password } = url;
+    const cookie = cookies?.read(this.#toCookieUrl(url));
     const options = {
       method,
       signal,
       path: url.pathname + url.search,
       agent: getOrCreate(this.#agents, url.origin, () => this.#createAgent(url)),
       headers: {
-        host,
+        host: this.#network.nameHost(url),
+        ...(cookie && { cookie }),
         accept: 'application/json, */*;q=0.5',
         ...(type && { 'content-type': type }),
         ...(bytes !== undefined && { 'content-length': Buffer.byteLength(bytes) }),
@@ -116,8 +140,8 @@ export function resolveUrl(path: string, base: URL | undefined): URL {
   if (/^https?:\/\//i.test(path)) return new URL(path);
   if (base === undefined)
     throw new WorkloadError(
-      'http needs a full URL, because the address of the test is not an HTTP URL.',
-      "For example: http.get('http://api:8080/orders')",
+      'http needs a full URL, because the test has no HTTP address.',
+      "Give the test its \"processes\" or an address such as 'http://localhost:3000', or write http.get('http://api:8080/orders').",
     );
   const url = new URL(`${base.pathname.replace(/\/$/, '')}/${path.replace(/^\/+/, '')}`, base);
   for (const [name, value] of base.searchParams) url.searchParams.append(name, value);

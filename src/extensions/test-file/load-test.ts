@@ -12,6 +12,7 @@ import { PLAN_OPTIONS, RUN_OPTIONS } from '../../runner/options/option-table.ts'
 import { findOption, readOptions } from '../../runner/options/read-options.ts';
 import { requireName } from '../../runner/setup/module-members.ts';
 import { getOrigin, requireDuration } from './define-test.ts';
+import { validateProcesses } from './processes/instances.ts';
 import type { Test } from './test.ts';
 
 const TEST_OPTIONS = { ...PLAN_OPTIONS, ...RUN_OPTIONS };
@@ -29,6 +30,7 @@ export interface LoadedTest extends Loaded<Test> {
 const MEMBERS: Members = {
   actions: 'functions',
   name: 'string?',
+  processes: 'value?',
   settle: 'string?',
   timeout: 'string?',
   connect: 'function?',
@@ -122,6 +124,7 @@ function validateParts(test: Test, source: string): void {
   if (typeof test.generator === 'string') requireName('action', test.generator, actions, source);
   for (const name of ['settle', 'timeout'] as const)
     if (test[name] !== undefined) requireDuration(test[name], `${source}: "${name}"`);
+  if (test.processes !== undefined) validateProcesses(test.processes, source);
   const assertions = ASSERTION_KINDS.flatMap((kind) => Object.keys(test[kind] ?? {}));
   requireUnique('assertion', assertions, source);
   const faults = (test.faults ?? []).flatMap((fault, i) =>

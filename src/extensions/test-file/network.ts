@@ -11,6 +11,9 @@ import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { findDefaultPort, type HostPort } from '../../cluster/target/address.ts';
 import { dial } from '../../cluster/target/dial.ts';
 
+/** A process may listen on the loopback address of either IPv4 or IPv6, and may reject any other name in a `Host` header. */
+export const LOCALHOST = 'localhost';
+
 const URL_PARTS = /^((?:([a-z][\w+.:-]*):\/\/)?(?:[^/?]*@)?)([^/?#]+)(.*)$/is;
 const DIAL_TIMEOUT_MS = 5000;
 /** A service that only the test's own client uses may still be starting when the others are ready. */
@@ -22,11 +25,14 @@ export class Network {
   readonly down = new Set<NodeName>();
   readonly #nodes: readonly NodeInfo[];
   readonly #forwarders = new Map<string, Promise<Server>>();
-  readonly #sockets = new Set<Socket>();
+  readonly #areProcesses: boolean;
+  /** Each connection, with the host that it leads to. */
+  readonly #sockets = new Map<Socket, string | undefined>();
   readonly #closed = new AbortController();
 
-  constructor(nodes: readonly NodeInfo[]) {
+  constructor(nodes: readonly NodeInfo[], areProcesses = false) {
     this.#nodes = nodes;
+    this.#areProcesses = areProcesses;
   }
 
   /** Opens a connection. If it rejects, nothing was sent. */
@@ -36,7 +42,30 @@ export class Network {
     const node = first.service ? undefined : this.#nodes.find(({ name }) => name === to.host);
     if (node !== undefined && this.down.has(node.name))
       throw new Error(`connect ECONNREFUSED ${node.name}`);
-    return this.#track(await dial(first, signal, node ? locate(node, to.port) : to));
+    const address = this.#findProcess(to.host) ?? (node ? locate(node, to.port) : to);
+    return this.#track(await dial(first, signal, address), to.host);
+  }
+
+  /** Returns the `Host` header for a URL. */
+  nameHost({ host, hostname }: URL): string {
+    const process = this.#findProcess(hostname);
+    return process === undefined ? host : format(process);
+  }
+
+  /** Returns the same name for all services that share the clients, as a load balancer in front of them would have. */
+  nameSite({ hostname }: URL): string {
+    const isEndpoint = this.#nodes.some((node) => listHosts(node).includes(hostname));
+    return isEndpoint ? LOCALHOST : hostname;
+  }
+
+  /** Resets the clients' connections to these services, and returns their number. */
+  reset(services: readonly NodeName[]): number {
+    const endpoints = this.#nodes.filter(({ name }) => services.includes(name));
+    const hosts = [...services, ...endpoints.flatMap(({ service }) => service?.host ?? [])];
+    const sockets = [...this.#sockets].filter(([, host = '']) => hosts.includes(host));
+    const error = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
+    for (const [socket] of sockets) socket.destroy(error);
+    return sockets.length;
   }
 
   /** Replaces each host of a URL with an address that a client on this machine can connect to. */
@@ -47,6 +76,7 @@ export class Network {
       const [, host = '', digits] = /^(.*?)(?::(\d+))?$/.exec(text) ?? [];
       const node = this.#nodes.find(({ name }) => name === host);
       const port = digits === undefined ? findDefaultPort(scheme) : Number(digits);
+      if (this.#findProcess(host)) return format(await this.#forward({ host, port: 0 }));
       if (this.#nodes[0]?.service === undefined)
         return node === undefined ? text : format(locate(node, port));
       const known = port ?? node?.service?.port;
@@ -62,7 +92,13 @@ export class Network {
     this.#closed.abort(new Error('the run has ended'));
     for (const forwarder of this.#forwarders.values())
       forwarder.then((server) => server.close(), ignore);
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.keys()) socket.destroy();
+  }
+
+  #findProcess(name: string): HostPort | undefined {
+    const places = this.#areProcesses ? this.#nodes[0]?.places : undefined;
+    const port = places?.find((place) => place.name === name)?.ports['client'];
+    return port === undefined ? undefined : { host: LOCALHOST, port };
   }
 
   async #forward(to: HostPort): Promise<HostPort> {
@@ -93,8 +129,8 @@ export class Network {
     }
   }
 
-  #track(socket: Socket): Socket {
-    this.#sockets.add(socket);
+  #track(socket: Socket, host?: string): Socket {
+    this.#sockets.set(socket, host);
     return socket.on('error', ignore).once('close', () => this.#sockets.delete(socket));
   }
 }
@@ -103,6 +139,10 @@ export class Network {
 function locate({ name, host, port, places }: NodeInfo, requested: number | undefined): HostPort {
   const own = Object.values(places?.find((place) => place.name === name)?.ports ?? {});
   return { host, port: own.find((each) => each === requested) ?? port };
+}
+
+function listHosts({ name, host, service }: NodeInfo): string[] {
+  return [name, service?.host ?? host];
 }
 
 function join(a: Socket, b: Socket): void {

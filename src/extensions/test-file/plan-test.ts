@@ -1,16 +1,21 @@
 /** Plans what is particular to a test file: its load and its faults. */
+import type { Fault } from '../../nemesis/fault.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
+import { splitNemesis } from '../../nemesis/nemesis.ts';
 import type { DrawnFaults, FaultPlanning, PlanHooks } from '../../runner/plan/plan-context.ts';
 import { planNemesis } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { requireDuration } from './define-test.ts';
-import { openingMs, planTestFaults } from './test-faults.ts';
+import { openingMs, planTestFaults, RECOVERY_NS } from './test-faults.ts';
 import type { Test } from './test.ts';
 
 /** Actions may queue work for slow workers, so the load is moderate. A run without faults is short, and so gets more. */
 const OPS_PER_SECOND = 30;
 const FAULTLESS_OPS_PER_SECOND = 100;
 const DEFAULT_TIMEOUT = '5s';
+const MAX_OPS_PER_ONLY_KEY = 20;
+const CLIENT_RESETS = 'disconnect:clients';
 
 export function planTest(test: Test): PlanHooks {
   return {
@@ -20,7 +25,8 @@ export function planTest(test: Test): PlanHooks {
       skipInitialCheck: true,
     }),
     planFaults: (request, planning) =>
-      planOwnFaults(test, request, planning) ?? delayUsualFaults(request, planning),
+      planOwnFaults(test, request, planning) ??
+      delayUsualFaults(...withClientResets(request, planning)),
     opsPerSecond: (hasFaults) => (hasFaults ? OPS_PER_SECOND : FAULTLESS_OPS_PER_SECOND),
     fillsTimeLimit: true,
     endsWithFaults: true,
@@ -33,12 +39,13 @@ function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
   const timeoutMs = requireDuration(test.timeout ?? DEFAULT_TIMEOUT, 'timeout');
   return {
     ...plan,
+    faults: plan.faults.map(amendFault),
     workload: { ...plan.workload, isTest: true },
     clients: {
       ...plan.clients,
       timeoutMs: Math.round(timeoutMs * plan.timing.scale),
       colliding: true,
-      ...(needsSoloCalls(test, plan) && { soloCalls: true }),
+      ...(hasIndependentKeys(test, plan) && { preflight: true }),
     },
     // A test that lists its faults times them itself.
     ...(test.faults === undefined && outlastMs !== undefined && { outlastMs }),
@@ -46,13 +53,64 @@ function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
   };
 }
 
+/** The changes are part of the plan, so that the plans of earlier versions replay as they did. */
+function amendFault(fault: Fault): Fault {
+  if (fault.kind === 'disconnect') return { ...fault, params: { ...fault.params, clients: 1 } };
+  return restartsNodes(fault) ? { ...fault, awaitsServices: true } : fault;
+}
+
+function restartsNodes({ kind, shape }: Fault): boolean {
+  return kind !== 'upgrade' && KINDS[kind].costs(shape) === 'memory';
+}
+
+/** Makes each fault wait until the system has recovered from the previous one, unless the schedule times them itself. */
+function awaitRestarts(faults: readonly Fault[]): readonly Fault[] {
+  if (!faults.some(restartsNodes) || faults.some(({ sequence }) => sequence !== undefined))
+    return faults;
+  let delayNs = 0;
+  let endNs = 0;
+  return faults.map((fault) => {
+    delayNs = Math.max(delayNs, endNs - fault.atNs);
+    endNs = fault.atNs + delayNs + fault.forNs;
+    return { ...fault, atNs: fault.atNs + delayNs, sequence: 0, recoveryNs: RECOVERY_NS };
+  });
+}
+
 /**
- * The check of a test's recovery must know which of several actions succeed on a fresh key. However, a workload chooses
- * its own keys, and the assertions on a permanent key may describe the whole system.
+ * Returns whether a call on another key cannot affect the verdict. A workload chooses its own keys, a custom checker sees
+ * all keys at once, and the assertions on a key that is seldom replaced may describe the whole system.
  */
-function needsSoloCalls({ actions, generator }: Test, { faults, workload }: Plan): boolean {
-  const hasFreshKeys = typeof generator !== 'object' && workload.opsPerKey !== 0;
-  return faults.length > 0 && Object.keys(actions).length > 1 && hasFreshKeys;
+function hasIndependentKeys(
+  { generator, checks = [] }: Test,
+  { workload, checkFiles }: Plan,
+): boolean {
+  const { keys, opsPerKey } = workload;
+  const hasOwnChecker = checkFiles !== undefined || checks.some((each) => typeof each !== 'string');
+  const areReplaced = opsPerKey > 0 && (keys > 1 || opsPerKey <= MAX_OPS_PER_ONLY_KEY);
+  return areReplaced && typeof generator !== 'object' && !hasOwnChecker;
+}
+
+/** Lets `disconnect` reset the clients' connections, which is all that it can do to a single service or to processes. */
+function withClientResets(
+  request: PlanRequest,
+  planning: FaultPlanning,
+): [PlanRequest, FaultPlanning] {
+  const { context } = planning;
+  if (context.capabilities.pause !== true) return [request, planning];
+  const nodes = context.services?.groups.flat() ?? planning.nodes;
+  const hasLinks = nodes.length > 1 && context.capabilities.disconnect === true;
+  const nemesis = request.nemesis?.flatMap(splitNemesis);
+  if (!nemesis?.some((word) => word.startsWith('disconnect'))) return [request, planning];
+  const words = nemesis.map((word) => (word === 'disconnect' && !hasLinks ? CLIENT_RESETS : word));
+  const capabilities = {
+    ...context.capabilities,
+    disconnect: true,
+    [CLIENT_RESETS]: true,
+  } as const;
+  return [
+    { ...request, nemesis: words },
+    { ...planning, context: { ...context, capabilities } },
+  ];
 }
 
 /** Returns undefined if the flags or the system choose the faults instead of the test. */
@@ -73,7 +131,9 @@ function planOwnFaults(
     intervalMs: nemesisIntervalS && nemesisIntervalS * 1000,
     random: random.split('test faults'),
     draw: (word, source) =>
-      planNemesis({ failoverS, nemesis: [word] }, { ...planning, random: source }).schedule.faults,
+      planNemesis(
+        ...withClientResets({ failoverS, nemesis: [word] }, { ...planning, random: source }),
+      ).schedule.faults,
   });
   if (schedule === undefined) return undefined;
   const kinds = [...new Set(schedule.faults.map(({ kind }) => kind))];
@@ -88,7 +148,7 @@ function delayUsualFaults(request: PlanRequest, planning: FaultPlanning): DrawnF
   const delayS = openingMs(measureLoadMs(request)) / 1000;
   const timeLimitS = request.timeLimitS && request.timeLimitS - delayS;
   const { words, schedule } = planNemesis({ ...request, timeLimitS }, planning);
-  const faults = schedule.faults.map((fault) => ({
+  const faults = awaitRestarts(schedule.faults).map((fault) => ({
     ...fault,
     atNs: fault.atNs + Math.round(delayS * 1e9),
   }));

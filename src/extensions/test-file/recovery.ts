@@ -9,6 +9,7 @@ import { random } from '../../base/random.ts';
 import type { ActionRecovery, Recovery } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { describeFailure, isUnavailability } from './call-errors.ts';
+import type { Preflight } from './preflight.ts';
 import type { TestClients } from './test-clients.ts';
 import { drawInput } from './test-workload.ts';
 
@@ -29,12 +30,13 @@ export class RecoveryCheck {
   /** The only action that has been invoked on each key, or null once the key is no longer fresh. */
   readonly #freshKeys = new Map<number, string | null>();
   /** The inputs with which each action succeeded on a fresh key. */
-  readonly #inputs = new Map<string, Value[]>();
+  readonly #inputs: Map<string, Value[]>;
   #nextKey = 0;
   #nextId = 0;
 
-  constructor(clients: TestClients) {
+  constructor(clients: TestClients, preflight: Preflight | undefined) {
     this.#clients = clients;
+    this.#inputs = new Map(preflight?.freshInputs);
   }
 
   /** Receives each event of the workload's clients. */
@@ -100,6 +102,12 @@ export class RecoveryCheck {
     const value = isNew ? drawInput(test, f, this.#random) : this.#random.pick(inputs);
     const op: Op = { f, value, key: this.#nextKey++, id: this.#nextId++ };
     const user = await this.#clients.openUser(nodes[attempt % nodes.length]);
-    await this.#clients.probe(user, op, AbortSignal.timeout(timeoutMs)).finally(() => user.close());
+    const signal = AbortSignal.timeout(timeoutMs);
+    try {
+      await this.#clients.callPrepare(user, op.key, signal);
+      await this.#clients.callAction(user, op, signal);
+    } finally {
+      user.close();
+    }
   }
 }

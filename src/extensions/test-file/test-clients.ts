@@ -12,11 +12,18 @@ import { Network } from './network.ts';
 import { isObservation } from './observation-queue.ts';
 import type { Test } from './test.ts';
 import { toJson } from './to-json.ts';
-import { type Address, type Environment, UserClient } from './user-client.ts';
+import { Cookies } from './cookies.ts';
+import { type CallOptions, type Environment, UserClient } from './user-client.ts';
 import type { ActionValues } from './evaluator.ts';
 
 /** Checkers expect the result of these operations in `value`, and that of any other in `result`. */
 const RETURNS_VALUE: ReadonlySet<string> = new Set(['read', 'txn']);
+
+/** What `prepare` returned for a key, and the cookies that all functions on the key share. */
+interface KeyContext {
+  prepared?: unknown;
+  readonly cookies: Cookies;
+}
 
 export class TestClients {
   readonly test: Test;
@@ -24,9 +31,12 @@ export class TestClients {
   readonly nodes: readonly NodeInfo[];
   /** Receives each `assert` or `expect` that fails in the test's own code. */
   onFailedAssert: (failure: FailedAssert, key?: number) => void = () => {};
+  /** Receives the error of each request that yields null in `observe`. */
+  onMissing: (error: unknown) => void = () => {};
   readonly #environment: Environment;
   /** The preparation of each key that has been used. */
   readonly #preparations = new Map<number, Promise<unknown>>();
+  readonly #contexts = new Map<number, KeyContext>();
   readonly #prepared = new Set<number>();
   readonly #abandoned = new Set<number>();
   /** The id of the latest call on each key. */
@@ -35,23 +45,24 @@ export class TestClients {
   readonly #values = new Map<number, ActionValues>();
 
   constructor(
-    test: Test,
+    environment: Omit<Environment, 'network' | 'shared'>,
     nodes: readonly NodeInfo[],
-    address: Address,
-    proxies: Environment['proxies'],
+    areProcesses: boolean,
   ) {
-    this.test = test;
+    this.test = environment.test;
     this.nodes = nodes;
-    this.network = new Network(nodes);
-    this.#environment = { ...address, test, network: this.network, proxies };
+    this.network = new Network(nodes, areProcesses);
+    const shared = { value: undefined, cookies: new Cookies(nodes[0]?.run) };
+    this.#environment = { ...environment, network: this.network, shared };
   }
 
   get usedKeys(): string[] {
     return Array.from(this.#preparations.keys(), (key) => this.nameKey(key));
   }
 
+  /** Negative keys are those of the preflight. */
   nameKey(key: number): string {
-    return `${this.nodes[0]?.run}-${key}`;
+    return `${this.nodes[0]?.run}-${key < 0 ? `p${-key}` : key}`;
   }
 
   /** Whether the key's state means anything yet, which it does not before its preparation has succeeded. */
@@ -85,12 +96,31 @@ export class TestClients {
     };
   }
 
-  /** Prepares an unused key and calls an action on it, outside of the history. It throws their original errors. */
-  async probe(user: UserClient, op: Op, signal: AbortSignal): Promise<void> {
-    const preparation = this.#callPrepare(user, op.key, signal);
-    this.#preparations.set(op.key, preparation);
-    await preparation;
-    await this.#callAction(user, op, signal);
+  async callSetup(user: UserClient, signal: AbortSignal): Promise<void> {
+    const { setup } = this.test;
+    if (typeof setup !== 'function') return;
+    const value = await user.call(setup, { subject: 'setup', signal, extra: {} });
+    this.#environment.shared.value = this.#rememberCredentials(value);
+  }
+
+  /** Prepares a key outside of the history, unless that has been tried. The `call` methods throw the original errors. */
+  callPrepare(user: UserClient, key: number, signal: AbortSignal): Promise<unknown> {
+    return getOrCreate(this.#preparations, key, () => this.#runPrepare(user, key, signal));
+  }
+
+  async callAction(user: UserClient, op: Op, signal: AbortSignal): Promise<Json> {
+    const { f, key, id = 0, value } = op;
+    const subject = `the action ${f}`;
+    const options = this.#describeCall(subject, key, signal);
+    const extra = { ...options.extra, id, input: structuredClone(value) };
+    const action = this.test.actions[f] as Test['actions'][string];
+    return this.#takeResult(await user.call(action, { ...options, extra }), subject);
+  }
+
+  async callObserve(user: UserClient, key: number, signal: AbortSignal): Promise<Json> {
+    const options = { ...this.#describeCall('observe', key, signal), onMissing: this.onMissing };
+    const observe = this.test.observe as NonNullable<Test['observe']>;
+    return this.#takeResult(await user.call(observe, options), 'observe');
   }
 
   /** Reports the error if it comes from an assertion that the user wrote. */
@@ -107,7 +137,7 @@ export class TestClients {
     this.#values.set(id, { input: value });
     await getOrCreate(this.#preparations, key, () => this.#prepare(user, key, signal));
     signal.throwIfAborted();
-    const result = await this.#callAction(user, op, signal).catch((error: unknown) => {
+    const result = await this.callAction(user, op, signal).catch((error: unknown) => {
       if (signal.aborted) throw error;
       this.#values.set(id, { input: value, error: describeErrorUnmasked(error) });
       this.reportAssert(error, `the action ${f}`, op);
@@ -118,17 +148,9 @@ export class TestClients {
     return { type: 'ok', value, ...(result !== null && { result: result as Value }) };
   }
 
-  async #callAction(user: UserClient, op: Op, signal: AbortSignal): Promise<Json> {
-    const { f, key, id = 0, value } = op;
-    const subject = `the action ${f}`;
-    const extra = { key: this.nameKey(key), id, input: structuredClone(value) };
-    const action = this.test.actions[f] as Test['actions'][string];
-    return this.#takeResult(await user.call(action, { subject, signal, extra }), subject);
-  }
-
   async #prepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
     try {
-      await this.#callPrepare(user, key, signal);
+      await this.#runPrepare(user, key, signal);
       this.#prepared.add(key);
     } catch (error) {
       this.#abandoned.add(key);
@@ -137,29 +159,44 @@ export class TestClients {
     }
   }
 
-  async #callPrepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
+  async #runPrepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
     const { prepare } = this.test;
-    if (prepare !== undefined)
-      await user.call(prepare, { subject: 'prepare', signal, extra: { key: this.nameKey(key) } });
+    if (prepare === undefined) return;
+    const prepared = await user.call(prepare, this.#describeCall('prepare', key, signal));
+    this.#getContext(key).prepared = this.#rememberCredentials(prepared);
   }
 
   async #observe(user: UserClient, op: Op, signal: AbortSignal): Promise<Outcome> {
-    const extra = { key: this.nameKey(op.key) };
-    const options = { subject: 'observe', signal, extra, allowsMissing: true };
-    const observe = this.test.observe as NonNullable<Test['observe']>;
     const latestId = this.#latestIds.get(op.key);
-    const state = await user.call(observe, options).catch((error: unknown) => {
+    const state = await this.callObserve(user, op.key, signal).catch((error: unknown) => {
       // An assertion in `observe` may assume that no call on the key is in flight.
       if (this.#latestIds.get(op.key) === latestId) this.reportAssert(error, 'observe', op);
       throw error;
     });
-    return { type: 'ok', value: this.#takeResult(state, 'observe') as Value };
+    return { type: 'ok', value: state as Value };
+  }
+
+  #getContext(key: number): KeyContext {
+    const { cookies } = this.#environment.shared;
+    return getOrCreate(this.#contexts, key, () => ({ cookies: cookies.copy() }));
+  }
+
+  #describeCall(
+    subject: string,
+    key: number,
+    signal: AbortSignal,
+  ): CallOptions<{ readonly key: string; readonly prepared: unknown }> {
+    const { prepared, cookies } = this.#getContext(key);
+    return { subject, signal, cookies, extra: { key: this.nameKey(key), prepared } };
   }
 
   #takeResult(returned: unknown, subject: string): Json {
-    const result = toJson(returned, subject);
-    rememberCredentials(result, this.nodes[0]?.run);
-    return result;
+    return this.#rememberCredentials(toJson(returned, subject));
+  }
+
+  #rememberCredentials<T>(value: T): T {
+    rememberCredentials(value, this.nodes[0]?.run);
+    return value;
   }
 
   /** Replaces an error with one that holds no credential, and that the runner does not take for a mistake. */

@@ -30,11 +30,11 @@ export interface TestFaultOptions {
 const OPENING_MS = 2500;
 const GAP_MS = 700;
 /** How long the next fault waits for the clients to be served again. */
-const RECOVERY_NS = 15e9;
+export const RECOVERY_NS = 15e9;
 const DEFAULT_FAULT_MS = 3000;
 /** A test's own faults are repeated for this long, because a single one rarely hits the moment that matters. */
 const LISTED_FAULTS_MS = 30_000;
-const BUILDER_KINDS = ['pause', 'kill', 'partition'];
+const BUILDER_KINDS = ['pause', 'kill', 'restart', 'partition'];
 
 /** Returns undefined if the default schedule of the system applies, because it is not an application. */
 export function planTestFaults({ faults }: Test, options: TestFaultOptions): Schedule | undefined {

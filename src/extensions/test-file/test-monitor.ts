@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { requireDuration } from './define-test.ts';
+import type { Preflight } from './preflight.ts';
 import { RecoveryCheck } from './recovery.ts';
 import { DEFAULT_SETTLE_MS } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
@@ -23,10 +24,15 @@ export class TestMonitor {
   readonly #failedAsserts = new Set<string>();
   #isClosed = false;
 
-  constructor(run: RunControls, system: ClientSystem, clients: TestClients) {
+  constructor(
+    run: RunControls,
+    system: ClientSystem,
+    clients: TestClients,
+    preflight: Preflight | undefined,
+  ) {
     this.#run = run;
     this.#clients = clients;
-    this.#recovery = new RecoveryCheck(clients);
+    this.#recovery = new RecoveryCheck(clients, preflight);
     const observer = hasAssertions(clients.test)
       ? new TestObserver(run, system, clients)
       : undefined;

@@ -7,9 +7,18 @@ import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultReport } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
-import type { System } from '../../cluster/system.ts';
+import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
+import type { FailedPreflight } from '../../checkers/assertions/observations.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { describeRequestFailure } from './call-errors.ts';
+import { withClientFaults } from './client-faults.ts';
+import { Preflight } from './preflight.ts';
+import { createExec } from './processes/program.ts';
+import type { TestSystem } from './test-system.ts';
+import { listUsedActions } from './test-workload.ts';
+import { isHttpFailure } from './http-client.ts';
 import { CustomFaults } from './custom-faults.ts';
 import { Proxies } from './proxies.ts';
 import type { Test } from './test.ts';
@@ -30,6 +39,9 @@ import type { Injector, RunControls, RunExtension } from '../../runner/run/run-e
 
 export interface TestRunOptions {
   readonly test: Test;
+  readonly system: TestSystem;
+  readonly plan: Plan;
+  readonly signal: AbortSignal;
   /** The flags that say how to reach the system. */
   readonly flags: PlanRequest;
   /** All services, including those that no client connects to. */
@@ -39,9 +51,11 @@ export interface TestRunOptions {
 
 const TEARDOWN_TIMEOUT_MS = 60_000;
 const CONNECT_RETRY_MS = 250;
+/** The preflight's ids lie below this one if the run's start at 1. They fit into a column of 32 bits. */
+const PREFLIGHT_ID = 2e9;
 
 export async function attachTest(options: TestRunOptions): Promise<RunExtension> {
-  return new TestRun(options, await describeAddress(options.flags));
+  return new TestRun(options, await describeAddress(options.flags, options.system.kind));
 }
 
 class TestRun implements RunExtension {
@@ -56,6 +70,10 @@ class TestRun implements RunExtension {
   #faults: CustomFaults | undefined;
   #run: RunControls | undefined;
   #monitor: TestMonitor | undefined;
+  #preflight: Preflight | undefined;
+  #failedPreflight: FailedPreflight | undefined;
+  /** The exits during the preflight, which the run has not seen. */
+  readonly #exits: SystemEvent[] = [];
   #hasStrayError = false;
   #closed: Promise<string[]> | undefined;
 
@@ -63,7 +81,9 @@ class TestRun implements RunExtension {
     this.#options = options;
     this.#address = address;
     this.#proxies = new Proxies(options.proxies);
-    this.firstId = isAlreadyRunning(options.flags) ? randomInt(1, 2000) * 1e6 + 1 : undefined;
+    // Processes and libraries may use a database that outlives the run.
+    const keepsData = options.system.kind !== 'other' || isAlreadyRunning(options.flags);
+    this.firstId = keepsData ? randomInt(1, 2000) * 1e6 + 1 : undefined;
   }
 
   wrapTarget(base: Target): Target {
@@ -82,13 +102,29 @@ class TestRun implements RunExtension {
 
   async prepare(system: System): Promise<void> {
     this.#system = system;
-    this.#useClients(system.infos ?? []);
+    const clients = this.#useClients(system.infos ?? []);
+    const { test, plan, signal } = this.#options;
+    if (plan.clients.preflight !== true) return;
+    system.onEvent((event) => {
+      if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
+        this.#exits.push(event);
+    });
+    this.#preflight = new Preflight(clients, {
+      actions: listUsedActions(test, plan),
+      firstId: this.firstId ?? PREFLIGHT_ID,
+      timeoutMs: plan.clients.timeoutMs,
+      signal,
+    });
+    this.#failedPreflight = await this.#preflight.run();
   }
 
   wrapInjector(injector: Injector): Injector {
     const clients = this.#clients as TestClients;
-    const builtIn = trackKills(injector, clients.network.down);
-    const { exec } = this.#system;
+    const builtIn = withClientFaults(injector, clients.network);
+    const exec =
+      this.#options.system.kind === 'processes'
+        ? createExec(this.#options.system, this.#system)
+        : this.#system.exec;
     const erase = isOnKubernetes(this.#options.flags) ? undefined : this.#system.erase;
     const faults = new CustomFaults({
       system: { ...builtIn, ...given({ exec, erase }) },
@@ -116,7 +152,16 @@ class TestRun implements RunExtension {
 
   start(run: RunControls): void {
     this.#run = run;
-    this.#monitor = new TestMonitor(run, this.#system, this.#clients as TestClients);
+    this.#monitor = new TestMonitor(
+      run,
+      this.#system,
+      this.#clients as TestClients,
+      this.#preflight,
+    );
+    for (const event of this.#exits) run.emit(event);
+    if (this.#failedPreflight === undefined) return;
+    run.recorder.observe('failed-preflight', this.#failedPreflight);
+    run.stop();
   }
 
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
@@ -149,22 +194,21 @@ class TestRun implements RunExtension {
 
   #useClients(nodes: readonly NodeInfo[]): TestClients {
     return (this.#clients ??= new TestClients(
-      this.#options.test,
+      { ...this.#address, test: this.#options.test, proxies: this.#proxies },
       nodes,
-      this.#address,
-      this.#proxies,
+      this.#options.system.kind === 'processes',
     ));
   }
 
   async #setUp(clients: TestClients, signal: AbortSignal): Promise<void> {
-    const { setup } = clients.test;
     const user = await connectPatiently(clients, signal);
     try {
-      if (typeof setup === 'function')
-        await user.call(setup, { subject: 'setup', signal, extra: {} });
+      await clients.callSetup(user, signal);
     } catch (error) {
       if (error instanceof UserError) throw error;
-      const message = describeException('setup', error);
+      const message = [error, (error as Error | null)?.cause].some(isHttpFailure)
+        ? `setup failed: ${describeRequestFailure(error)}`
+        : describeException('setup', error);
       throw new UserError(message, 'Fix the test, or wait in it until the service is ready.');
     } finally {
       user.close();
@@ -198,23 +242,6 @@ class TestRun implements RunExtension {
   #reportMistake({ message, hint }: UserError): void {
     this.#run?.abort(new WorkloadError(redact(message), hint));
   }
-}
-
-/** Keeps the nodes that are killed in `down`. */
-function trackKills({ inject, undo }: Injector, down: Set<NodeName>): Injector {
-  const killed = new Map<number, readonly NodeName[]>();
-  return {
-    inject: (fault, done) =>
-      inject(fault, (report) => {
-        if (fault.kind === 'kill' && fault.shape !== 'rolling') killed.set(fault.id, report.nodes);
-        for (const node of killed.get(fault.id) ?? []) down.add(node);
-        done(report);
-      }),
-    undo: (id, done) => {
-      for (const node of killed.get(id) ?? []) down.delete(node);
-      undo(id, done);
-    },
-  };
 }
 
 /** Retries `connect`, because a database may reject logins for a while after it has opened its port. */

@@ -9,25 +9,30 @@ import { getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import { loadUrlTarget, readCertificates, toStoredFlags } from '../../cluster/target/url-target.ts';
 import { HttpClient } from './http-client.ts';
 import { Network } from './network.ts';
+import type { TestSystem } from './test-system.ts';
 import type { Address } from './user-client.ts';
 
 /** A proxy responds with these statuses while the application behind it is still starting. */
 const UNREADY_STATUSES: ReadonlySet<unknown> = new Set([502, 503, 504]);
 
+export const CLIENTLESS = { name: 'application', operations: [], connect: rejectClient };
+
 export async function createAddressTarget(request: PlanRequest, address: string): Promise<Target> {
   const { url } = parseAddressList(address);
-  const base = { name: 'application', operations: [], connect: rejectClient };
-  if (url === undefined) return { ...base, ready: probePort };
+  if (url === undefined) return { ...CLIENTLESS, ready: probePort };
   const flags = { ...request, address };
   if (url.scheme.client === 'http') {
     const located = await describeAddress(request);
     const ready: Target['ready'] = (node, signal) => probeHttp(node, located, signal);
-    return withSpec({ ...base, ready }, { kind: 'url', name: 'http', flags: toStoredFlags(flags) });
+    return withSpec(
+      { ...CLIENTLESS, ready },
+      { kind: 'url', name: 'http', flags: toStoredFlags(flags) },
+    );
   }
   // The client for the URL's scheme knows when a database is ready and which node leads, but must create no data.
   const store = await loadUrlTarget(flags);
   const target: Target = {
-    ...base,
+    ...CLIENTLESS,
     name: store.name,
     ready: store.ready.bind(store),
     ...(store.leader && { leader: store.leader.bind(store) }),
@@ -36,23 +41,26 @@ export async function createAddressTarget(request: PlanRequest, address: string)
 }
 
 /** Says how the clients of each node send HTTP requests. The nodes of a target are assumed to serve plain HTTP. */
-export async function describeAddress(request: PlanRequest): Promise<Address> {
+export async function describeAddress(
+  request: PlanRequest,
+  kind: TestSystem['kind'] = 'other',
+): Promise<Address> {
   const { address } = request;
   const url = isUrl(address) ? parseAddressList(address).url : undefined;
   const tls = await readCertificates({ ...request, address: '' }, url?.scheme.tls === true);
-  const isHttp = url === undefined || url.scheme.client === 'http';
-  return { tls, locate: (node) => (isHttp ? toBaseUrl(node, url, address, tls) : undefined) };
+  const isHttp = kind !== 'library' && (url === undefined || url.scheme.client === 'http');
+  // A node that hermes starts on this machine is addressed by its name, which `Network` resolves.
+  const isNamed = address === undefined || kind === 'processes';
+  return { tls, locate: (node) => (isHttp ? toBaseUrl(node, url, isNamed, tls) : undefined) };
 }
 
 function toBaseUrl(
   node: NodeInfo,
   url: AddressUrl | undefined,
-  address: string | undefined,
+  isNamed: boolean,
   tls: Address['tls'],
 ): URL {
-  // A target's node is addressed by its name, so that a request to a killed one is refused.
-  const { host, port } =
-    address === undefined ? { ...node, host: node.name } : advertisedAddress(node);
+  const { host, port } = isNamed ? { ...node, host: node.name } : advertisedAddress(node);
   const base = new URL(
     `http${tls ? 's' : ''}://${host.includes(':') ? `[${host}]` : host}:${port}`,
   );

@@ -4,7 +4,8 @@ import { toUserError } from '../../base/modules/user-exception.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { WorkloadError } from '../../base/client-error.ts';
 import type { Json, Op, Value } from '../../base/operation.ts';
-import { pickWeighted, type Random } from '../../base/random.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { pickWeighted, type Random, random as createRandom } from '../../base/random.ts';
 import { rememberCredentials } from '../../base/secrets.ts';
 import { ASSERTION_KINDS, ASSERTIONS } from '../../checkers/assertions/observations.ts';
 import type { Workload, WorkloadOptions } from '../../runner/clients/workload.ts';
@@ -18,6 +19,8 @@ interface State {
   /** The state of a generator that is itself a workload. */
   readonly inner: unknown;
 }
+
+const GENERATOR_SAMPLES = 200;
 
 type Position = Parameters<Workload['next']>[1];
 type Step = ReturnType<Workload['next']>;
@@ -81,15 +84,33 @@ export function compileWorkload(name: string, test: Test): Workload<State> {
 }
 
 function draw(test: Test, { mix }: State, at: Position): Op {
-  const { generator } = test;
+  const f = chooseAction(test, mix, at);
+  return { f, key: at.key, value: drawInput(test, f, at.random) };
+}
+
+function chooseAction(
+  { generator }: Test,
+  mix: State['mix'],
+  at: Pick<Position, 'thread' | 'threads' | 'timeMs' | 'random'>,
+): string {
   const { thread = 0, threads = 1, timeMs = 0, random } = at;
-  const f =
-    generator === undefined
-      ? (pickWeighted(random, mix, Object.keys(mix)) as string)
-      : attempt('the generator', () =>
-          generate(generator as Generator, { thread, threads, timeMs, random }),
-        );
-  return { f, key: at.key, value: drawInput(test, f, random) };
+  if (generator === undefined) return pickWeighted(random, mix, Object.keys(mix)) as string;
+  return attempt('the generator', () =>
+    generate(generator as Generator, { thread, threads, timeMs, random }),
+  );
+}
+
+/** Returns the actions that a run calls. A generator can only be sampled. */
+export function listUsedActions(test: Test, { workload, clients, timeLimitMs }: Plan): string[] {
+  const actions = Object.keys(test.actions);
+  if (test.generator === undefined) return actions.filter((f) => (workload.mix[f] ?? 0) > 0);
+  const source = createRandom(1);
+  const drawn = Array.from({ length: GENERATOR_SAMPLES }, (_, i) => {
+    const timeMs = (i / GENERATOR_SAMPLES) ** 2 * timeLimitMs;
+    const at = { thread: i % clients.count, threads: clients.count, timeMs, random: source };
+    return chooseAction(test, workload.mix, at);
+  });
+  return actions.filter((f) => drawn.includes(f));
 }
 
 export function drawInput({ inputs }: Test, action: string, random: Random): Value {

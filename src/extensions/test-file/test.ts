@@ -13,7 +13,7 @@ type Awaitable<T> = T | Promise<T>;
 
 export type Duration = `${number}${'us' | 'ms' | 's' | 'm' | 'h' | 'd' | 'w'}`;
 
-/** Resolves with the body of a 2xx response, parsed if it is JSON. Any other status is an `HttpError`. */
+/** Resolves with the body of a 2xx response, parsed if it is JSON. Any other status is an `HttpError`. A GET has no body. */
 type Request = <T = Untyped>(
   path: string,
   body?: unknown,
@@ -31,7 +31,7 @@ export interface HttpResponse<T = Untyped> {
 export interface HttpError extends Error, HttpResponse {}
 
 interface Http extends Readonly<Record<'get' | 'post' | 'put' | 'patch' | 'delete', Request>> {
-  /** Sends a request with any method, and resolves with the whole response instead of its body. */
+  /** Sends a request with any method, and resolves with the whole response, which may be a redirect. */
   readonly request: <T = Untyped>(
     method: string,
     ...rest: Parameters<Request>
@@ -39,7 +39,7 @@ interface Http extends Readonly<Record<'get' | 'post' | 'put' | 'patch' | 'delet
 }
 
 export interface Access {
-  /** Sends JSON to this client's service, or to the service that a full URL names. It never retries. */
+  /** Sends JSON to this client's service, or to the service that a full URL names. It keeps cookies, and never retries. */
   readonly http: Http;
   /** Replaces the service and port in a URL with a loopback address that leads to them. */
   readonly url: (url: string) => Promise<string>;
@@ -49,12 +49,19 @@ export interface Access {
   readonly signal: AbortSignal;
 }
 
-export interface Context<Client> extends Access {
+export interface Context<Client, Setup = Untyped, Prepared = Untyped> extends Access {
   /** What `connect` returned. */
   readonly client: Client;
   /** A name that is unique to the run, and consists of letters, digits and hyphens. */
   readonly key: string;
+  /** What `setup` returned. */
+  readonly setup: Setup;
+  /** What `prepare` returned for the key. */
+  readonly prepared: Prepared;
 }
+
+/** The context of a function that concerns no single key. */
+export type RunContext<Client, Setup = Untyped> = Omit<Context<Client, Setup>, 'key' | 'prepared'>;
 
 /** One call of an action. */
 export interface Operation {
@@ -75,7 +82,7 @@ export interface Observation<State> {
   readonly state: State;
 }
 
-export interface FaultContext<Client> extends Omit<Context<Client>, 'key'> {
+export interface FaultContext<Client> extends RunContext<Client> {
   readonly random: Random;
   /** Kills a service, and restarts it when the fault ends. With `wipe`, it loses its files. */
   readonly kill: (service: string, options?: { readonly wipe?: boolean }) => Promise<void>;
@@ -97,6 +104,22 @@ export interface BuiltInFault {
   /** A name, or a pattern such as `worker*`. Each turn of the fault affects one of the services that match. */
   readonly services: string;
   readonly duration?: Duration;
+}
+
+/** A process of this machine that hermes starts, in the directory of the test file. */
+export interface Process {
+  /** A line for `sh`, such as `npm start`. Its environment has a free `PORT`, and an empty directory in `DATA_DIR`. */
+  readonly command: string;
+  /** The default is 1. Several instances are numbered, as in `api1` and `api2`. */
+  readonly instances?: number;
+  /** Further variables. A value may refer to `$PORT`, `$DATA_DIR` or the port of a process, such as `$REDIS_PORT`. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /** The port of an application that ignores `PORT`. */
+  readonly port?: number;
+  /** Set this to false for a process that opens no port, such as a worker. */
+  readonly listens?: boolean;
+  /** An HTTP path that responds once the process is ready. By default, it is ready when it listens. */
+  readonly ready?: string;
 }
 
 /** An action's name, or a function that chooses one. */
@@ -121,10 +144,14 @@ export interface Test<
   State = Untyped,
   Inputs = Untyped,
   Names extends string = string,
+  Setup = Untyped,
+  Prepared = Untyped,
 > extends Omit<Options, 'target' | 'setup' | 'workload' | 'model'> {
   /** The name of the test in summaries. The default is the name of its file. */
   readonly name?: string;
   readonly target?: string | Target;
+  /** The processes of the system, by name. They start in this order, each once the previous one is ready. */
+  readonly processes?: Readonly<Record<string, Process>>;
   /** How long the system may take, after the last fault, to satisfy `eventually` and to recover. It is always waited out. */
   readonly settle?: Duration;
   /** How long an action or an observation may take. The default is 5 s. */
@@ -133,22 +160,29 @@ export interface Test<
   /** Creates the `client` of each simulated user, and again after an indeterminate outcome. */
   readonly connect?: (access: Access) => Awaitable<Client>;
   /** Runs once before the first action. A string is a shell command, as in `--setup`. */
-  readonly setup?: ((context: Omit<Context<Client>, 'key'>) => Awaitable<unknown>) | string;
+  readonly setup?: ((context: Omit<RunContext<Client>, 'setup'>) => Awaitable<Setup>) | string;
   /** Runs once at the end, and receives every key that the run used. */
   readonly teardown?: (
-    context: Omit<Context<Client>, 'key'> & { readonly keys: readonly string[] },
+    context: RunContext<Client, NoInfer<Setup>> & { readonly keys: readonly string[] },
   ) => Awaitable<unknown>;
   /** Runs before the first action on each key. */
-  readonly prepare?: (context: Context<Client>) => Awaitable<unknown>;
+  readonly prepare?: (
+    context: Omit<Context<Client, NoInfer<Setup>>, 'prepared'>,
+  ) => Awaitable<Prepared>;
   /** Draws the `input` of the action with the same name. */
   readonly inputs?: InputGenerators<Inputs>;
   readonly actions: {
     readonly [Name in Names]: (
-      context: Context<Client> & { readonly id: number; readonly input: InputOf<Inputs, Name> },
+      context: Context<Client, NoInfer<Setup>, NoInfer<Prepared>> & {
+        readonly id: number;
+        readonly input: InputOf<Inputs, Name>;
+      },
     ) => Awaitable<unknown>;
   };
   /** Returns the state of a key. Without it, the state is null. */
-  readonly observe?: (context: Context<Client>) => Awaitable<State>;
+  readonly observe?: (
+    context: Context<Client, NoInfer<Setup>, NoInfer<Prepared>>,
+  ) => Awaitable<State>;
   /** These must hold for every observation. */
   readonly always?: Assertions<NoInfer<State>>;
   /** These must hold for the last observation of each key. */

@@ -2,13 +2,15 @@
 import { fromKeys } from '../../base/from-keys.ts';
 import { isObject } from '../../base/modules/members.ts';
 import { Definite } from '../../base/operation.ts';
-import { rememberCredentials } from '../../base/secrets.ts';
+import { WorkloadError } from '../../base/client-error.ts';
+import type { Cookies } from './cookies.ts';
+import { redact, rememberCredentials } from '../../base/secrets.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { TlsSettings } from '../../cluster/target/url-target.ts';
 import { HttpClient, isHttpFailure, parseBody, resolveUrl } from './http-client.ts';
 import type { Network } from './network.ts';
 import type { Proxies } from './proxies.ts';
-import type { Access, Context, HttpError, HttpResponse, Test } from './test.ts';
+import type { Access, RunContext, HttpError, HttpResponse, Test } from './test.ts';
 import { callUserCode } from './user-code.ts';
 
 /** How the clients of each node send HTTP requests. */
@@ -23,6 +25,8 @@ export interface Environment extends Address {
   readonly test: Test;
   readonly network: Network;
   readonly proxies: Proxies;
+  /** What `setup` returned, and the cookies that it and `connect` received. */
+  readonly shared: { value: unknown; readonly cookies: Cookies };
 }
 
 export interface CallOptions<Extra> {
@@ -31,8 +35,10 @@ export interface CallOptions<Extra> {
   readonly signal: AbortSignal;
   /** The further members of the context. */
   readonly extra: Extra;
-  /** Whether a GET of a missing resource yields null. */
-  readonly allowsMissing?: boolean;
+  /** The default is the cookies of the set-up. */
+  readonly cookies?: Cookies | undefined;
+  /** If it is set, a missing resource yields null, and this receives the error. */
+  readonly onMissing?: (error: unknown) => void;
   /** Returns the node for the next request, if it may differ from the client's own. */
   readonly pickNode?: () => NodeInfo | undefined;
 }
@@ -80,7 +86,7 @@ export class UserClient {
 
   /** Calls one of the test's functions. An error of `http` stays `Definite` only if the call had no other effect. */
   async call<Extra extends object>(
-    run: (context: Omit<Context<unknown>, 'key'> & Extra) => unknown,
+    run: (context: RunContext<unknown> & Extra) => unknown,
     options: CallOptions<Extra>,
   ): Promise<unknown> {
     const { subject, signal, extra } = options;
@@ -90,6 +96,7 @@ export class UserClient {
     const client = this.#client;
     const context = {
       ...access,
+      setup: this.#environment.shared.value,
       ...extra,
       get client(): unknown {
         effects.count += 1;
@@ -118,35 +125,43 @@ export class UserClient {
   #createAccess(
     signal: AbortSignal,
     effects: Effects,
-    { allowsMissing, pickNode }: Pick<CallOptions<unknown>, 'allowsMissing' | 'pickNode'>,
+    options: Pick<CallOptions<unknown>, 'cookies' | 'onMissing' | 'pickNode'>,
   ): Access {
-    const { network, proxies, locate } = this.#environment;
+    const { network, proxies, locate, shared } = this.#environment;
+    const { cookies = shared.cookies, onMissing, pickNode } = options;
     const request = async (
+      allowsRedirect: boolean,
       name: string,
       path: string,
       body?: unknown,
       headers: Readonly<Record<string, string>> = {},
     ): Promise<HttpResponse> => {
       const method = name.toUpperCase();
+      if (method === 'GET' && body !== undefined && body !== null) rejectBody(path);
       const url = resolveUrl(path, locate(pickNode?.() ?? this.#node));
       rememberCredentials(listSentData(url, headers, body), this.#node.run);
       const mayBeDuplicate = proxies.watch(method, url);
       const writes = method === 'GET' || method === 'HEAD' ? 0 : 1;
       effects.count += writes;
-      return this.#http.send({ method, url, body, headers, signal }).catch((error: unknown) => {
+      const call = { method, url, body, headers, signal, cookies, allowsRedirect };
+      const response = await this.#http.send(call).catch((error: unknown) => {
         const { status, headers: received } = error as HttpError;
         const isAmbiguous = status !== undefined && mayBeDuplicate(error as HttpError);
         if (error instanceof Definite && !isAmbiguous) effects.count -= writes;
-        if (allowsMissing && status === 404) return { status, headers: received, body: null };
-        throw error;
+        if (onMissing === undefined || status !== 404) throw error;
+        onMissing(error);
+        return { status, headers: received, body: null };
       });
+      // A function may return a token from the body without the name that shows it to be one.
+      rememberCredentials(response.body, this.#node.run);
+      return response;
     };
     const bindMethod =
       (method: string): Access['http']['get'] =>
       async (...rest) =>
-        (await request(method, ...rest)).body;
+        (await request(false, method, ...rest)).body;
     return {
-      http: { ...fromKeys(METHODS, bindMethod), request },
+      http: { ...fromKeys(METHODS, bindMethod), request: (...args) => request(true, ...args) },
       url: (url) => {
         effects.count += 1;
         return network.translate(url);
@@ -155,6 +170,13 @@ export class UserClient {
       signal,
     };
   }
+}
+
+function rejectBody(path: string): never {
+  throw new WorkloadError(
+    `http.get('${redact(path)}', …) has a body, which servers ignore.`,
+    'The headers are the third argument: http.get(path, undefined, { authorization: … }). Parameters belong in the path.',
+  );
 }
 
 /** Returns the parts of a request in which a credential has a name. */

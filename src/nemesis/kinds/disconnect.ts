@@ -1,6 +1,8 @@
 /** Resets connections once, at the start of the fault: those of one node, of some pairs or of all nodes. */
-import { allLinks, cut, linkSelection, randomPairs } from '../draw.ts';
+import { allLinks, cut, GROUPS, linkSelection, randomPairs } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
+
+export const NO_CLIENT_RESETS = "only a test file's run can reset the connections of its clients";
 
 export const disconnect: FaultKindSpec = {
   needs: 'reset',
@@ -23,5 +25,7 @@ export const disconnect: FaultKindSpec = {
     },
     links: { draw: randomPairs },
     all: { draw: (_, nodes) => (nodes.length < 2 ? undefined : linkSelection(allLinks(nodes))) },
+    // This shape has no links, because the clients reset their own connections to the node.
+    clients: { draw: GROUPS.one, onlyByName: true, notFitted: true },
   },
 };

@@ -5,7 +5,7 @@ import { throughLinks } from '../begin.ts';
 import { cut, inOrder, minority, linkSelection, nodeSelection, randomPairs } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
 import type { Link, Selection } from '../selection.ts';
-import { killOthers, restart } from './restart.ts';
+import { killOthers, restart } from './partition-restart.ts';
 
 // A link that is listed in both directions is cut completely. On a link that is listed in one direction only, protocol
 // messages are dropped but the connection stays open, provided that the link proxy is in use.

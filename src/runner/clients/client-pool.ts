@@ -12,7 +12,6 @@ import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
-import { withSoloCalls } from './solo-calls.ts';
 import { Surge } from './surge.ts';
 import type { ClientSystem } from './adapter.ts';
 
@@ -35,8 +34,6 @@ export interface ClientPoolOptions<S = unknown> {
    * strict, but does not count the failures during a fault, after which a stalled client may still return to the key.
    */
   readonly colliding?: boolean | undefined;
-  /** Whether the first operations of each kind get a key of their own. */
-  readonly soloCalls?: boolean | undefined;
   /** Returns whether a fault is active. */
   readonly isFaulty?: () => boolean;
   /** The fault schedule, around which bursts are planned. */
@@ -82,8 +79,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly #surge: Surge;
 
   constructor(options: ClientPoolOptions<S>) {
-    if (options.soloCalls === true)
-      options = { ...options, workload: withSoloCalls(options.workload, options.keys) };
     this.#options = options;
     this.system = options.system;
     this.count = options.clients;

@@ -122,8 +122,8 @@ export interface Plan {
     readonly races?: true;
     /** If set, the load is arranged to make operations collide with each other and with faults. */
     readonly colliding?: true;
-    /** If set, the first operations of each kind get a key of their own. */
-    readonly soloCalls?: true;
+    /** If set, each kind of operation is first tried alone, on a key outside of the history. */
+    readonly preflight?: true;
   };
   readonly ops: number;
   readonly timeLimitMs: number;

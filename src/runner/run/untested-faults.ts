@@ -6,7 +6,14 @@ import type { FaultRecord } from './nemesis-run.ts';
 
 /** These kinds can happen to any system. The others are variations of them, or need a particular deployment. */
 const COMMON_KINDS: readonly FaultKind[] = ['partition', 'pause', 'kill', 'clock', 'disk', 'power'];
-const RESTARTS: ReadonlySet<FaultKind> = new Set(['kill', 'power', 'delete', 'rollout', 'upgrade']);
+const RESTARTS: ReadonlySet<FaultKind> = new Set([
+  'kill',
+  'power',
+  'delete',
+  'rollout',
+  'upgrade',
+  'restart',
+]);
 
 /** Returns the supported kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(

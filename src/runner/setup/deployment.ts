@@ -79,12 +79,8 @@ export async function resolveDeployment(
   request: SurveyedRequest,
   { target: probe, simulator }: Subject,
   workload: Workload,
-  {
-    runtime,
-    companion,
-  }: { readonly runtime?: Runtime | undefined; readonly companion?: string | undefined },
+  companion: string | undefined,
 ): Promise<Deployment> {
-  if (runtime !== undefined) return deployOn(runtime, probe);
   if (request.survey !== undefined) {
     const { kubernetesRuntime } = await import('../../cluster/kubernetes/kubernetes-runtime.ts');
     return deployLayout(...kubernetesRuntime(request.survey, request), probe);
@@ -146,7 +142,7 @@ async function composeCluster(request: ComposeSettings, target: Target): Promise
   };
 }
 
-async function deployLayout(
+export async function deployLayout(
   runtime: Runtime,
   layout: Layout,
   target: Target,
@@ -161,7 +157,7 @@ async function deployLayout(
 }
 
 /** Returns the deployment that starts a cluster for each run, with the plan's nodes unless `nodes` is given. */
-async function deployOn(
+export async function deployOn(
   runtime: Runtime,
   target: Target,
   nodes?: readonly NodeName[],

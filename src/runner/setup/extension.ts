@@ -1,5 +1,5 @@
 /** The interface of everything that a user can attach to a run. The runner calls extensions without knowing any of them. */
-import type { Runtime } from '../../cluster/runtime.ts';
+import type { Target } from '../../cluster/target.ts';
 import type { PlanHooks } from '../plan/plan-context.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -8,7 +8,7 @@ import type { BestEffort } from '../run/best-effort.ts';
 import type { Recording, RunToRecord } from '../run/record-run.ts';
 import type { Results } from '../run/results.ts';
 import type { RunExtension } from '../run/run-extension.ts';
-import type { OpenOptions } from './deployment.ts';
+import type { Deployment, OpenOptions } from './deployment.ts';
 import type { LoadedWorkload, WorkloadLoader } from './user-modules.ts';
 
 /** Returns the extension if the request asks for it. Throws a `UserError` if its options conflict with others. */
@@ -32,8 +32,8 @@ export interface Extension extends PlanHooks {
   resolveWorkload?(request: PlanRequest): Promise<LoadedWorkload>;
   /** Adds a kind of file that `--workload` accepts. */
   readonly loadWorkload?: WorkloadLoader;
-  /** Replaces the runtime that would start the nodes. */
-  readonly runtime?: Runtime;
+  /** Replaces the deployment that the flags select. */
+  deploy?(target: Target, request: PlanRequest): Promise<Deployment>;
   /** The URL of a module that runs in the supervisor of a Compose project (`cluster/compose/companion.ts`). */
   readonly companion?: string;
   /** Joins a run before its system starts. */

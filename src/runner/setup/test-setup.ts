@@ -70,19 +70,21 @@ export async function prepareSetup(
   rejectUnplacedNodes(request);
   const workload = await resolveWorkload(request, subject, extensions);
   request = await withSurvey(request);
-  const deployment = await resolveDeployment(request, subject, workload.value, {
-    runtime: extensions.find((each) => each.runtime)?.runtime,
-    companion: extensions.find((each) => each.companion)?.companion,
-  });
+  const companion = extensions.find((each) => each.companion)?.companion;
+  const deployment = await (extensions
+    .find((each) => each.deploy)
+    ?.deploy?.(subject.target, request) ??
+    resolveDeployment(request, subject, workload.value, companion));
   if (
     deployment.services === undefined &&
     (request.aim !== undefined || request.spare !== undefined || request.groups !== undefined)
   )
     throw new UserError(
-      '--aim, --spare and --group select services, so they need a Compose project or Kubernetes.',
+      '--aim, --spare and --group select services, so they need a Compose project, Kubernetes or the processes of a test.',
       'Add --compose FILE or --kubernetes FILE, or remove them.',
     );
-  const isRunning = request.cluster !== undefined || request.address !== undefined;
+  const isRunning =
+    request.cluster !== undefined || request.address !== undefined || holdsUserData(deployment);
   const { starter } = deployment;
   const program = isRunning ? undefined : starter && (await subject.findBuild?.(starter));
   const client =

@@ -25,7 +25,8 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
   // The end of the run may have cut the fault short.
   const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
-  const { after, afterOnNode, awaitsRestart, waitNs, recoveryNs, preemptsAfterNs } = planned ?? {};
+  const { awaitsRestart, awaitsServices } = planned ?? {};
+  const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
   return {
@@ -38,7 +39,8 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     atNs: start.time,
     forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
-    ...given({ after, afterOnNode, awaitsRestart, waitNs, recoveryNs, preemptsAfterNs }),
+    ...given({ awaitsRestart, awaitsServices }),
+    ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
     ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),
   };

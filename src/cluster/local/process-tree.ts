@@ -1,0 +1,56 @@
+/** Finds the processes that a node has started, which its process group may not contain. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** If a program's environment has this variable, its value identifies even the descendants that have become daemons. */
+export const MARKER_VARIABLE = 'HERMES_PROCESS';
+
+/**
+ * Returns all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
+ * in its own group.
+ */
+export function findDescendants(pid: number): readonly number[] {
+  const getChildren = process.platform === 'linux' ? childrenFromProc : childrenFromPs();
+  const pids = [pid];
+  // The loop also visits pids that are added while it runs.
+  for (const each of pids) pids.push(...getChildren(each));
+  return pids.slice(1);
+}
+
+function childrenFromProc(pid: number): readonly number[] {
+  // Each thread lists only the children that it has started.
+  return listProc(`${pid}/task`).flatMap((thread) =>
+    readProc(`${pid}/task/${thread}/children`).split(' ').filter(Boolean).map(Number),
+  );
+}
+
+function childrenFromPs(): (pid: number) => readonly number[] {
+  const output = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
+  const rows = output.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
+}
+
+/** Returns the processes whose environment has this marker. Only Linux reveals them. */
+export function findMarked(marker: string): number[] {
+  const entry = `${MARKER_VARIABLE}=${marker}\0`;
+  return listProc('')
+    .map(Number)
+    .filter((pid) => pid > 0 && readProc(`${pid}/environ`).includes(entry));
+}
+
+/** Returns nothing if the process has just exited, or belongs to another user. The same holds for `readProc`. */
+export function listProc(path: string): string[] {
+  try {
+    return readdirSync(`/proc/${path}`);
+  } catch {
+    return [];
+  }
+}
+
+export function readProc(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Calls the functions of a test alone before its run, on keys that no assertion sees. A test that cannot work then ends
+ * within seconds, with the response that shows why.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { raceAbort } from '../../base/aborted.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { locateAssertion } from '../../base/modules/user-exception.ts';
+import type { Value } from '../../base/operation.ts';
+import { random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { FailedPreflight } from '../../checkers/assertions/observations.ts';
+import { describeRequestFailure, isTimeoutError, isUnavailability } from './call-errors.ts';
+import type { TestClients } from './test-clients.ts';
+import { drawInput } from './test-workload.ts';
+import type { UserClient } from './user-client.ts';
+
+export interface PreflightOptions {
+  readonly actions: readonly string[];
+  /** The ids count down from here, so that the run uses none of them. */
+  readonly firstId: number;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** A single call may be rejected only because of its input. */
+const SOLO_ATTEMPTS = 2;
+/** How long the calls may be rejected, and how long a service that is still warming up may be unavailable. */
+const REJECTED_MS = 3000;
+const UNAVAILABLE_MS = 10_000;
+const RETRY_MS = 50;
+
+export class Preflight {
+  /** The inputs with which each action succeeded on a fresh key. */
+  readonly freshInputs = new Map<string, Value[]>();
+  /** The last error of each function that has not succeeded, by a subject such as `the action book`. */
+  readonly errors = new Map<string, unknown>();
+  readonly #clients: TestClients;
+  readonly #options: PreflightOptions;
+  readonly #random = random(1);
+  readonly #succeeded = new Set<string>();
+  /** The keys on which an action has succeeded. */
+  readonly #usedKeys: number[] = [];
+  #calls = 0;
+  #keys = 0;
+  /** A failed assert is a violation, which the run will show. */
+  #hasFailedAssert = false;
+
+  constructor(clients: TestClients, options: PreflightOptions) {
+    this.#clients = clients;
+    this.#options = options;
+  }
+
+  /** Returns the functions that never work, if the run could test nothing because of them. */
+  async run(): Promise<FailedPreflight | undefined> {
+    const { actions } = this.#options;
+    for (const action of actions) await this.#tryAlone(action);
+    // An action may need another one, an uncommon input, or a service that takes longer to start.
+    const hasWorked = await this.#retry(
+      () => this.#usedKeys.length > 0,
+      async () => {
+        const key = -++this.#keys;
+        await Promise.all([...actions, ...actions].map((action) => this.#act(action, key)));
+      },
+    );
+    if (!hasWorked) return this.#describe();
+    if (this.#clients.test.observe === undefined) return undefined;
+    const isObserved = await this.#retry(
+      () => this.#succeeded.has('observe'),
+      async () => {
+        for (const key of this.#usedKeys)
+          await this.#call('observe', (user, signal) =>
+            this.#clients.callObserve(user, key, signal),
+          );
+      },
+    );
+    return isObserved ? undefined : this.#describe(['observe']);
+  }
+
+  async #tryAlone(action: string): Promise<void> {
+    for (let attempt = 0; attempt < SOLO_ATTEMPTS; attempt++) {
+      const input = await this.#act(action, -++this.#keys);
+      if (input !== undefined)
+        return void getOrCreate(this.freshInputs, action, () => []).push(input);
+      if ([...this.errors.values()].some(isTimeoutError)) return;
+    }
+  }
+
+  /** Resolves with false if the attempts have failed for too long. */
+  async #retry(isDone: () => boolean, attempt: () => Promise<void>): Promise<boolean> {
+    const startMs = performance.now();
+    for (let attempts = 0; !isDone() && !this.#hasFailedAssert; attempts++) {
+      const limitMs = [...this.errors.values()].some(isUnavailability)
+        ? UNAVAILABLE_MS
+        : REJECTED_MS;
+      if (performance.now() - startMs > limitMs) return false;
+      if (attempts > 0) await sleep(RETRY_MS);
+      await attempt();
+    }
+    return true;
+  }
+
+  /** Resolves with the input of the call if it succeeds. */
+  async #act(f: string, key: number): Promise<Value | undefined> {
+    const clients = this.#clients;
+    const value = drawInput(clients.test, f, this.#random);
+    const op = { f, key, value, id: this.#options.firstId - this.#calls - 1 };
+    this.#calls += 1;
+    const isOk =
+      (await this.#call('prepare', (user, signal) => clients.callPrepare(user, key, signal))) &&
+      (await this.#call(`the action ${f}`, (user, signal) => clients.callAction(user, op, signal)));
+    if (isOk && !this.#usedKeys.includes(key)) this.#usedKeys.push(key);
+    return isOk ? value : undefined;
+  }
+
+  async #call(
+    subject: string,
+    call: (user: UserClient, signal: AbortSignal) => Promise<unknown>,
+  ): Promise<boolean> {
+    const { timeoutMs, signal } = this.#options;
+    const { nodes } = this.#clients;
+    let user: UserClient | undefined;
+    try {
+      user = await this.#clients.openUser(nodes[this.#calls % nodes.length]);
+      await raceAbort(call(user, AbortSignal.timeout(timeoutMs)), signal);
+      this.#succeeded.add(subject);
+      this.errors.delete(subject);
+      return true;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (error instanceof UserError) throw error;
+      this.#hasFailedAssert ||= subject !== 'prepare' && locateAssertion(error) !== undefined;
+      if (!this.#succeeded.has(subject)) this.errors.set(subject, error);
+      return false;
+    } finally {
+      user?.close();
+    }
+  }
+
+  #describe(subjects: readonly string[] = [...this.errors.keys()]): FailedPreflight {
+    const describe = (subject: string): [string, string] => [
+      subject,
+      describeRequestFailure(this.errors.get(subject)),
+    ];
+    return { errors: Object.fromEntries(subjects.map(describe)) };
+  }
+}

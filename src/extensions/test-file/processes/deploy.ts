@@ -1,0 +1,72 @@
+/** Runs the `processes` of a test on the local runtime, with the names and roles of services. */
+import { rememberSecrets, redactAddresses } from '../../../base/secrets.ts';
+import { createRuntime } from '../../../cluster/create-runtime.ts';
+import { probeLocalMachine } from '../../../cluster/local/machine-support.ts';
+import type { Target } from '../../../cluster/target.ts';
+import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
+import type { PlanRequest } from '../../../runner/plan/plan-request.ts';
+import { type Deployment, deployLayout } from '../../../runner/setup/deployment.ts';
+import type { Instance } from './instances.ts';
+import { planLayout } from './layout.ts';
+import { createProgram } from './program.ts';
+import { createProbe, requireFreePorts } from './readiness.ts';
+
+/** A command may compile the application first. */
+const TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 120_000 };
+const SHARED_NETWORK =
+  'processes share the network of this machine; a Compose project has networks of its own';
+
+/** Adds the programs to the target of a test's address, which may know more about the readiness of a database. */
+export function withProcesses(
+  base: Target,
+  all: readonly Instance[],
+  directory: string,
+  isDatabase: boolean,
+): Target {
+  for (const { env = {} } of all) {
+    rememberSecrets(env);
+    for (const value of Object.values(env)) if (value?.includes?.('://')) redactAddresses(value);
+  }
+  const probes = new Map(all.map((instance) => [instance.name, createProbe(instance)]));
+  const target: Target = {
+    ...base,
+    program: (node) => createProgram(all, node, directory),
+    async ready(node, signal) {
+      await probes.get(node.name)?.(node, signal);
+      const isEndpoint = node.endpoints?.some(({ name }) => name === node.name);
+      if (isDatabase && isEndpoint) await base.ready(node, signal);
+    },
+  };
+  return withSpec(target, getSpec(base));
+}
+
+export async function deployProcesses(
+  all: readonly Instance[],
+  target: Target,
+  request: PlanRequest,
+): Promise<Deployment> {
+  const layout = planLayout(all, request.address ?? '', request);
+  const runtime = createRuntime({ name: 'processes' }, async () => ({
+    driver: 'local/create-driver',
+    options: {},
+    layout,
+    location: 'on loopback',
+    firstPhase: 'ports and directories of the processes',
+    timeoutsMs: TIMEOUTS_MS,
+    machine: await probeLocalMachine(),
+    limits: {
+      partition: SHARED_NETWORK,
+      disconnect: SHARED_NETWORK,
+      loss: SHARED_NETWORK,
+      link: SHARED_NETWORK,
+    },
+  }));
+  const deployment = await deployLayout(runtime, layout, target);
+  return {
+    ...deployment,
+    async open(plan, runTarget, options) {
+      await requireFreePorts(all, options.signal);
+      return deployment.open(plan, runTarget, options);
+    },
+  };
+}

@@ -1,0 +1,102 @@
+/** Decides whether a test's process is ready, and explains why one never opens its port. */
+import { readlinkSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findMarked, listProc, readProc } from '../../../cluster/local/process-tree.ts';
+import { LoginError } from '../../../cluster/target/login-error.ts';
+import type { NodeInfo } from '../../../cluster/target/node-info.ts';
+import { openSocket } from '../../../cluster/target/open-socket.ts';
+import { UserError } from '../../../base/user-error.ts';
+import { LOCALHOST } from '../network.ts';
+import type { Instance } from './instances.ts';
+import { getMarker } from './program.ts';
+
+/** A worker shows no sign of readiness, but one that cannot start has usually exited by then. */
+const WORKER_START_MS = 1000;
+/** A search for other ports reads the environment of every process. */
+const SEARCH_INTERVAL_MS = 1000;
+const HTTP_TIMEOUT_MS = 500;
+const LISTEN_STATE = '0A';
+
+export function createProbe(
+  instance: Instance,
+): (node: NodeInfo, signal: AbortSignal) => Promise<void> {
+  let search = { atMs: 0, error: Promise.resolve<Error | undefined>(undefined) };
+  return async (node, signal) => {
+    if (instance.listens === false) return sleep(WORKER_START_MS, undefined, { signal });
+    if (!(await isListening(node.port, signal))) {
+      if (performance.now() - search.atMs > SEARCH_INTERVAL_MS)
+        search = { atMs: performance.now(), error: explainOtherPorts(instance, node) };
+      throw (await search.error) ?? new Error(`nothing listens on port ${node.port}`);
+    }
+    if (instance.ready === undefined) return;
+    const status = await fetchStatus(node.port, instance.ready, signal);
+    // A server that redirects or demands a login is running.
+    if (status > 403) throw new Error(`GET ${instance.ready} responded with HTTP ${status}`);
+  };
+}
+
+/** Throws if another program has a fixed port, because the test would then change that program's data. */
+export async function requireFreePorts(
+  all: readonly Instance[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { name, port } of all)
+    if (port !== undefined && (await isListening(port, signal)))
+      throw new UserError(
+        `the port ${port} of ${name} is already in use.`,
+        'Stop the program that listens on it. To test a running service, remove "processes".',
+      );
+}
+
+function isListening(port: number, signal: AbortSignal): Promise<boolean> {
+  return openSocket({ host: LOCALHOST, port }, signal, () => new Error('timeout')).then(
+    (socket) => socket.destroy().destroyed,
+    () => false,
+  );
+}
+
+async function fetchStatus(port: number, path: string, signal: AbortSignal): Promise<number> {
+  const response = await fetch(`http://${LOCALHOST}:${port}${path}`, {
+    signal,
+    redirect: 'manual',
+  });
+  await response.body?.cancel();
+  return response.status;
+}
+
+/** Build tools and debuggers open ports long before the application does, so only one that serves HTTP ends the wait. */
+async function explainOtherPorts(instance: Instance, node: NodeInfo): Promise<Error | undefined> {
+  const ports = listListeningPorts(findMarked(getMarker(node)));
+  if (ports.length === 0 || ports.includes(node.port)) return undefined;
+  const expected =
+    instance.port === undefined ? `$PORT (${node.port})` : `its "port" (${node.port})`;
+  const explain = (port: string): [string, string] => [
+    `${node.name} listens on port ${port}, but not on ${expected}.`,
+    `Pass $PORT to it in "command" or "env", or give the process port: ${port}.`,
+  ];
+  for (const port of ports)
+    if (await fetchStatus(port, '/', AbortSignal.timeout(HTTP_TIMEOUT_MS)).catch(() => 0))
+      return new LoginError(...explain(String(port)));
+  return new Error(explain(ports.join(' or ')).join(' '));
+}
+
+function listListeningPorts(pids: readonly number[]): number[] {
+  const files = new Set(
+    pids.flatMap((pid) => listProc(`${pid}/fd`).map((fd) => readLink(`/proc/${pid}/fd/${fd}`))),
+  );
+  const rows = (readProc('net/tcp') + readProc('net/tcp6')).split('\n');
+  const ports = rows.flatMap((row) => {
+    const [, local = '', , state, , , , , , inode] = row.trim().split(/\s+/);
+    const isOwn = state === LISTEN_STATE && files.has(`socket:[${inode}]`);
+    return isOwn ? Number.parseInt(local.split(':')[1] ?? '', 16) : [];
+  });
+  return [...new Set(ports)];
+}
+
+function readLink(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return ''; // The file has just been closed.
+  }
+}
