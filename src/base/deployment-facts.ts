@@ -38,7 +38,11 @@ export function isSimulated({ runtime }: Deployed): boolean {
 
 /** Whether hermes starts nothing, as with `--address`, and so cannot inject faults. */
 export function isUnmanaged(deployed: Deployed): boolean {
-  return ['address', 'library'].includes(getRuntimeKind(deployed));
+  return getRuntimeKind(deployed) === 'address' || isLibrary(deployed);
+}
+
+export function isLibrary({ runtime }: Deployed): boolean {
+  return runtime === 'library';
 }
 
 /** Whether the nodes were started without hermes, so that they may hold other data and keep that of the run. */

@@ -2,6 +2,7 @@
 import { raceAbort } from '../base/aborted.ts';
 import { nodeName } from '../base/node-name.ts';
 import { fromKeys } from '../base/from-keys.ts';
+import { redactAddresses } from '../base/secrets.ts';
 import { UserError } from '../base/user-error.ts';
 import { FAULT_KINDS } from '../nemesis/fault.ts';
 import type { Capabilities } from './system.ts';
@@ -61,15 +62,17 @@ export async function openUnmanaged(
 ): Promise<ClusterSystem> {
   const target = withDefaultTeardown(baseTarget);
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
-  await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
-    (error: Error) => {
-      signal.throwIfAborted();
-      if (error instanceof UserError) throw error;
-      throw new UserError(
-        `${error.message}.`,
-        'Check that the nodes accept clients at these addresses.',
-      );
-    },
+  await Promise.all(
+    infos.map((info) =>
+      untilReady(target, info, deadline).catch((error: Error) => {
+        signal.throwIfAborted();
+        if (error instanceof UserError) throw error;
+        throw new UserError(
+          `${error.message.replace(info.name, `the service at ${redactAddresses(`${info.host}:${info.port}`)}`)}.`,
+          'Start it, or correct the address.',
+        );
+      }),
+    ),
   );
   const teardown = (): Promise<string[]> => tearDown(target, infos);
   const setup = setUp(target, infos);

@@ -11,7 +11,7 @@ import { describeDeferred, describeOnlineViolation } from './online-check-text.t
 import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
-import { isUnmanaged } from '../base/deployment-facts.ts';
+import { isLibrary, isUnmanaged } from '../base/deployment-facts.ts';
 
 export interface SummaryOptions {
   /** Whether to add latencies, the effect of each kind of fault, and details about the checker. */
@@ -109,11 +109,13 @@ function describeTest(results: Results): string {
       ? describePlacement(nodes.length, results.regions)
       : services.kubernetes
         ? 'on Kubernetes'
-        : 'a Compose project';
+        : services.processes
+          ? plural(services.processes.ports.length, 'process', 'processes')
+          : 'a Compose project';
   if (results.suite === 'commands')
     return `the suite of ${where}, up to ${plural(clients, 'command')} at a time, ${duration(durationMs)}`;
   if (results.isTest && isUnmanaged(results))
-    return `a running service, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
+    return `${isLibrary(results) ? 'a library' : 'a running service'}, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
@@ -177,7 +179,7 @@ function latencyTable(results: Results): string[] {
 }
 
 export function describeUpdates({ updates }: Results): string | undefined {
-  if (updates === undefined) return undefined;
+  if (updates === undefined || updates.succeeded === 0) return undefined;
   return `${count(updates.succeeded)} succeeded, of which ${count(updates.contended)} contended with another for a key`;
 }
 

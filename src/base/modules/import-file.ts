@@ -1,6 +1,6 @@
 /**
  * Imports a user's JavaScript or TypeScript file on any Node version, natively if possible and through jiti otherwise.
- * jiti is needed for TypeScript before Node 22.18, under `node_modules`, with enums or extensionless imports, and in
+ * jiti is needed for TypeScript before Node 22.18, under `node_modules`, with enums, decorators, `paths` or looser imports, and in
  * projects whose package.json has no type or the "commonjs" type that `npm init` writes. It also supplies
  * the package `hermes` to a file outside any project that has installed it.
  */
@@ -9,6 +9,8 @@ import { createRequire } from 'node:module';
 import { dirname, extname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
+import { lowerDecorators } from './lower-decorators.ts';
+import { classifyFrames } from './user-exception.ts';
 
 /** Returns the exports of the file at an absolute path. Throws any error that the file throws, or a SyntaxError. */
 export async function importFile(path: string): Promise<{ readonly default?: unknown }> {
@@ -16,12 +18,18 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
     try {
       return (await import(pathToFileURL(path).href)) as { default?: unknown };
     } catch (error) {
-      if (!LOAD_ERROR_CODES.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+      if (!isLoadError(error)) throw error;
     }
   }
   const { createJiti } = await import('./jiti.ts');
   const alias = aliasOwnPackage(path);
-  const jiti = createJiti(import.meta.url, { fsCache: false, interopDefault: false, alias });
+  const options = { fsCache: false, interopDefault: false, alias, tsconfigPaths: dirname(path) };
+  const compiler = createJiti(import.meta.url, options);
+  const jiti = createJiti(import.meta.url, {
+    ...options,
+    transform: (file) =>
+      compiler.options.transform!({ ...file, source: lowerDecorators(file.source, file.filename) }),
+  });
   const exports = await jiti.import<{ readonly __esModule?: true; readonly default?: unknown }>(
     path,
   );
@@ -45,12 +53,22 @@ function aliasOwnPackage(path: string): Record<string, string> {
 
 /** The error codes with which Node rejects a file or one of its imports before running any of it. */
 const LOAD_ERROR_CODES = new Set([
+  'ERR_IMPORT_ATTRIBUTE_MISSING',
+  'ERR_INVALID_MODULE_SPECIFIER',
   'ERR_MODULE_NOT_FOUND',
+  'ERR_PACKAGE_IMPORT_NOT_DEFINED',
   'ERR_UNKNOWN_FILE_EXTENSION',
   'ERR_UNSUPPORTED_DIR_IMPORT',
   'ERR_UNSUPPORTED_NODE_MODULES_TYPE_STRIPPING',
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
 ]);
+
+/** A `SyntaxError` that the file's own code throws, as `JSON.parse` does, has a frame outside of Node. */
+function isLoadError(error: unknown): boolean {
+  if (LOAD_ERROR_CODES.has((error as NodeJS.ErrnoException | null)?.code ?? '')) return true;
+  if (!(error instanceof SyntaxError)) return false;
+  return classifyFrames(error).every((frame) => frame === 'hermes');
+}
 
 /** Returns whether Node can import the file natively without a warning. */
 async function isNativelyImportable(path: string): Promise<boolean> {

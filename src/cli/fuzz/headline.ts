@@ -2,7 +2,7 @@ import { count, duration, plural } from '../../base/format.ts';
 import { formatGroups, listNodes } from '../../nemesis/groups.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
-import { isUnmanaged } from '../../base/deployment-facts.ts';
+import { isLibrary, isUnmanaged } from '../../base/deployment-facts.ts';
 
 /**
  * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients,
@@ -27,7 +27,9 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   return [
     'hermes fuzz',
     seeds,
-    `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
+    isLibrary(plan)
+      ? 'a library'
+      : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
     ...(plan.suite?.mode === 'commands'
       ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
       : [

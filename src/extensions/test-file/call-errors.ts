@@ -16,6 +16,7 @@ const CONNECTION_ERROR =
   /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)\b|UND_ERR_SOCKET|socket (?:hang up|closed)|connection (?:is |was )?(?:closed|lost|refused|reset|terminated)/i;
 const SERVER_ERROR = /\b(?:HTTP|status(?: code)?) 5\d\d\b/i;
 const MAX_BODY_LENGTH = 200;
+const MAX_PAGE_LENGTH = 100_000;
 
 export function isConnectionError(error: unknown): boolean {
   return listCauses(error).some(({ message, code }) =>
@@ -43,7 +44,7 @@ export function describeFailure(error: unknown): string {
   const { body = null } = findResponse(error) ?? {};
   if (body === null) return describeError(error);
   rememberCredentials(body);
-  const text = redact(typeof body === 'string' ? body : JSON.stringify(body));
+  const text = redact(typeof body === 'string' ? stripMarkup(body) : JSON.stringify(body)).trim();
   return `${describeError(error)}: ${truncate(text.replaceAll(/\s+/g, ' '), MAX_BODY_LENGTH)}`;
 }
 
@@ -55,6 +56,13 @@ export function describeRequestFailure(error: unknown): string {
 
 export function isTimeoutError(error: unknown): boolean {
   return listCauses(error).some(isTimeout);
+}
+
+/** The start of a framework's error page consists of tags and styles. */
+function stripMarkup(body: string): string {
+  if (!/^\s*<(?:!doctype|html)/i.test(body)) return body;
+  const page = body.slice(0, MAX_PAGE_LENGTH);
+  return page.replaceAll(/<(style|script)\b[^]*?(?:<\/\1>|$)|<[^<>]*>/gi, ' ');
 }
 
 function isTimeout({ name }: Error): boolean {

@@ -14,7 +14,7 @@ import type { Test } from './test.ts';
 const OPS_PER_SECOND = 30;
 const FAULTLESS_OPS_PER_SECOND = 100;
 const DEFAULT_TIMEOUT = '5s';
-const MAX_OPS_PER_ONLY_KEY = 20;
+const MAX_OPS_PER_ONLY_KEY = 100;
 const CLIENT_RESETS = 'disconnect:clients';
 
 export function planTest(test: Test): PlanHooks {
@@ -82,11 +82,12 @@ function awaitRestarts(faults: readonly Fault[]): readonly Fault[] {
  */
 function hasIndependentKeys(
   { generator, checks = [] }: Test,
-  { workload, checkFiles }: Plan,
+  { workload, checkFiles, ops }: Plan,
 ): boolean {
   const { keys, opsPerKey } = workload;
   const hasOwnChecker = checkFiles !== undefined || checks.some((each) => typeof each !== 'string');
-  const areReplaced = opsPerKey > 0 && (keys > 1 || opsPerKey <= MAX_OPS_PER_ONLY_KEY);
+  const areReplaced =
+    opsPerKey > 0 && (keys > 1 || opsPerKey <= Math.min(MAX_OPS_PER_ONLY_KEY, ops / 2));
   return areReplaced && typeof generator !== 'object' && !hasOwnChecker;
 }
 

@@ -10,7 +10,7 @@ import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FailedPreflight } from '../../checkers/assertions/observations.ts';
-import { describeRequestFailure, isTimeoutError, isUnavailability } from './call-errors.ts';
+import { isTimeoutError, isUnavailability } from './call-errors.ts';
 import type { TestClients } from './test-clients.ts';
 import { drawInput } from './test-workload.ts';
 import type { UserClient } from './user-client.ts';
@@ -33,18 +33,13 @@ const RETRY_MS = 50;
 export class Preflight {
   /** The inputs with which each action succeeded on a fresh key. */
   readonly freshInputs = new Map<string, Value[]>();
-  /** The last error of each function that has not succeeded, by a subject such as `the action book`. */
-  readonly errors = new Map<string, unknown>();
   readonly #clients: TestClients;
   readonly #options: PreflightOptions;
   readonly #random = random(1);
-  readonly #succeeded = new Set<string>();
   /** The keys on which an action has succeeded. */
   readonly #usedKeys: number[] = [];
   #calls = 0;
   #keys = 0;
-  /** A failed assert is a violation, which the run will show. */
-  #hasFailedAssert = false;
 
   constructor(clients: TestClients, options: PreflightOptions) {
     this.#clients = clients;
@@ -63,18 +58,17 @@ export class Preflight {
         await Promise.all([...actions, ...actions].map((action) => this.#act(action, key)));
       },
     );
-    if (!hasWorked) return this.#describe();
+    const { failures } = this.#clients;
+    if (!hasWorked) return { errors: failures.describe() };
     if (this.#clients.test.observe === undefined) return undefined;
     const isObserved = await this.#retry(
-      () => this.#succeeded.has('observe'),
+      () => failures.hasSucceeded('observe'),
       async () => {
         for (const key of this.#usedKeys)
-          await this.#call('observe', (user, signal) =>
-            this.#clients.callObserve(user, key, signal),
-          );
+          await this.#call((user, signal) => this.#clients.callObserve(user, key, signal));
       },
     );
-    return isObserved ? undefined : this.#describe(['observe']);
+    return isObserved ? undefined : { errors: failures.describe() };
   }
 
   async #tryAlone(action: string): Promise<void> {
@@ -82,17 +76,15 @@ export class Preflight {
       const input = await this.#act(action, -++this.#keys);
       if (input !== undefined)
         return void getOrCreate(this.freshInputs, action, () => []).push(input);
-      if ([...this.errors.values()].some(isTimeoutError)) return;
+      if (this.#hasFailedWith(isTimeoutError)) return;
     }
   }
 
   /** Resolves with false if the attempts have failed for too long. */
   async #retry(isDone: () => boolean, attempt: () => Promise<void>): Promise<boolean> {
     const startMs = performance.now();
-    for (let attempts = 0; !isDone() && !this.#hasFailedAssert; attempts++) {
-      const limitMs = [...this.errors.values()].some(isUnavailability)
-        ? UNAVAILABLE_MS
-        : REJECTED_MS;
+    for (let attempts = 0; !isDone() && !this.#hasFailedAssert(); attempts++) {
+      const limitMs = this.#hasFailedWith(isUnavailability) ? UNAVAILABLE_MS : REJECTED_MS;
       if (performance.now() - startMs > limitMs) return false;
       if (attempts > 0) await sleep(RETRY_MS);
       await attempt();
@@ -107,41 +99,37 @@ export class Preflight {
     const op = { f, key, value, id: this.#options.firstId - this.#calls - 1 };
     this.#calls += 1;
     const isOk =
-      (await this.#call('prepare', (user, signal) => clients.callPrepare(user, key, signal))) &&
-      (await this.#call(`the action ${f}`, (user, signal) => clients.callAction(user, op, signal)));
+      (await this.#call((user, signal) => clients.callPrepare(user, key, signal))) &&
+      (await this.#call((user, signal) => clients.callAction(user, op, signal)));
     if (isOk && !this.#usedKeys.includes(key)) this.#usedKeys.push(key);
     return isOk ? value : undefined;
   }
 
-  async #call(
-    subject: string,
-    call: (user: UserClient, signal: AbortSignal) => Promise<unknown>,
-  ): Promise<boolean> {
+  async #call(call: (user: UserClient, signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
     const { timeoutMs, signal } = this.#options;
     const { nodes } = this.#clients;
     let user: UserClient | undefined;
     try {
       user = await this.#clients.openUser(nodes[this.#calls % nodes.length]);
       await raceAbort(call(user, AbortSignal.timeout(timeoutMs)), signal);
-      this.#succeeded.add(subject);
-      this.errors.delete(subject);
       return true;
     } catch (error) {
       signal.throwIfAborted();
       if (error instanceof UserError) throw error;
-      this.#hasFailedAssert ||= subject !== 'prepare' && locateAssertion(error) !== undefined;
-      if (!this.#succeeded.has(subject)) this.errors.set(subject, error);
       return false;
     } finally {
       user?.close();
     }
   }
 
-  #describe(subjects: readonly string[] = [...this.errors.keys()]): FailedPreflight {
-    const describe = (subject: string): [string, string] => [
-      subject,
-      describeRequestFailure(this.errors.get(subject)),
-    ];
-    return { errors: Object.fromEntries(subjects.map(describe)) };
+  /** A failed assert in an action or in `observe` is a violation, which the run will show. */
+  #hasFailedAssert(): boolean {
+    return [...this.#clients.failures.errors].some(
+      ([subject, error]) => !['prepare', 'connect'].includes(subject) && locateAssertion(error),
+    );
+  }
+
+  #hasFailedWith(matches: (error: unknown) => boolean): boolean {
+    return [...this.#clients.failures.errors.values()].some(matches);
   }
 }

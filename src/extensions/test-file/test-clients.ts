@@ -8,6 +8,7 @@ import { redact, rememberCredentials } from '../../base/secrets.ts';
 import type { FailedAssert } from '../../checkers/assertions/observations.ts';
 import type { Client } from '../../cluster/target/client.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { FailureLog } from './failure-log.ts';
 import { Network } from './network.ts';
 import { isObservation } from './observation-queue.ts';
 import type { Test } from './test.ts';
@@ -31,8 +32,9 @@ export class TestClients {
   readonly nodes: readonly NodeInfo[];
   /** Receives each `assert` or `expect` that fails in the test's own code. */
   onFailedAssert: (failure: FailedAssert, key?: number) => void = () => {};
-  /** Receives the error of each request that yields null in `observe`. */
-  onMissing: (error: unknown) => void = () => {};
+  readonly failures = new FailureLog();
+  /** The last 404 response in `observe`, or null once an observation has had none. */
+  missing: unknown;
   readonly #environment: Environment;
   /** The preparation of each key that has been used. */
   readonly #preparations = new Map<number, Promise<unknown>>();
@@ -82,7 +84,7 @@ export class TestClients {
   }
 
   openUser(node = this.nodes[0] as NodeInfo): Promise<UserClient> {
-    return UserClient.open(this.#environment, node);
+    return this.failures.watch('connect', UserClient.open(this.#environment, node));
   }
 
   async connect(node: NodeInfo): Promise<Client> {
@@ -114,13 +116,20 @@ export class TestClients {
     const options = this.#describeCall(subject, key, signal);
     const extra = { ...options.extra, id, input: structuredClone(value) };
     const action = this.test.actions[f] as Test['actions'][string];
-    return this.#takeResult(await user.call(action, { ...options, extra }), subject);
+    return this.#takeResult(
+      await this.failures.watch(subject, user.call(action, { ...options, extra })),
+      subject,
+    );
   }
 
   async callObserve(user: UserClient, key: number, signal: AbortSignal): Promise<Json> {
-    const options = { ...this.#describeCall('observe', key, signal), onMissing: this.onMissing };
+    let missing: unknown = null;
+    const onMissing = (error: unknown): void => void (missing = error);
+    const options = { ...this.#describeCall('observe', key, signal), onMissing };
     const observe = this.test.observe as NonNullable<Test['observe']>;
-    return this.#takeResult(await user.call(observe, options), 'observe');
+    const state = await this.failures.watch('observe', user.call(observe, options));
+    if (this.missing !== null) this.missing = missing;
+    return this.#takeResult(state, 'observe');
   }
 
   /** Reports the error if it comes from an assertion that the user wrote. */
@@ -162,7 +171,10 @@ export class TestClients {
   async #runPrepare(user: UserClient, key: number, signal: AbortSignal): Promise<void> {
     const { prepare } = this.test;
     if (prepare === undefined) return;
-    const prepared = await user.call(prepare, this.#describeCall('prepare', key, signal));
+    const prepared = await this.failures.watch(
+      'prepare',
+      user.call(prepare, this.#describeCall('prepare', key, signal)),
+    );
     this.#getContext(key).prepared = this.#rememberCredentials(prepared);
   }
 

@@ -3,6 +3,7 @@ import type { FailedAssert } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
+import { describeRequestFailure } from './call-errors.ts';
 import { requireDuration } from './define-test.ts';
 import type { Preflight } from './preflight.ts';
 import { RecoveryCheck } from './recovery.ts';
@@ -49,6 +50,7 @@ export class TestMonitor {
 
   checkRecovery(done: () => void): void {
     const run = this.#run;
+    for (const text of this.#listFailures()) run.emit({ type: 'note', text });
     // A crash already explains any failure to recover.
     if (!this.#hasFaults() || run.isHurried() || run.hasCrash()) return done();
     run.enter('probing');
@@ -70,6 +72,20 @@ export class TestMonitor {
   close(): void {
     this.#isClosed = true;
     this.#observer?.close();
+  }
+
+  /** The history has only the status of a response, which rarely shows a mistake in the test. */
+  #listFailures(): string[] {
+    const { failures, missing } = this.#clients;
+    const notes = Object.entries(failures.describe()).map(
+      ([subject, error]) => `the last error of ${subject} was ${error}`,
+    );
+    if (!missing) return notes;
+    const error = describeRequestFailure(missing);
+    return [
+      ...notes,
+      `every observation received a 404, which yields null; check its path (${error})`,
+    ];
   }
 
   #hasFaults(): boolean {

@@ -152,16 +152,17 @@ class TestRun implements RunExtension {
 
   start(run: RunControls): void {
     this.#run = run;
+    for (const event of this.#exits) run.emit(event);
+    if (this.#failedPreflight !== undefined) {
+      run.recorder.observe('failed-preflight', this.#failedPreflight);
+      return run.stop();
+    }
     this.#monitor = new TestMonitor(
       run,
       this.#system,
       this.#clients as TestClients,
       this.#preflight,
     );
-    for (const event of this.#exits) run.emit(event);
-    if (this.#failedPreflight === undefined) return;
-    run.recorder.observe('failed-preflight', this.#failedPreflight);
-    run.stop();
   }
 
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
@@ -169,11 +170,12 @@ class TestRun implements RunExtension {
   }
 
   get observe(): RunExtension['observe'] {
-    return this.#monitor?.observe;
+    return this.#failedPreflight === undefined ? this.#monitor?.observe : (done) => done();
   }
 
   conclude(done: () => void): void {
-    this.#monitor?.checkRecovery(done);
+    if (this.#monitor === undefined) done();
+    else this.#monitor.checkRecovery(done);
   }
 
   finish(): void {

@@ -91,6 +91,7 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
   const lacking: Partial<Record<Requirement, string>> = {
     mountedDisks: NO_FILES,
     dataFiles: NO_FILES,
+    shutdown: 'a simulated node has no graceful shutdown',
     upgrades: 'the simulator runs only one build',
     controllers: 'the simulator has no pods',
     ...(members === undefined && { members: `${name} does not support membership changes` }),
@@ -99,6 +100,7 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
   const simulated = FAULT_KINDS.filter((kind) => kinds[kind] === true);
   return {
     ...kinds,
+    'disconnect:clients': NO_CLIENT_RESETS,
     ...(!hasLeader && fromKeys(listLeaderShapes(simulated), () => `${name} has no leader`)),
   };
 }

@@ -69,7 +69,7 @@ export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
   );
   return {
     reason: 'no-response',
-    why: `${joinList(descriptions)}. The run says nothing about ${neverSucceeded.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
+    why: `${joinList(descriptions)}. The run says nothing about ${neverSucceeded.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the system's logs.`,
     detail: { operations: neverSucceeded.map(({ operation }) => operation) },
   };
 }
