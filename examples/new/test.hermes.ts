@@ -5,18 +5,21 @@
  *     hermes fuzz ./NAME.hermes.ts
  *     hermes hunt ./NAME.hermes.ts --for 10m
  */
-import { defineTest, type Target } from '../../src/api.ts';
+import { defineTest } from '../../src/api.ts';
 
 /** The number of tickets for each event. */
 const CAPACITY = 3;
 
 export default defineTest({
-  // To test a service that is already running, replace `target` with its address. It then gets no faults.
-  //   address: 'http://localhost:3000',
-  // To test a copy of a Compose project with faults, give its file, and a service with its port in the container.
-  //   compose: 'compose.yaml',
-  //   address: 'http://api:3000',
-  target: createDemoService(),
+  // hermes starts these in this directory, each with a free PORT and an empty DATA_DIR, and pauses and kills them.
+  // Replace the demo with your own, such as:
+  //   api: { command: 'npm start', instances: 2, env: { DATABASE_URL: 'postgres://localhost/test' } },
+  //   worker: { command: 'node worker.js', listens: false },
+  // Instead of `processes`, `address: 'http://localhost:3000'` tests a running service without faults, and
+  // `compose: 'compose.yaml'` with `address: 'http://api:3000'` tests a copy of a Compose project.
+  processes: {
+    api: { command: 'node --eval "$DEMO"', env: { DEMO: writeDemoService() } },
+  },
 
   // Concurrent clients call these about ten times for each `key`, a new name that here identifies an event. An action
   // that returns is `ok`. A 4xx response makes it `failed`, and a timeout or a 5xx response makes it `indeterminate`.
@@ -42,34 +45,20 @@ export default defineTest({
   },
 });
 
-/** Describes how hermes starts the demo service. Delete this function once the test uses your own service. */
-function createDemoService(): Target {
-  const server = `
-    const events = new Map();
+/** Returns the source of the demo service. Delete this function once the test uses your own service. */
+function writeDemoService(): string {
+  return `
+    const { appendFileSync, existsSync, readFileSync } = require('node:fs');
     require('node:http').createServer(async (request, response) => {
-      const body = await require('node:stream/consumers').text(request);
-      if (!events.has(request.url)) events.set(request.url, []);
-      const buyers = events.get(request.url);
+      const body = await require('node:stream/consumers').text(request).catch(() => '');
+      const file = process.env.DATA_DIR + '/' + encodeURIComponent(request.url);
+      const buyers = existsSync(file) ? readFileSync(file, 'utf8').split(' ').slice(1).map(Number) : [];
       if (request.method === 'POST') {
-        if (buyers.length >= ${CAPACITY}) return response.writeHead(409).end();
+        if (body === '' || buyers.length >= ${CAPACITY}) return response.writeHead(409).end();
         // To see a violation, uncomment the next line. It lets other requests run between the check and the sale.
         // await new Promise((resolve) => setTimeout(resolve, 10));
-        buyers.push(JSON.parse(body).buyer);
+        appendFileSync(file, ' ' + JSON.parse(body).buyer);
       }
-      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(buyers));
-    }).listen(Number(process.argv[2]), process.argv[1]);`;
-  return {
-    name: 'demo',
-    usualNodes: 1,
-    unable: { kill: 'it keeps its data in memory' },
-    program: ({ listen }) => ({
-      command: process.execPath,
-      args: ['--eval', server, listen.host, String(listen.port)],
-    }),
-    ready: async ({ host, port }, signal) =>
-      void (await fetch(`http://${host}:${port}`, { signal })),
-    // The actions of the test replace the client of a target.
-    operations: [],
-    connect: () => Promise.reject(new Error('the demo service has no client')),
-  };
+      response.end(JSON.stringify(buyers));
+    }).listen(process.env.PORT, 'localhost');`;
 }

@@ -1,6 +1,7 @@
 /** Tests every kind of project and file on the current Node version. `.ci/package` covers the other versions. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { importFile } from './import-file.ts';
@@ -54,4 +55,34 @@ test('propagates an error thrown by the file and runs it only once', async () =>
   const text = 'globalThis.ran = (globalThis.ran ?? 0) + 1;\nthrow new RangeError("mine");';
   await expect(importFile(write('throws/x.ts', text))).rejects.toThrow('mine');
   expect((globalThis as { ran?: number }).ran).toBe(1);
+});
+
+describe('TypeScript that Node cannot import', () => {
+  write('loose/package.json', '{ "type": "module" }');
+  write('loose/tsconfig.json', '{ "compilerOptions": { "paths": { "@/*": ["./src/*"] } } }');
+  write('loose/src/orders.ts', 'export interface Order { x: 1 }\nexport const x = 1;');
+  write('loose/fixture.json', '{ "x": 1 }');
+  // The test runner's own loader accepts more than Node does.
+  const importNatively = async (file: string): Promise<string> => {
+    const script = `const { importFile } = await import(process.argv[1]);
+      console.log(JSON.stringify((await importFile(process.argv[2])).default));`;
+    const module = join(import.meta.dirname, 'import-file.ts');
+    const argv = ['--input-type=module', '--eval', script, module, file];
+    return (await execa(process.execPath, argv, { reject: false })).stdout;
+  };
+
+  test.concurrent.each([
+    ['type', "import { x, Order } from './src/orders.ts'; let order: Order;"],
+    ['json', "import data from './fixture.json'; const { x } = data;"],
+    ['paths', "import { x } from '@/orders';"],
+    ['decorator', 'let x = 0; const Entity = () => () => void x++; @Entity() class Order {}'],
+  ])('%s', async (name, text) => {
+    const file = write(`loose/${name}.ts`, `${text}\nexport default { x };`);
+    expect(await importNatively(file)).toBe('{"x":1}');
+  });
+
+  test('does not include a SyntaxError that the file throws', async () => {
+    const file = write('loose/throws.ts', "console.log('ran'); JSON.parse('{');");
+    expect(await importNatively(file)).toBe('ran');
+  });
 });

@@ -10,7 +10,6 @@ import { dirname, extname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 import { lowerDecorators } from './lower-decorators.ts';
-import { classifyFrames } from './user-exception.ts';
 
 /** Returns the exports of the file at an absolute path. Throws any error that the file throws, or a SyntaxError. */
 export async function importFile(path: string): Promise<{ readonly default?: unknown }> {
@@ -63,11 +62,12 @@ const LOAD_ERROR_CODES = new Set([
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
 ]);
 
-/** A `SyntaxError` that the file's own code throws, as `JSON.parse` does, has a frame outside of Node. */
+/** A `SyntaxError` that the file's own code throws, as `JSON.parse` does, originates outside of Node's modules. */
 function isLoadError(error: unknown): boolean {
   if (LOAD_ERROR_CODES.has((error as NodeJS.ErrnoException | null)?.code ?? '')) return true;
   if (!(error instanceof SyntaxError)) return false;
-  return classifyFrames(error).every((frame) => frame === 'hermes');
+  const [frame = 'node:'] = /^ +at .*/m.exec(error.stack ?? '') ?? [];
+  return frame.includes('node:');
 }
 
 /** Returns whether Node can import the file natively without a warning. */

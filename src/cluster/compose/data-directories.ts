@@ -44,7 +44,7 @@ export function selectDataDirectories(
  */
 export function hasDataVolume({ volumes = [] }: Service): boolean {
   return volumes.some(
-    ({ type, read_only, target = '' }) =>
+    ({ type, read_only, target }) =>
       type !== 'tmpfs' && read_only !== true && DATA_PATH.test(target),
   );
 }

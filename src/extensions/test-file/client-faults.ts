@@ -39,7 +39,8 @@ function resetClients({ inject, undo }: Injector, network: Network): Injector {
   const amend = (report: FaultReport): FaultReport => resets.get(report.id)?.(report) ?? report;
   return {
     inject(fault, done) {
-      if (fault.kind === 'disconnect' && fault.params['clients'] === 1) reset(fault);
+      const { kind, shape, params } = fault;
+      if (kind === 'disconnect' && (shape === 'clients' || params['withClients'])) reset(fault);
       inject(fault, (report) => done(amend(report)));
     },
     undo: (id, done) => undo(id, (report) => done(amend(report))),

@@ -15,6 +15,8 @@ const OPS_PER_SECOND = 30;
 const FAULTLESS_OPS_PER_SECOND = 100;
 const DEFAULT_TIMEOUT = '5s';
 const MAX_OPS_PER_ONLY_KEY = 100;
+/** A power loss affects only what has been written, and many applications save their state periodically. */
+const WRITE_NS = 2e9;
 const CLIENT_RESETS = 'disconnect:clients';
 
 export function planTest(test: Test): PlanHooks {
@@ -55,7 +57,8 @@ function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
 
 /** The changes are part of the plan, so that the plans of earlier versions replay as they did. */
 function amendFault(fault: Fault): Fault {
-  if (fault.kind === 'disconnect') return { ...fault, params: { ...fault.params, clients: 1 } };
+  if (fault.kind === 'disconnect' && fault.shape !== 'clients')
+    return { ...fault, params: { ...fault.params, withClients: 1 } };
   return restartsNodes(fault) ? { ...fault, awaitsServices: true } : fault;
 }
 
@@ -70,7 +73,8 @@ function awaitRestarts(faults: readonly Fault[]): readonly Fault[] {
   let delayNs = 0;
   let endNs = 0;
   return faults.map((fault) => {
-    delayNs = Math.max(delayNs, endNs - fault.atNs);
+    const gapNs = endNs > 0 && fault.kind === 'power' ? WRITE_NS : 0;
+    delayNs = Math.max(delayNs, endNs + gapNs - fault.atNs);
     endNs = fault.atNs + delayNs + fault.forNs;
     return { ...fault, atNs: fault.atNs + delayNs, sequence: 0, recoveryNs: RECOVERY_NS };
   });

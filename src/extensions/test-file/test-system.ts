@@ -18,7 +18,7 @@ export function classifySystem(request: PlanRequest, test: LoadedTest): TestSyst
   const { system, protocol, cluster, compose, address, runtime, exact } = request;
   const { processes, target } = test.value;
   if (
-    (system ?? protocol ?? cluster ?? compose ?? target) !== undefined ||
+    [system, protocol, cluster, compose, target].some((each) => each !== undefined) ||
     isOnKubernetes(request)
   ) {
     if (processes !== undefined && (target ?? test.options.compose ?? test.options.kubernetes))

@@ -2,6 +2,7 @@
  * A cluster of built-in replicas in virtual time. It implements `System`, so clients and faults treat it like a real
  * cluster. It is single-threaded and fully determined by its seed.
  */
+import { NO_CLIENT_RESETS } from '../../nemesis/kinds/disconnect.ts';
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import { Writer } from '../../base/bytes.ts';
 import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';

@@ -70,7 +70,7 @@ function validateProcess(name: string, process: unknown, source: string): void {
   if (!isObject(env) || Object.values(env).some(isObject)) reject('"env" must hold strings');
   if (port !== undefined && instances > 1)
     reject('several instances cannot share one "port"', 'Make the application listen on $PORT.');
-  if (listens === false && (port ?? ready) !== undefined)
+  if (listens === false && (port !== undefined || ready !== undefined))
     reject('a process that does not listen has no "port" and no "ready" path');
   if (ready?.startsWith('/') === false) reject('"ready" must be a path', "For example: '/health'");
 }
