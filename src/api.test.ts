@@ -121,6 +121,7 @@ test('exports the expected values', () => {
       "redact: function",
       "rememberSecrets: function",
       "reserve: function",
+      "restart: function",
       "serve: function",
     ]
   `);

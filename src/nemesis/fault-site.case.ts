@@ -91,6 +91,8 @@ export class Lab implements FaultSite {
     return fromSync(() => void this.still.get(node)?.delete(fault));
   }
 
+  readonly shutDown = (node: NodeName): Work<boolean> => this.kill(node);
+
   kill(node: NodeName): Work<boolean> {
     return fromSync(() => {
       if (!NAMES.includes(node)) throw new Error(`unknown node ${node}`);

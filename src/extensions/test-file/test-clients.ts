@@ -11,7 +11,7 @@ import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { FailureLog } from './failure-log.ts';
 import { Network } from './network.ts';
 import { isObservation } from './observation-queue.ts';
-import type { Test } from './test.ts';
+import type { Context, Test } from './test.ts';
 import { toJson } from './to-json.ts';
 import { Cookies } from './cookies.ts';
 import { type CallOptions, type Environment, UserClient } from './user-client.ts';
@@ -197,7 +197,7 @@ export class TestClients {
     subject: string,
     key: number,
     signal: AbortSignal,
-  ): CallOptions<{ readonly key: string; readonly prepared: unknown }> {
+  ): CallOptions<Pick<Context<unknown>, 'key' | 'prepared'>> {
     const { prepared, cookies } = this.#getContext(key);
     return { subject, signal, cookies, extra: { key: this.nameKey(key), prepared } };
   }

@@ -61,7 +61,7 @@ export interface Context<Client, Setup = Untyped, Prepared = Untyped> extends Ac
 }
 
 /** The context of a function that concerns no single key. */
-export type RunContext<Client, Setup = Untyped> = Omit<Context<Client, Setup>, 'key' | 'prepared'>;
+export type RunContext<Client, Setup = Untyped> = Omit<Context<Client, Setup, undefined>, 'key'>;
 
 /** One call of an action. */
 export interface Operation {
@@ -160,15 +160,13 @@ export interface Test<
   /** Creates the `client` of each simulated user, and again after an indeterminate outcome. */
   readonly connect?: (access: Access) => Awaitable<Client>;
   /** Runs once before the first action. A string is a shell command, as in `--setup`. */
-  readonly setup?: ((context: Omit<RunContext<Client>, 'setup'>) => Awaitable<Setup>) | string;
+  readonly setup?: ((context: RunContext<Client, undefined>) => Awaitable<Setup>) | string;
   /** Runs once at the end, and receives every key that the run used. */
   readonly teardown?: (
     context: RunContext<Client, NoInfer<Setup>> & { readonly keys: readonly string[] },
   ) => Awaitable<unknown>;
   /** Runs before the first action on each key. */
-  readonly prepare?: (
-    context: Omit<Context<Client, NoInfer<Setup>>, 'prepared'>,
-  ) => Awaitable<Prepared>;
+  readonly prepare?: (context: Context<Client, NoInfer<Setup>, undefined>) => Awaitable<Prepared>;
   /** Draws the `input` of the action with the same name. */
   readonly inputs?: InputGenerators<Inputs>;
   readonly actions: {

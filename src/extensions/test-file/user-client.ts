@@ -97,6 +97,7 @@ export class UserClient {
     const context = {
       ...access,
       setup: this.#environment.shared.value,
+      prepared: undefined,
       ...extra,
       get client(): unknown {
         effects.count += 1;

@@ -147,9 +147,7 @@ function crashAnomaly(
   const exitStatus = signal === null ? `with code ${code}` : `on ${signal}`;
   const panic = panics.find((each) => each.node === node);
   const lines = panic?.excerpt ?? log;
-  const last = lines.at(-1) ?? '';
-  const evidence =
-    panic === undefined ? last && ` The last line of its log: ${last}` : ` ${panicText(panic)}`;
+  const evidence = panic === undefined ? quoteLog(log) : ` ${panicText(panic)}`;
   return {
     type: 'crash',
     form: panic === undefined ? `exited ${exitStatus}` : maskNumbers(panic.excerpt[0] ?? ''),
@@ -157,6 +155,14 @@ function crashAnomaly(
     operations: [],
     detail: { node, code, signal, log: lines },
   };
+}
+
+/** A stack trace follows the line that names an uncaught exception. */
+function quoteLog(log: readonly string[]): string {
+  const exception = log.findLast((line) => /^[\w.]*(?:Error|Exception|error)\b.*:/.test(line));
+  const last = log.at(-1) ?? '';
+  if (exception !== undefined && exception !== last) return ` Its last error: ${exception}`;
+  return last && ` The last line of its log: ${last}`;
 }
 
 function panicAnomaly(panic: Panic): Anomaly {
