@@ -264,7 +264,9 @@ describe('http', () => {
         },
       },
     });
-    await fuzz(subject, { ...SHORT, timeLimit: 4, timeScale: 1, stopOnViolation: false });
+    // Without fresh keys there is no preflight, which would end a run whose actions all fail.
+    const options = { timeLimit: 4, timeScale: 1, stopOnViolation: false, opsPerKey: 0 };
+    await fuzz(subject, { ...SHORT, ...options });
     expect([...outcomes].toSorted()).toEqual([
       'cancelled indeterminate',
       'directPut failed',
