@@ -131,7 +131,7 @@ describe.concurrent('processes', () => {
     expect(output).toMatch(/worker exited before it was ready \(code 3\): no such queue $/);
   });
 
-  test('are told to use the port that they listen on', async () => {
+  test('get an error that names the port on which they listen', async () => {
     const [port] = await freePorts(LOOPBACK, 1);
     const command = `command: 'PORT=${port} node counter.cjs'`;
     const { output } = await run(`processes: { api: { ${command} } }`);
