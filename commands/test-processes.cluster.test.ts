@@ -1,12 +1,14 @@
 /** A test file starts its own processes, keeps cookies, and tries its functions before the run. */
+import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { waitUntil } from '../src/base/timers.ts';
 import { start } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
-import { processState } from '../src/cluster/local/node-process.ts';
+import { processState, sendSignal } from '../src/cluster/local/node-process.ts';
 import { freePorts, LOOPBACK } from '../src/cluster/ports.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
@@ -40,6 +42,13 @@ const COUNTING = `
   actions: { add: ({ http, key }) => http.post('/' + key) },
   observe: ({ http, key }) => http.get('/' + key),
   always: { kept: ({ ok, state }) => state >= ok.length },`;
+
+/** The first process of a container may never reap orphans. */
+const orphan = Number(execSync('sleep 0.1 > /dev/null 2>&1 & echo $!'));
+const hasReaper = await waitUntil(() => !sendSignal(orphan, 0), {
+  intervalMs: 50,
+  timeoutMs: 4000,
+});
 
 let projects = 0;
 
@@ -75,10 +84,22 @@ describe.concurrent('processes', () => {
 
   test('keep what they save during a graceful restart, also on IPv6 alone', async () => {
     const { code, output, results } = await run(`
-      processes: { api: { command: 'node counter.cjs; true', env: { VOLATILE: '1', HOST: 'localhost' } } },
+      processes: { api: { command: 'sh -c "node counter.cjs; true"', env: { VOLATILE: '1', HOST: 'localhost' } } },
       faults: [restart('api', '100ms')]`);
     expect(code, output).toBe(0);
     expect(results().faults[0]).toMatchObject({ kind: 'restart', counters: { restarted: 1 } });
+  });
+
+  test.skipIf(!hasReaper)('restart only once the pid in their lock file is unused', async () => {
+    const server = `
+      [ -f $DATA_DIR/pid ] && kill -0 $(cat $DATA_DIR/pid) && exit 1
+      echo $$ > $DATA_DIR/pid
+      exec node counter.cjs`;
+    const { code, output } = await run(
+      `processes: { api: { command: 'sh server.sh' } }, faults: [kill('api', '1ms')]`,
+      { 'server.sh': server },
+    );
+    expect(code, output).toBe(0);
   });
 
   test('start in order, and find each other by their ports', async () => {
@@ -111,7 +132,7 @@ describe.concurrent('processes', () => {
     expect(results().faults[0]?.counters['connectionsReset']).toBeGreaterThan(0);
   });
 
-  test('do not survive a SIGKILL of hermes, even as paused daemons', async () => {
+  test('do not survive a SIGKILL of hermes, even as paused daemons', async ({ expect }) => {
     const { directory, argv } = save(`
       processes: { api: { command: '(setsid sleep 60 & echo $! > daemon); node counter.cjs' } },
       faults: [pause('api', '1m')]`);

@@ -56,6 +56,7 @@ export class Machine implements Driver {
   }
 
   async start(node: NodeName, program: Command): Promise<void> {
+    await this.process(node).waitUntilReaped();
     if (this.#destroyed) throw new Error('the cluster is being stopped');
     const argv = [...this.#enter(node), program.command, ...program.args];
     await this.process(node).start(argv, program);

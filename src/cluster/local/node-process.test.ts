@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { NodeProcess, processState } from './node-process.ts';
+import { lastLines, NodeProcess, processState } from './node-process.ts';
 import { findDescendants } from './process-tree.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
@@ -23,4 +23,15 @@ test('pauses and kills descendants that are in other process groups', async () =
   await expect.poll(() => processState(child)).not.toBe('T');
   await node.kill();
   await expect.poll(() => processState(child)).toMatch(/^Z?$/);
+});
+
+test('a program that keeps running after SIGTERM gets SIGINT before it is killed', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const node = new NodeProcess('n1', join(dir, 'n1.log'), () => {});
+  const script = `trap 'echo TERM' TERM; trap 'echo INT; exit' INT; echo ready; while :; do sleep 9 & wait; done`;
+  await node.start(['sh', '-c', script], { command: '', args: [] });
+  await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
+  await node.stop(1500);
+  expect(lastLines(node.logFile)).toEqual(['ready', 'TERM', 'INT']);
 });

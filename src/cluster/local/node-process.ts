@@ -11,12 +11,14 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Command, Exit, ProcessState } from '../driver.ts';
 import { runTool } from '../netns/tool.ts';
 import { spawnGroup } from '../watchdog.ts';
-import { sleep, waitAtMost } from '../../base/timers.ts';
+import { sleep, waitUntil } from '../../base/timers.ts';
 import { prepareSpawn } from './drop-root.ts';
 import { findDescendants, findMarked, MARKER_VARIABLE } from './process-tree.ts';
 
 const POLL_INTERVAL_MS = 2;
 const STATE_TIMEOUT_MS = 1_000;
+/** Some init processes reap orphans only every few seconds, and that of a container may never do so. */
+const REAP_TIMEOUT_MS = 5_000;
 const TAIL_LINES = 20;
 const TAIL_BYTES = 16_384;
 
@@ -28,8 +30,11 @@ export class NodeProcess {
   readonly #onExit: (exit: Exit) => void;
   #child: ChildProcess | undefined;
   #marker: string | undefined;
+  /** The descendants of a marked program that have been killed. */
+  readonly #killed = new Set<number>();
   #paused = false;
   #expected = false;
+  #stoppingGroup: number | undefined;
 
   constructor(node: NodeName, logFile: string, onExit: (exit: Exit) => void) {
     this.node = node;
@@ -87,18 +92,47 @@ export class NodeProcess {
     return true;
   }
 
-  /** Closes stdin and sends SIGTERM, and kills whatever remains after `graceMs`. */
+  /**
+   * Closes stdin and sends SIGTERM. After `graceMs`, it sends SIGINT, without which PostgreSQL waits for its clients to
+   * disconnect. It kills whatever remains after half as long again.
+   */
   async stop(graceMs: number): Promise<boolean> {
     const child = this.#child;
-    if (child === undefined) return false;
+    // The cleanup must not leave the rest of a node whose graceful stop is still in progress.
+    if (child === undefined && this.#stoppingGroup !== undefined)
+      this.#killRest(this.#stoppingGroup);
+    if (child?.pid === undefined) return false;
     this.#expected = true;
     child.stdin?.end();
     if (this.#paused) this.#signal('SIGCONT');
-    if (child.pid !== undefined) sendSignal(-child.pid, 'SIGTERM');
-    await waitAtMost(graceMs, this.#gone);
-    if (this.#child === child) this.#signal('SIGKILL');
-    await this.#gone;
+    const { pid } = child;
+    const descendants = findDescendants(pid);
+    // A script or a package manager may exit while the server that it started is still shutting down.
+    const hasExited = async (): Promise<boolean> =>
+      this.#child !== child && !(sendSignal(-pid, 0) && (await isAnyAlive(descendants)));
+    const terminate = (signal: NodeJS.Signals, timeoutMs: number): Promise<boolean> => {
+      sendSignal(-pid, signal);
+      return waitUntil(hasExited, { intervalMs: POLL_INTERVAL_MS, maxIntervalMs: 50, timeoutMs });
+    };
+    this.#stoppingGroup = pid;
+    if (!(await terminate('SIGTERM', graceMs))) await terminate('SIGINT', graceMs / 2);
+    this.#stoppingGroup = undefined;
+    if (this.#child === child) await this.kill();
+    else if (this.#child === undefined) this.#killRest(pid);
     return true;
+  }
+
+  /**
+   * Waits until the killed descendants no longer exist. A server that finds the pid of its predecessor in a lock file
+   * refuses to start, even if that process is a zombie.
+   */
+  async waitUntilReaped(): Promise<void> {
+    const pids = [...this.#killed];
+    this.#killed.clear();
+    await waitUntil(() => pids.every((pid) => !sendSignal(pid, 0)), {
+      intervalMs: POLL_INTERVAL_MS,
+      timeoutMs: REAP_TIMEOUT_MS,
+    });
   }
 
   /** Sends a signal to the process group and to any descendants in other groups. */
@@ -108,6 +142,8 @@ export class NodeProcess {
     const descendants = [...findDescendants(pid), ...this.#findMarked()];
     const sent = sendSignal(-pid, signal);
     for (const each of descendants) sendSignal(each, signal);
+    if (signal === 'SIGKILL' && this.#marker !== undefined)
+      for (const each of descendants) this.#killed.add(each);
     return sent;
   }
 
@@ -119,12 +155,16 @@ export class NodeProcess {
     const pid = this.pid;
     this.#child = undefined;
     this.#paused = false;
-    // The children of an exited node must not outlive it.
-    if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
-    for (const each of this.#findMarked()) sendSignal(each, 'SIGKILL');
+    if (pid !== undefined && pid !== this.#stoppingGroup) this.#killRest(pid);
     resolve();
     if (!this.#expected)
       this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
+  }
+
+  /** The children of an exited node must not outlive it. */
+  #killRest(pid: number): void {
+    sendSignal(-pid, 'SIGKILL');
+    for (const each of this.#findMarked()) sendSignal(each, 'SIGKILL');
   }
 
   async #waitForState(matches: (state: string) => boolean): Promise<boolean> {
@@ -148,6 +188,11 @@ export async function processState(pid: number): Promise<string> {
   return (await runTool(['ps', '-o', 'stat=', '-p', String(pid)]).catch(() => ''))
     .trim()
     .slice(0, 1);
+}
+
+async function isAnyAlive(pids: readonly number[]): Promise<boolean> {
+  const states = await Promise.all(pids.map(processState));
+  return states.some((state) => state !== '' && state !== 'Z');
 }
 
 /** Signals a process, or a group if `pid` is negative. Returns false if it does not exist. */

@@ -8,8 +8,8 @@ import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { Program } from '../../../cluster/target/program.ts';
 import type { Instance } from './instances.ts';
 
-/** Without the trap, the shell would exit on SIGTERM before its command has shut down. */
-const PROLOGUE = 'trap : TERM; cd "$1" || exit; shift;';
+/** Without the trap, the shell would exit on a signal before its command has shut down. */
+const PROLOGUE = 'trap exit TERM INT; cd "$1" || exit; shift;';
 
 export function createProgram(
   all: readonly Instance[],
