@@ -43,10 +43,24 @@ test('read-only transactions do not hide that no write succeeded', () => {
   ]);
 });
 
-test('errors keep the numbers that they share', () => {
-  const errors = ['HTTP 503 for key 1', 'HTTP 503 for key 22', 'HTTP 503 for key 1'];
+test('errors keep their HTTP status and the numbers that they share', () => {
+  const errors = [
+    'code 7 for key 1',
+    'code 7 for key 22',
+    'HTTP 400',
+    'HTTP 404',
+    'HTTP 500',
+    'HTTP 500',
+  ];
   const tally = tallyOf(
     ...errors.map((error): [number, typeof write, Outcome] => [1, write, fail(error)]),
   );
-  expect([...tally.errors]).toEqual([['HTTP 503 for key #', 3]]);
+  expect([...tally.errors]).toEqual(
+    expect.arrayContaining([
+      ['code 7 for key #', 2],
+      ['HTTP 400', 1],
+      ['HTTP 404', 1],
+      ['HTTP 500', 2],
+    ]),
+  );
 });

@@ -15,7 +15,8 @@ type Outcomes = Record<(typeof OUTCOMES)[number], number>;
  * by chance, for example during one partition.
  */
 const MIN_ATTEMPTS = 20;
-const NUMBER_OR_MARK = /\d+(?:\.\d+)*|#/g;
+/** An HTTP status is the kind of an error, not a detail of it. */
+const NUMBER_OR_MARK = /(?<!HTTP \d*)\d+(?:\.\d+)*|#/g;
 
 export interface OperationTally extends Outcomes {
   /** The nanoseconds from invocation to response, for `ok` and `mismatch` outcomes. */
