@@ -27,6 +27,7 @@ const COUNTER = `
   const server = require('node:http').createServer(({ method, url, headers }, response) => {
     if (!headers.host.startsWith('localhost:')) return response.writeHead(400).end('unknown host');
     if (url.startsWith('/admin')) return response.writeHead(401).end('<html><style>p{}</style><p>Log in</p>');
+    if (url === '/hang') return;
     if (url === '/crash') throw new Error('a bug');
     if (method === 'POST') counts[url] = (counts[url] ?? 0) + 1;
     if (method === 'POST' && !VOLATILE) save();
@@ -79,6 +80,7 @@ describe.concurrent('processes', () => {
       faults: [kill('api', '100ms')]`);
     expect(code, output).toBe(1);
     expect(output).toContain('there was a kill of api');
+    expect(output).not.toMatch(/\b(?:n1|nodes?|replicas?|targets?|cluster|127\.0\.0\.1)\b/);
     expect((await start(['replay', stored]).ended).code).toBe(1);
   });
 
@@ -152,6 +154,11 @@ describe.concurrent('processes', () => {
     expect(output).toMatch(/worker exited before it was ready \(code 3\): no such queue $/);
   });
 
+  test('must stay in the foreground', async () => {
+    const { output } = await run(`processes: { api: { command: 'sleep 60 &' } }`);
+    expect(output).toMatch(/\(code 0\)\. Its command must stay in the foreground\. $/);
+  });
+
   test('get an error that names the port on which they listen', async () => {
     const [port] = await freePorts(LOOPBACK, 1);
     const command = `command: 'PORT=${port} node counter.cjs'`;
@@ -190,6 +197,13 @@ describe.concurrent('the preflight', () => {
     expect(read('history.jsonl')).not.toContain('"invoke"');
     const { stdout } = await start(['check', stored]).ended;
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(reason);
+  });
+
+  test('names the request that timed out', async () => {
+    const { output } = await run(
+      `${API}, timeout: '500ms', actions: { add: ({ http }) => http.post('/hang') }`,
+    );
+    expect(output).toContain('the action add never succeeded (POST /hang: timeout)');
   });
 
   test('accepts an action that is rejected on a fresh key', async () => {

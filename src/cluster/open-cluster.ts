@@ -211,7 +211,8 @@ async function open(
         teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
       }),
     });
-    onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
+    const noun = layout === undefined ? 'replica' : 'service';
+    onPhase(`${plural(count, noun)} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
     const programs = layout === undefined || layout.processes ? buildPrograms(target, all) : {};
@@ -219,13 +220,13 @@ async function open(
     // A process may need the earlier ones, and two instances must not migrate their database at once.
     for (const nodes of layout?.processes?.ports.map(([node]) => [node]) ?? [undefined]) {
       const started = client.call('start', { nodes, programs, upgrades });
-      await runStep(timeouts.start, 'starting the nodes', stop, started);
+      await runStep(timeouts.start, `starting the ${noun}s`, stop, started);
       const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
       await waitUntilAllReady(target, awaited, timeouts.ready, stop);
     }
     mayHaveData = true;
     if (target.setup !== undefined) {
-      onPhase('set-up of the target');
+      onPhase('set-up');
       await Promise.race([setUp(target, infos), stop]);
     }
     // Installers and set-up scripts often skip fsync, so the first power loss would otherwise destroy their work.
@@ -294,7 +295,9 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const status = event.signal === null ? `code ${event.code}` : event.signal;
       const log = event.log.join('\n  ');
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
-      reject(new UserError(text, log));
+      const foreground = event.code === 0 && 'Its command must stay in the foreground.';
+      const hint = [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.';
+      reject(new UserError(text, hint));
     });
   });
 }

@@ -219,7 +219,13 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
     );
   lines.push(...indented(anomaly.why));
   const logged = anomaly.detail?.['log'];
-  if (Array.isArray(logged)) lines.push(...logged.slice(-5).map((line) => `    ${String(line)}`));
+  if (Array.isArray(logged))
+    lines.push(
+      ...logged
+        .filter(Boolean)
+        .slice(-5)
+        .map((line) => `    ${String(line)}`),
+    );
   const of = anomaly.detail?.['of'];
   if (typeof of === 'number') lines.push(...indented(describeEvidenceSize(anomaly, of)));
   const times = operations.flatMap(({ call }) => [

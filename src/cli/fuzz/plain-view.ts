@@ -154,7 +154,7 @@ export function formatFaultRecord({ fault, nodes, links }: FaultRecord, plan: Pl
 export const PHASES = {
   working: '',
   healing: 'healing all faults',
-  rejoining: 'waiting until every node serves',
+  rejoining: 'waiting until the system is ready again',
   reading: 'reading every key on every node',
   ending: 'running the ending of the suite',
   observing: 'observing every key until its state has settled',

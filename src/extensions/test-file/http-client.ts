@@ -1,5 +1,5 @@
 /** The HTTP client of a test. It never resends a request, and tells the errors that had no effect from the others. */
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -30,6 +30,8 @@ const INDETERMINATE_STATUSES: ReadonlySet<number> = new Set([408, 499]);
 
 /** The errors that `http` has thrown, each with the method and path of its request. */
 const ownErrors = new WeakMap<object, string>();
+/** The request that was in flight at each timeout, whose error comes from a signal instead of from `http`. */
+const abortedRequests = new WeakMap<object, string>();
 
 /** Returns whether `http` threw the error, as opposed to the test's own code. */
 export function isHttpFailure(thrown: unknown): boolean {
@@ -37,7 +39,7 @@ export function isHttpFailure(thrown: unknown): boolean {
 }
 
 export function findRequestLine(error: Error): string | undefined {
-  return ownErrors.get(error);
+  return ownErrors.get(error) ?? abortedRequests.get(error);
 }
 
 export class HttpClient {
@@ -53,6 +55,10 @@ export class HttpClient {
 
   /** Throws `Definite` if no connection could be opened, and for a 4xx status other than 408 and 499. */
   async send(call: HttpRequest): Promise<HttpResponse> {
+    const line = `${call.method} ${call.url.pathname}`;
+    using _ = addAbortListener(call.signal, () =>
+      abortedRequests.set(Object(call.signal.reason), line),
+    );
     try {
       const response = await this.#exchange(call);
       call.cookies?.store(this.#toCookieUrl(call.url), response.headers['set-cookie']);
@@ -63,7 +69,7 @@ export class HttpClient {
       const isRejection = status >= 400 && status < 500 && !INDETERMINATE_STATUSES.has(status);
       throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
     } catch (error) {
-      if (error instanceof Error) ownErrors.set(error, `${call.method} ${call.url.pathname}`);
+      if (error instanceof Error) ownErrors.set(error, line);
       throw error;
     }
   }

@@ -43,7 +43,11 @@ export class Network {
     if (node !== undefined && this.down.has(node.name))
       throw new Error(`connect ECONNREFUSED ${node.name}`);
     const address = this.#findProcess(to.host) ?? (node ? locate(node, to.port) : to);
-    return this.#track(await dial(first, signal, address), to.host);
+    const socket = await dial(first, signal, address).catch((error: NodeJS.ErrnoException) => {
+      const isRefused = error.code === 'ECONNREFUSED' && this.#findProcess(to.host) !== undefined;
+      throw isRefused ? new Error(`connect ECONNREFUSED ${to.host}`) : error;
+    });
+    return this.#track(socket, to.host);
   }
 
   /** Returns the `Host` header for a URL. */

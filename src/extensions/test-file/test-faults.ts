@@ -129,7 +129,7 @@ function aim(
   if (capabilities[kind] !== true)
     throw new UserError(
       `${call} is not supported here: ${capabilities[kind]}.`,
-      'Remove it from "faults", or let hermes start the system.',
+      `Remove it from "faults"${services === undefined ? ', or let hermes start the system' : ''}.`,
     );
   const all = services === undefined ? nodes : listNodes(services);
   const common = { kind, links: [], params: {} };

@@ -32,7 +32,7 @@ export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
     label: '? suspect',
     tone: 'doubt',
     meaning:
-      "The cluster did not recover after its faults were healed. This may be a bug or only a slow recovery; check the nodes' logs in the report.",
+      'The system did not recover after its faults were healed. This may be a bug or only a slow recovery; check the logs in the report.',
   },
   known: {
     label: '– known',

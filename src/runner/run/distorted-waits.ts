@@ -24,6 +24,6 @@ export function excuseDistortedWaits(
     ...rest,
     valid: 'unknown',
     reason: 'beyond-promise',
-    why: `A node crashed after its clock was moved. That distorts timed waits, which may trigger a watchdog, so check its log before you report a bug. ${anomalies[0]?.why}`,
+    why: `A process crashed after its clock was moved. That distorts timed waits, which may trigger a watchdog, so check its log before you report a bug. ${anomalies[0]?.why}`,
   };
 }

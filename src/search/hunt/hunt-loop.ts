@@ -252,7 +252,10 @@ export class HuntLoop {
     const drawn = first ?? drawRound(seed, space, previous);
     // Whether an image that is built declares a volume is known only once it runs.
     const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
-    if (hasNoDisks) this.notes.add('no power loss took effect, so the nodes may have no volumes');
+    if (hasNoDisks)
+      this.notes.add(
+        'no power loss took effect, so the system may keep no files on a volume or in DATA_DIR',
+      );
     const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
     const requests = fitFailover(seed, usable, space, this.#reactionMs);
     const outcome = await this.#perform({ seed, requests, limitMs, fresh: false }, stop);

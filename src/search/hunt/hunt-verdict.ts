@@ -55,7 +55,7 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   if (groups.some(({ status }) => status === 'unpromised'))
     return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
-    return "In some runs, the cluster did not recover after the faults were healed. Read the nodes' logs, or accept the signatures with --known.";
+    return 'In some runs, the system did not recover after the faults were healed. Read the logs, or accept the signatures with --known.';
   if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
   return counted < minRuns
