@@ -80,7 +80,7 @@ describe.concurrent('processes', () => {
       faults: [kill('api', '100ms')]`);
     expect(code, output).toBe(1);
     expect(output).toContain('there was a kill of api');
-    expect(output).not.toMatch(/\b(?:n1|nodes?|replicas?|targets?|cluster|127\.0\.0\.1)\b/);
+    expect(output).not.toMatch(/\b(?:n1|node(?! bin)s?|replicas?|targets?|cluster|127\.0\.0\.1)\b/);
     expect((await start(['replay', stored]).ended).code).toBe(1);
   });
 
@@ -197,6 +197,16 @@ describe.concurrent('the preflight', () => {
     expect(read('history.jsonl')).not.toContain('"invoke"');
     const { stdout } = await start(['check', stored]).ended;
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(reason);
+  });
+
+  test.each([
+    [`actions: { add: ({ http }) => http.post('/admin') }`, 1, 'POST /admin: HTTP 401: Log in'],
+    [`processes: { api: { command: 'echo no such table; exit 1' } }`, 2, 'no such table'],
+  ])('ends a hunt with %s', async (member, wasted, reason) => {
+    const { argv } = save(`${API}, ${member}`);
+    const { code, stdout } = await start([...argv.with(0, 'hunt'), '--json']).ended;
+    expect([code, JSON.parse(stdout)]).toMatchObject([2, { runs: { passed: 0, wasted } }]);
+    expect(stdout).toContain(reason);
   });
 
   test('names the request that timed out', async () => {

@@ -30,6 +30,8 @@ export interface WastedRun {
   readonly class: 'wasted';
   readonly cause: string;
   readonly why: string;
+  /** Whether other settings and seeds would fail in the same way. */
+  readonly isFinal?: true;
 }
 
 export interface CountedRun {
@@ -64,6 +66,8 @@ export function classifyRun(
   { knobs, known }: Readonly<Record<'knobs' | 'known', readonly string[]>>,
 ): ClassifiedRun {
   const { plan, verdict, history, faults, leaderChanges } = run;
+  if (verdict.valid === 'unknown' && verdict.checker === 'preflight')
+    return { class: 'wasted', cause: verdict.why, why: verdict.why, isFinal: true };
   if (verdict.valid === 'unknown' && !SUSPECT_REASONS.has(verdict.reason))
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
   const noProgress = explainNoProgress(run);

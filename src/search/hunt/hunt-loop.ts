@@ -63,6 +63,8 @@ const MAX_SHRINK_SHARE = 0.3;
 const MAX_WASTED_AT_START = 6;
 /** The hunt also gives up after this many successive rounds that end with an error, as they do if Docker hangs. */
 const MAX_SUCCESSIVE_ERRORS = 10;
+/** A hunt of a test gives up sooner if it starts with such rounds, because each one starts the whole application. */
+const MAX_TEST_ERRORS = 2;
 /** The hunt ends at this many groups, which bounds its use of the disk. */
 const MAX_GROUPS = 100;
 /** The faults of a round end after this long or two failovers, so that even a slow system reports results regularly. */
@@ -99,6 +101,7 @@ export class HuntLoop {
   #wake = (): void => {};
   #drawnRounds = 0;
   #finishedRounds = 0;
+  #hasFinalWaste = false;
   #errors = { count: 0, endMs: 0 };
   #shortestRunMs = 0;
   #reactionMs = 0;
@@ -210,7 +213,8 @@ export class HuntLoop {
     const { runs, groups, coverage } = this.tally;
     if (groups.length >= MAX_GROUPS)
       this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
-    const isHopeless = this.#finishedRounds >= MAX_WASTED_AT_START && countUseful(runs) === 0;
+    const isBroken = this.#hasFinalWaste || this.#finishedRounds >= MAX_WASTED_AT_START;
+    const isHopeless = isBroken && countUseful(runs) === 0;
     return groups.length >= MAX_GROUPS || isHopeless || coverage.gaveUp !== undefined;
   }
 
@@ -321,6 +325,10 @@ export class HuntLoop {
     this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
     const endMs = this.elapsedMs;
     this.#countErrors(outcome, startMs, endMs);
+    // The settings that a hunt draws affect neither the start of a test's system nor its preflight.
+    this.#hasFinalWaste ||=
+      (space.test !== undefined && this.#errors.count >= MAX_TEST_ERRORS) ||
+      outcome.runs.some(({ run }) => run.class === 'wasted' && run.isFinal);
     if (!space.simulated && !space.fixed.exact)
       this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
     for (const [i, { run, recorded, cuts = [] }] of outcome.runs.entries()) {

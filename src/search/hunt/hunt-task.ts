@@ -71,8 +71,11 @@ export interface RoundOutcome {
 }
 
 /** Returns the outcome of a run that ended with an error instead of a verdict. */
-export function createWastedOutcome({ message }: Pick<Error, 'message'>): { run: WastedRun } {
-  const why = redact(message);
+export function createWastedOutcome({
+  message,
+  hint,
+}: Pick<Error, 'message'> & { readonly hint?: string | undefined }): { run: WastedRun } {
+  const why = redact(hint === undefined ? message : `${message}\n${hint}`);
   const cause = maskNumbers(why.split('\n', 1)[0] ?? '');
   return { run: { class: 'wasted', cause, why } };
 }

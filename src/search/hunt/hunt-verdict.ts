@@ -46,6 +46,7 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   const { minRuns = MIN_RUNS } = coverage;
   if (runs.wasted > counted) {
     const cause = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a)[0]?.[0] ?? '';
+    if (counted + runs.wasted === 1) return `The only run tested nothing: ${asSentence(cause)}`;
     return `${runs.wasted} of ${plural(runs.wasted + counted, 'run')} tested nothing. The most frequent cause was: ${asSentence(cause)}`;
   }
   if (coverage.gaveUp !== undefined)
@@ -64,5 +65,5 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
 }
 
 function asSentence(text: string): string {
-  return text.endsWith('.') ? text : `${text}.`;
+  return text.replace(/[.:]?$/, '.');
 }
