@@ -21,7 +21,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
-process.env['NODE_ENV'] = 'production'; // Vitest's own value would enable oclif warnings that users do not see.
 
 /** Returns the first `node` on PATH or in a standard location that is too old for hermes. */
 function olderNode(): string | undefined {

@@ -23,7 +23,6 @@ async function start() {
   module.enableCompileCache?.();
   // Source maps cost one file read per module and only improve stack traces.
   if (process.env.DEBUG !== undefined) process.setSourceMapsEnabled(true);
-  process.env.NODE_ENV ??= 'production';
   const { main } = await import('../dist/src/cli/main.js');
   await main({ root });
 }

@@ -154,6 +154,12 @@ describe.concurrent('processes', () => {
     expect(output).toMatch(/worker exited before it was ready \(code 3\): no such queue $/);
   });
 
+  test('get no NODE_ENV that the user has not set', async () => {
+    const { argv } = save(`processes: { api: { command: 'echo "mode=$NODE_ENV."; exit 1' } }`);
+    const { stderr } = await start(argv, { NODE_ENV: undefined }).ended;
+    expect(stderr).toContain('mode=.');
+  });
+
   test('must stay in the foreground', async () => {
     const { output } = await run(`processes: { api: { command: 'sleep 60 &' } }`);
     expect(output).toMatch(/\(code 0\)\. Its command must stay in the foreground\. $/);

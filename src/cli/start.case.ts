@@ -16,7 +16,7 @@ const LAUNCHER = process.env['NODE_V8_COVERAGE'] === undefined ? 'bin/run.js' : 
 /** `env` adds to this process's environment. */
 export function start(
   argv: readonly string[],
-  env: Readonly<Record<string, string>> = {},
+  env: Readonly<Record<string, string | undefined>> = {},
   script = LAUNCHER,
 ): { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<Ended> } {
   const options = { cwd: root, env: { ...process.env, ...env } };
