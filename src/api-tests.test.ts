@@ -37,6 +37,22 @@ test('the client, the inputs and the state are inferred', () => {
   });
 });
 
+test('the results of setup and prepare are inferred', () => {
+  defineTest({
+    setup: async ({ http }) => ({ token: await http.post<string>('/login') }),
+    prepare: async ({ setup, key }) => [setup.token, key],
+    actions: {
+      send({ setup, prepared }) {
+        expectTypeOf(setup).toEqualTypeOf<{ token: string }>();
+        expectTypeOf(prepared).toEqualTypeOf<string[]>();
+      },
+    },
+    observe: ({ prepared }) => prepared,
+    always: { a: ({ state }) => expectTypeOf(state).toEqualTypeOf<string[]>() },
+    teardown: ({ setup }) => expectTypeOf(setup).toEqualTypeOf<{ token: string }>(),
+  });
+});
+
 test('the state is the type argument of a request, or null without an observation', () => {
   defineTest({
     actions,

@@ -3,14 +3,7 @@ import { expect, test } from 'vitest';
 import { readDoc, ROOT } from './paths.ts';
 
 /** The operating system and other tools define these variables, so they are not settings of hermes. */
-const STANDARD = new Set([
-  'KUBERNETES_SERVICE_HOST',
-  'NODE_ENV',
-  'PATH',
-  'SHELL',
-  'SUDO_GID',
-  'SUDO_UID',
-]);
+const STANDARD = new Set(['KUBERNETES_SERVICE_HOST', 'PATH', 'SHELL', 'SUDO_GID', 'SUDO_UID']);
 
 /** The ways in which the source names a variable. The first group of each holds one or more names. */
 const USES = [

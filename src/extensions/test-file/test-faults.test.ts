@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { fromKeys } from '../../base/from-keys.ts';
 import { random } from '../../base/random.ts';
+import { planLayout } from '../../cluster/compose/layout.ts';
 import { FAULT_KINDS, type Fault } from '../../nemesis/fault.ts';
 import { kill, partition, pause } from './define-test.ts';
 import { planTestFaults, type TestFaultOptions } from './test-faults.ts';
@@ -47,6 +48,21 @@ test('the default faults never overlap, kill only the application, and outlast t
     const long = faults.filter(({ forNs }) => forNs > 20e9);
     expect(nodesOf(long)).toEqual(groups.flat().toSorted());
   }
+});
+
+test('a dependency in a Compose project is restarted only if it has a data volume', () => {
+  const volume = (target: string) => [{ type: 'volume', source: 'v', target }];
+  const project = {
+    name: 'shop',
+    services: {
+      api: { image: 'shop', volumes: volume('/data') },
+      db: { image: 'postgres:17', volumes: volume('/var/lib/postgresql/data') },
+      cache: { image: 'redis:8', volumes: volume('/etc/redis') },
+    },
+  };
+  const layout = planLayout(project, [{ host: 'api', port: 80 }], { test: 'shop.hermes.ts' });
+  const restarts = plan(undefined, { services: layout }).filter(({ kind }) => kind === 'restart');
+  expect(restarts.map(({ nodes }) => nodes)).toEqual([['db']]);
 });
 
 test('a member of a store keeps only the endpoints while it is cut off', () => {
