@@ -468,13 +468,13 @@ RESP
 The Redis client protocol, whose versions 2 and 3 the built-in store supports. redis-cli, redis-benchmark and Redis libraries connect without changes, and can use the common commands on strings and collections. Key expiry, scripts and transactions are not supported. Replicas use a separate binary protocol to communicate with each other.
 redis-cli -p 7101 set greeting hello
 
-RMW, read-modify-write, rmw
-A read-modify-write is an operation whose effect depends on the current value, such as compare-and-set, add or append. In the Hermes protocol, a write always wins against a concurrent RMW, and at most one of two concurrent RMWs succeeds. An RMW that loses is retried or reported as aborted.
-two concurrent "add 1" operations on 4 must return 5 and 6
-
 restart
 A fault that stops a node with SIGTERM, waits until it has exited, and starts it again on its files. A test file's run restarts each dependency that has a data volume.
 faults: [restart('redis')]
+
+RMW, read-modify-write, rmw
+A read-modify-write is an operation whose effect depends on the current value, such as compare-and-set, add or append. In the Hermes protocol, a write always wins against a concurrent RMW, and at most one of two concurrent RMWs succeeds. An RMW that loses is retried or reported as aborted.
+two concurrent "add 1" operations on 4 must return 5 and 6
 
 rollout
 A fault that replaces all pods of a Kubernetes workload, as kubectl rollout restart does. The servers shut down gracefully, and the system is meant to stay available throughout.
