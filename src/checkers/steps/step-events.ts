@@ -1,0 +1,81 @@
+/**
+ * Defines how a history records the steps of an application. A *step* is one request of a service to a dependency, with its
+ * reply, and a *schedule* disturbs one step of one call.
+ */
+import type { Json } from '../../base/operation.ts';
+import type { History } from '../../history/event.ts';
+import type { Anomaly } from '../verdict.ts';
+
+export const SCHEDULE_KINDS = ['race', 'reset', 'kill', 'stall'] as const;
+export type ScheduleKind = (typeof SCHEDULE_KINDS)[number];
+
+/** The calls of schedules have processes from this number on, which no client of the load reaches. */
+export const FIRST_SCHEDULE_PROCESS = 1_000_000;
+
+export type PlannedCall = { readonly action: string; readonly input: Json };
+
+/** The calls on one fresh key. `first` is the one that is disturbed. */
+export type Scenario = {
+  readonly before: readonly PlannedCall[];
+  readonly first: PlannedCall;
+  /** It runs while `first` is held, or after a fault. */
+  readonly second: PlannedCall;
+};
+
+export type Schedule = Scenario & {
+  readonly kind: ScheduleKind;
+  /** The step, as its services, its shape and its number among equal ones. With `idle`, it is a dependency. */
+  readonly point: string;
+  /** Whether the request or the reply is held, or the connections are reset between the calls. */
+  readonly side: 'request' | 'reply' | 'idle';
+};
+
+export type StepText = {
+  readonly to: string;
+  readonly text: string;
+  /** The text without parameters. */
+  readonly shape: string;
+  readonly isWrite?: true;
+  /** It is absent if none arrived. */
+  reply?: string;
+};
+
+/** `call` is a letter. It is absent for a step that belongs to no call in particular. */
+export type TraceLine = { readonly call?: string; readonly service: string; readonly timeNs: number } & (
+  | { readonly type: 'call'; readonly text: string }
+  | { readonly type: 'return'; readonly text: string; readonly outcome: 'ok' | 'fail' | 'info' }
+  | { readonly type: 'step'; readonly step: StepText }
+  | { readonly type: 'fault'; readonly text: string; readonly step?: StepText }
+);
+
+/** The value of a `trace` event, which lists what happened to its key. */
+export type Trace = {
+  /** The key as the test's functions received it. */
+  readonly name: string;
+  readonly lines: readonly TraceLine[];
+  /** It is absent for a key of the random phase, and for one that was not disturbed. */
+  readonly schedule?: Schedule;
+  /** How often the schedule was run again on other keys, and how many of those runs violated the same assertion. */
+  readonly replays?: { readonly runs: number; readonly failures: number };
+};
+
+/** The value of the `steps` event, which ends the phase. */
+export type Coverage = {
+  /** For each kind, the schedules that are known, and those that reached their step and ended normally. */
+  readonly schedules: Readonly<Partial<Record<ScheduleKind, { total: number; covered: number }>>>;
+  readonly dependencies: readonly string[];
+  /** What the phase did not see or could not do, as clauses. */
+  readonly gaps: readonly string[];
+  /** Whether no random phase follows. */
+  readonly isAlone: boolean;
+  /** The key of the schedule after which a service crashed or the actions kept failing. */
+  readonly lastKey?: number;
+};
+
+export function findCoverage({ observer }: History): Coverage | undefined {
+  return observer?.find(({ f }) => f === 'steps')?.value as Coverage | undefined;
+}
+
+export function findTrace({ detail }: Anomaly): Trace | undefined {
+  return detail?.['trace'] as Trace | undefined;
+}

@@ -1,0 +1,137 @@
+/**
+ * Decides which call on a key each step belongs to, and holds the one that a schedule aims at. Every other step passes at
+ * once, so a wrong decision can cost coverage, but cannot block the application.
+ */
+import type { Outcome } from '../../base/operation.ts';
+import type { Schedule, TraceLine } from '../../checkers/steps/step-events.ts';
+import type { Link, Step } from './relay/link.ts';
+import type { Sighting, Tracer } from './tracer.ts';
+
+export interface TakenStep {
+  readonly step: Step;
+  readonly signature: string;
+  readonly point: string;
+  readonly isPolled: boolean;
+  /** Whether the call had already returned. */
+  readonly isLate: boolean;
+  /** The time since the call's previous step, reply or return. */
+  readonly gapMs: number;
+}
+
+export interface Call {
+  readonly letter: string;
+  readonly id: number;
+  readonly steps: TakenStep[];
+  /** When the call last began, took a step, got a reply or returned. */
+  activeMs: number;
+  outcome?: Outcome;
+}
+
+export class Attribution {
+  readonly calls: Call[] = [];
+  /** The step at which the trap has sprung. */
+  trapped: Step | undefined;
+  /** While this is set, the reads are those of an observation. */
+  isObserving = false;
+  /** Called after every step and reply of a call. */
+  onChange: () => void = () => {};
+  readonly #key: number;
+  readonly #tracer: Tracer;
+  readonly #owners = new Map<Step, Call>();
+  readonly #transactions = new Map<Link, Call>();
+  /** The lines of the requests that have not been forwarded yet. */
+  readonly #deferred: (() => TraceLine)[] = [];
+  #trap: (Pick<Schedule, 'point' | 'side'> & { readonly call: Call }) | undefined;
+  #held: Link | undefined;
+
+  constructor(key: number, tracer: Tracer) {
+    this.#key = key;
+    this.#tracer = tracer;
+  }
+
+  /** Whether the step has been reached, and the reply has arrived if that is what is held. */
+  get isHolding(): boolean {
+    return this.#held !== undefined && (this.#trap?.side === 'request' || this.trapped?.unanswered === 0);
+  }
+
+  arm(call: Call, { point, side }: Schedule): void {
+    this.#trap = { call, point, side };
+  }
+
+  /** Forwards what is being held. It also disarms the trap. */
+  release(): void {
+    for (const createLine of this.#deferred.splice(0)) this.#tracer.getTrace(this.#key).push(createLine());
+    this.#held?.requests.release();
+    this.#held?.replies.release();
+    this.#held = this.#trap = undefined;
+  }
+
+  /** Discards what is being held, together with its connection. */
+  discard(): void {
+    this.#held?.break();
+    this.#deferred.length = 0;
+    this.#held = this.#trap = undefined;
+  }
+
+  /** Returns whether a step of the call waits behind the held one, on a connection that they share. */
+  isQueued({ steps }: Call): boolean {
+    return steps.at(-1)?.step.link === this.#held;
+  }
+
+  claim(sighting: Sighting): boolean {
+    const { step } = sighting;
+    const call = this.#owners.get(step) ?? this.#findCall(sighting);
+    if (call === undefined) return false;
+    if (!this.#owners.has(step)) this.#take(call, sighting);
+    if (sighting.side === 'reply' && step.link.inTransaction) this.#transactions.set(step.link, call);
+    else if (sighting.side === 'reply') this.#transactions.delete(step.link);
+    call.activeMs = performance.now();
+    this.onChange();
+    return true;
+  }
+
+  #findCall({ step, side, content, keys, isBackground }: Sighting): Call | undefined {
+    const { link, request } = step;
+    if (this.isObserving && request.kind === 'read') return undefined;
+    if (link.inTransaction && this.#transactions.has(link)) return this.#transactions.get(link);
+    const mentioned = this.calls.findLast(({ id }) => content.includes(String(id)));
+    const isNamed = mentioned !== undefined || keys.includes(this.#key);
+    if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
+    const free = this.calls.filter((call) => this.#held === undefined || call !== this.#trap?.call);
+    const { from } = link.route;
+    const inFlight = free.filter(({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from);
+    const begun = inFlight.filter(({ steps }) => steps.length > 0);
+    // An id also travels as data, so it decides only in a service that is answering no call, such as a worker.
+    return (
+      begun.find(({ steps }) => steps.at(-1)?.step.unanswered === 0) ??
+      (mentioned?.outcome ? mentioned : inFlight.at(-1)) ??
+      mentioned ??
+      free.findLast(({ steps }) => steps.at(-1)?.step.link.route.from === from) ??
+      free.at(-1)
+    );
+  }
+
+  #take(call: Call, { step, side, signature }: Sighting): void {
+    const { link } = step;
+    const point = `${signature} #${call.steps.filter((each) => each.signature === signature).length + 1}`;
+    const gapMs = performance.now() - call.activeMs;
+    call.steps.push({ step, signature, point, gapMs, isPolled: side === 'reply', isLate: call.outcome !== undefined });
+    this.#owners.set(step, call);
+    const trap = this.#trap;
+    if (trap?.call === call && trap.point === point && (side === 'request' || trap.side === 'reply')) {
+      this.trapped = step;
+      this.#held = link;
+      link[trap.side === 'request' ? 'requests' : 'replies'].hold();
+    }
+    const described = this.#tracer.describe(step);
+    const createLine = (): TraceLine => ({
+      type: 'step',
+      call: call.letter,
+      service: link.route.from,
+      timeNs: this.#tracer.nowNs(),
+      step: described,
+    });
+    if (link.requests.isHeld) this.#deferred.push(createLine);
+    else this.#tracer.getTrace(this.#key).push(createLine());
+  }
+}

@@ -1,0 +1,78 @@
+/** The two clients that make the calls of the schedules, on different instances if there are several. */
+import { outcomeFromError } from '../../base/client-outcome.ts';
+import { WorkloadError } from '../../base/client-error.ts';
+import { Definite, type Op, type Outcome } from '../../base/operation.ts';
+import { FIRST_SCHEDULE_PROCESS } from '../../checkers/steps/step-events.ts';
+import type { Client } from '../../cluster/target/client.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
+import type { TestClients } from '../test-file/test-clients.ts';
+
+export class Callers {
+  readonly #run: RunControls;
+  readonly #clients: TestClients;
+  readonly #connections = new Map<number, Promise<Client>>();
+  readonly #processes = [0, 1].map((slot) => FIRST_SCHEDULE_PROCESS + slot);
+  #nextId: number;
+
+  constructor(run: RunControls, clients: TestClients, firstId: number) {
+    this.#run = run;
+    this.#clients = clients;
+    this.#nextId = firstId;
+  }
+
+  takeId(): number {
+    return this.#nextId++;
+  }
+
+  getNode(slot: number): NodeInfo {
+    const { nodes } = this.#clients;
+    return nodes[slot % nodes.length] as NodeInfo;
+  }
+
+  /** Connects the clients and prepares a key, so that the steps of neither count as a call's. Returns whether that worked. */
+  async prepare(key: number): Promise<boolean> {
+    try {
+      await Promise.all([this.#connect(0), this.#connect(1)]);
+      await this.#clients.prepareKey(key, AbortSignal.timeout(this.#run.plan.clients.timeoutMs));
+      return true;
+    } catch (error) {
+      if (error instanceof WorkloadError) throw error;
+      this.close();
+      return false;
+    }
+  }
+
+  /** Makes a call and records it. `extraMs` is the time for which it may be held. */
+  async call(slot: number, op: Op, extraMs: number): Promise<Outcome> {
+    const { recordInvocation, recordCompletion, plan } = this.#run;
+    const process = this.#processes[slot] as number;
+    const invocation = recordInvocation(process, op, this.getNode(slot).name);
+    const signal = AbortSignal.timeout(plan.clients.timeoutMs + extraMs);
+    const outcome = await this.#connect(slot)
+      .then(async (client) => (await client.invoke(op, signal)) as Outcome)
+      .catch((error: unknown) => {
+        if (error instanceof WorkloadError) this.#run.abort(error);
+        if (!(error instanceof Definite)) this.#disconnect(slot);
+        return outcomeFromError(op, signal.aborted ? new Error('timeout') : error);
+      });
+    if (outcome.type === 'info') this.#processes[slot] = process + this.#processes.length;
+    recordCompletion(invocation, outcome);
+    return outcome;
+  }
+
+  close(): void {
+    for (const slot of this.#connections.keys()) this.#disconnect(slot);
+  }
+
+  #connect(slot: number): Promise<Client> {
+    const connection = this.#connections.get(slot) ?? this.#clients.connect(this.getNode(slot));
+    this.#connections.set(slot, connection);
+    return connection;
+  }
+
+  #disconnect(slot: number): void {
+    this.#connections.get(slot)?.then((client) => client.close(), () => {});
+    this.#connections.delete(slot);
+  }
+}

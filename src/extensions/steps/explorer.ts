@@ -1,0 +1,215 @@
+/** Learns the steps of each scenario and runs its schedules, until the time is up or a failure is confirmed. */
+import { duration, joinList, plural } from '../../base/format.ts';
+import { waitUntil } from '../../base/timers.ts';
+import type { Coverage, Scenario, Schedule, ScheduleKind, Trace } from '../../checkers/steps/step-events.ts';
+import { Attempt, type Stage } from './attempt.ts';
+import { Catalog, type Family, type LearnedStep, type Permission } from './catalog.ts';
+import type { WatchList } from './watch-list.ts';
+
+export interface ExplorerOptions {
+  readonly stage: Stage;
+  readonly watchList: WatchList;
+  readonly families: readonly Family[];
+  readonly allows: Permission;
+  readonly budgetMs: number;
+  readonly settleMs: number;
+  /** The only schedule to run, in a replay. */
+  readonly schedule: Schedule | undefined;
+  isStopped(): boolean;
+  onSuspect(attempt: Attempt, assertion: string): void;
+}
+
+const REPLAYS = 5;
+/** A key becomes a suspect once an `eventually` assertion has been false for this long without any change. */
+const SUSPECT_MS = 3000;
+const RECOVERY_MS = 20_000;
+const POLL_MS = 200;
+
+export class Explorer {
+  /** Every attempt, by its key. */
+  readonly attempts = new Map<number, Attempt>();
+  readonly replays = new Map<number, NonNullable<Trace['replays']>>();
+  /** The last schedule that disturbed the application, for as long as that has not served a call normally since. */
+  unrecovered: Attempt | undefined;
+  /** What the phase is doing, if it is not running schedules. */
+  activity: string | undefined;
+  /** When the last fault ended, if a suspect has then had the whole settling time. */
+  quietSinceNs: number | undefined;
+  readonly #options: ExplorerOptions;
+  readonly #catalog: Catalog;
+  readonly #families: Family[];
+  readonly #spentMs = new Map<ScheduleKind, number>();
+  readonly #dependencies = new Set<string>();
+  /** For each action, whether one of its calls has taken a step. */
+  readonly #hasSteps = new Map<string, boolean>();
+  readonly #suspected = new Set<string>();
+  #unlearned = 0;
+  /** A scenario that has worked, which shows whether the application has recovered. */
+  #reference: Omit<Scenario, 'second'> | undefined;
+  #isGivenUp = false;
+
+  constructor(options: ExplorerOptions) {
+    this.#options = options;
+    this.#catalog = new Catalog(options.allows);
+    this.#families = [...options.families];
+  }
+
+  get coverage(): Pick<Coverage, 'schedules' | 'dependencies' | 'gaps'> {
+    const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));
+    const gaps = [
+      stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
+      this.#families.length > 0 && `${plural(this.#families.length, 'more sequence')} of calls`,
+      this.#unlearned > 0 && `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
+      this.#isGivenUp && 'the remaining schedules, because the actions kept failing after one',
+    ].filter((gap) => gap !== false);
+    return { schedules: this.#catalog.counts, dependencies: [...this.#dependencies], gaps };
+  }
+
+  async run(): Promise<void> {
+    const { budgetMs, schedule, stage } = this.#options;
+    const endMs = performance.now() + budgetMs;
+    if (schedule === undefined || !(await this.#repeat(schedule)))
+      while (performance.now() < endMs && !this.#isOver() && (await this.#advance())) await this.#review();
+    await this.#conclude();
+    await stage.services.revive(true);
+  }
+
+  #isOver(): boolean {
+    return this.#options.isStopped() || this.#isGivenUp || this.#findViolation() !== undefined;
+  }
+
+  /** Does the next piece of work for the kind that has had the least time. Returns false if none is left. */
+  async #advance(): Promise<boolean> {
+    const getSpentMs = (kind: ScheduleKind): number => this.#spentMs.get(kind) ?? 0;
+    const kinds = new Set<ScheduleKind>(this.#families.length > 0 ? ['race'] : []).union(new Set(this.#catalog.kinds));
+    const [kind] = [...kinds].toSorted((a, b) => getSpentMs(a) - getSpentMs(b));
+    if (kind === undefined) return false;
+    const startMs = performance.now();
+    const schedule = this.#catalog.take(kind);
+    if (schedule !== undefined) this.#catalog.conclude(schedule, (await this.#attempt(schedule, schedule)).isCovered);
+    else await this.#learn(this.#families.shift() as Family);
+    this.#spentMs.set(kind, getSpentMs(kind) + performance.now() - startMs);
+    return true;
+  }
+
+  /** A step that only one of two runs takes is background work, or a cache being filled. */
+  async #learn(family: Family, catalog = this.#catalog): Promise<void> {
+    const runs: Attempt[] = [];
+    for (let tries = 0; runs.length < 2 && tries < 3 && !this.#isOver(); tries++) {
+      const attempt = await this.#attempt(family);
+      if (attempt.isNormal) runs.push(attempt);
+    }
+    const [earlier, later] = runs.map(({ first }) => first?.steps ?? []);
+    if (later === undefined) return void (this.#unlearned += Number(!this.#isOver()));
+    const steps = later
+      .filter(({ point }) => earlier?.some((each) => each.point === point))
+      .map(({ point, isPolled, step: { link, isDurable } }): LearnedStep => ({ ...link.route, point, isPolled, isDurable }));
+    const { action } = family.first;
+    this.#hasSteps.set(action, this.#hasSteps.get(action) === true || steps.length > 0);
+    for (const { to } of steps) this.#dependencies.add(to);
+    catalog.add(family, steps);
+  }
+
+  /** Replays a stored schedule. Returns false if the code has changed so that its step no longer occurs. */
+  async #repeat(schedule: Schedule): Promise<boolean> {
+    await this.#learn(this.#families[0] as Family, new Catalog(() => false));
+    const runs: Attempt[] = [];
+    while (runs.length < REPLAYS && !this.#isOver() && runs.filter(({ isCovered }) => !isCovered).length < 2) {
+      runs.push(await this.#attempt(schedule, schedule));
+      await this.#review();
+    }
+    if (!runs.some(({ isCovered }) => isCovered)) return false;
+    this.#families.length = 0;
+    this.#catalog.addCovered(schedule);
+    return true;
+  }
+
+  async #attempt(scenario: Omit<Scenario, 'second'>, schedule?: Schedule): Promise<Attempt> {
+    const attempt = await this.#perform(scenario, schedule);
+    if (attempt.isNormal && schedule === undefined) this.#reference ??= scenario;
+    if (attempt.isReached && (schedule?.kind !== 'race' || !attempt.isNormal)) this.unrecovered = attempt;
+    else if (attempt.isNormal) this.unrecovered = undefined;
+    if (!attempt.isNormal) await this.#recover();
+    return attempt;
+  }
+
+  async #perform(scenario: Omit<Scenario, 'second'>, schedule?: Schedule): Promise<Attempt> {
+    const attempt = new Attempt(this.#options.stage, schedule);
+    this.attempts.set(attempt.key, attempt);
+    await attempt.run(scenario);
+    await this.#options.watchList.add(attempt);
+    return attempt;
+  }
+
+  async #recover(): Promise<void> {
+    const reference = this.#reference;
+    if (reference === undefined) return;
+    const { isStopped: isCancelled } = this.#options;
+    const hasRecovered = async (): Promise<boolean> => !isCancelled() && (await this.#perform(reference)).isNormal;
+    if (await waitUntil(hasRecovered, { intervalMs: POLL_MS, maxIntervalMs: 1000, timeoutMs: RECOVERY_MS, isCancelled }))
+      this.unrecovered = undefined;
+    else this.#isGivenUp = !isCancelled();
+  }
+
+  async #review(): Promise<void> {
+    const { watchList, onSuspect } = this.#options;
+    await watchList.review();
+    for (const [attempt, assertion] of this.#listSuspects())
+      if (this.#suspected.size < this.#suspected.add(assertion).size) onSuspect(attempt, assertion);
+  }
+
+  #listSuspects(): [Attempt, string][] {
+    const { watchList, settleMs } = this.#options;
+    return watchList.attempts.flatMap((attempt): [Attempt, string][] => {
+      const { pending, unchangedMs } = watchList.getStatus(attempt.key);
+      return pending !== undefined && unchangedMs > Math.min(SUSPECT_MS, settleMs) ? [[attempt, pending]] : [];
+    });
+  }
+
+  #findViolation(): Attempt | undefined {
+    const { watchList } = this.#options;
+    return watchList.attempts.find(({ key }) => watchList.getStatus(key).violated !== undefined);
+  }
+
+  /** Confirms a violation or a suspect. The keys that are merely open are left to the observations of the later phases. */
+  async #conclude(): Promise<void> {
+    const { watchList } = this.#options;
+    const mayFail = (): boolean => !this.#isOver() && this.#listSuspects().length === 0;
+    await this.#wait(SUSPECT_MS + POLL_MS, () => mayFail() && watchList.attempts.some((each) => watchList.isOpen(each)));
+    const violation = this.#findViolation();
+    if (violation !== undefined) return this.#confirm(violation, 'violated');
+    const [suspect] = this.#listSuspects()[0] ?? [];
+    if (suspect === undefined || this.#isOver()) return;
+    await this.#confirm(suspect, 'pending');
+  }
+
+  async #confirm(original: Attempt, failure: 'violated' | 'pending'): Promise<void> {
+    const { watchList, settleMs, isStopped } = this.#options;
+    const { schedule, key } = original;
+    const assertion = watchList.getStatus(key)[failure];
+    const fails = (attempt: Attempt): boolean => watchList.getStatus(attempt.key)[failure] === assertion;
+    const replays: Attempt[] = [];
+    this.activity = `replaying the schedule of key ${key}`;
+    for (let tries = 0; schedule && replays.length < REPLAYS && tries < 2 * REPLAYS && !isStopped() && !this.#isGivenUp; tries++) {
+      const attempt = await this.#attempt(schedule, schedule);
+      if (attempt.isCovered || fails(attempt)) replays.push(attempt);
+    }
+    if (failure === 'pending') {
+      this.activity = `waiting up to ${duration(settleMs)} for key ${key} to settle`;
+      const quietSinceNs = this.#options.stage.tracer.nowNs();
+      const isStuck = (): boolean => this.#findViolation() === undefined && [original, ...replays].some(fails);
+      await this.#wait(settleMs, isStuck);
+      if (isStuck() && !isStopped()) this.quietSinceNs = quietSinceNs;
+    } else await this.#wait(RECOVERY_MS, () => replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail));
+    if (replays.length > 0) this.replays.set(key, { runs: replays.length, failures: replays.filter(fails).length });
+  }
+
+  async #wait(timeoutMs: number, mustWait: () => boolean): Promise<void> {
+    const isDone = async (): Promise<boolean> => {
+      await this.#options.stage.services.revive();
+      await this.#review();
+      return !mustWait();
+    };
+    await waitUntil(isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled: this.#options.isStopped });
+  }
+}

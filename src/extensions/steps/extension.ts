@@ -1,0 +1,42 @@
+/** Disturbs the application of a test file at each of its steps, before the random faults or in their place. */
+import { redactValue } from '../../base/secrets.ts';
+import { findCoverage, findTrace } from '../../checkers/steps/step-events.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Results } from '../../runner/run/results.ts';
+import type { Extension } from '../../runner/setup/extension.ts';
+import type { TestExtension } from '../test-file/extension.ts';
+import { listRelayed, planSteps, withoutStepsWord } from './plan-steps.ts';
+
+export function withSteps(base: TestExtension): Extension {
+  return {
+    ...base,
+    planFaults: (request, planning) =>
+      base.planFaults(listRelayed(planning.context).length > 0 ? withoutStepsWord(request) : request, planning),
+    amendPlan: (plan, request, context) => planSteps(base.amendPlan(plan, request, context), request, base.test),
+    async attach(attachment) {
+      const { plan, options } = attachment;
+      const test = await base.attach(attachment);
+      // The shrinker replaces the load with fixed operations.
+      if (plan.steps === undefined || plan.operations !== undefined) return test;
+      const { StepsRun } = await import('./steps-run.ts');
+      return [new StepsRun(plan, plan.steps, test, options.run), test];
+    },
+    async addResults({ plan, directory }, { results, history }) {
+      const replayed = results.valid === false ? planReplay(plan, results) : undefined;
+      if (replayed !== undefined) await writeAtomically(directory.plan, [`${JSON.stringify(replayed, null, 2)}\n`]);
+      const steps = findCoverage(history);
+      return steps === undefined ? {} : { steps };
+    },
+  };
+}
+
+/** Returns the plan that repeats only the phase in which a run failed, and of the first one only the failed schedule. */
+function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
+  const { steps, untilHealed: _, ...rest } = plan;
+  const schedule = anomalies.map((anomaly) => findTrace(anomaly)?.schedule).find(Boolean);
+  if (steps === undefined) return undefined;
+  if (schedule !== undefined)
+    return { ...rest, faults: [], nemesis: ['steps'], steps: { ...steps, isAlone: true, schedule: redactValue(schedule) } };
+  return steps.isAlone ? undefined : { ...plan, steps: { ...steps, budgetMs: 0 } };
+}

@@ -1,0 +1,68 @@
+/** Decides whether a test's run begins with the schedules of its steps, which kinds they have, and for how long. */
+import { SCHEDULE_KINDS, type ScheduleKind } from '../../checkers/steps/step-events.ts';
+import { matchNodes } from '../../cluster/roles/scope.ts';
+import type { FaultKind } from '../../nemesis/fault.ts';
+import { listNodes } from '../../nemesis/groups.ts';
+import { splitNemesis } from '../../nemesis/nemesis.ts';
+import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Test } from '../test-file/test.ts';
+
+const WORD = 'steps';
+const BUDGET_MS = 20_000;
+/** With a short time limit, the phase gets this share of it, in addition. */
+const SHARE_OF_LIMIT = 1 / 3;
+const ALONE_BUDGET_MS = 3_600_000;
+const MIN_STALL_MS = 3000;
+/** The faults that allow each kind of schedule. A race needs none. */
+const FAULTS: Readonly<Record<Exclude<ScheduleKind, 'race'>, FaultKind>> = {
+  reset: 'disconnect',
+  kill: 'kill',
+  stall: 'pause',
+};
+
+/** Returns the services of an application whose connections can be relayed. */
+export function listRelayed({ services }: Pick<PlanContext, 'services'>): string[] {
+  if (services === undefined || services.kubernetes !== undefined) return [];
+  return services.application?.filter((service) => !services.spared.includes(service)) ?? [];
+}
+
+/** Removes the word `steps` from `--nemesis`. If it is the only one, no other faults remain. */
+export function withoutStepsWord(request: PlanRequest): PlanRequest {
+  const words = request.nemesis?.flatMap(splitNemesis).filter((word) => word !== WORD);
+  return words === undefined ? request : { ...request, nemesis: words.length === 0 ? ['none'] : words };
+}
+
+export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
+  const services = listRelayed(plan);
+  if (services.length === 0) return plan;
+  const { nemesis, timeLimitS, failoverS = 0, skipsSteps } = request;
+  const isAlone = nemesis?.join() === WORD;
+  const aimed = services.filter((service) => plan.services?.aimed.includes(service));
+  const selected = SCHEDULE_KINDS.map((kind) => {
+    if (kind === 'race') return [kind, services];
+    const named = nemesis === undefined || isAlone ? listFaulted(test, FAULTS[kind], plan) : undefined;
+    const isRequested = nemesis === undefined || isAlone || plan.faults.some((fault) => fault.kind === FAULTS[kind]);
+    return [kind, isRequested ? aimed.filter((service) => named?.includes(service) ?? true) : []];
+  });
+  const limitMs = timeLimitS && timeLimitS * 1000;
+  const budgetMs = isAlone ? (limitMs ?? ALONE_BUDGET_MS) : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
+  const steps = {
+    budgetMs: skipsSteps && !isAlone ? 0 : Math.round(budgetMs),
+    stallMs: Math.max(MIN_STALL_MS, 1500 * failoverS),
+    services: Object.fromEntries(selected) as Record<ScheduleKind, string[]>,
+    isAlone,
+  };
+  return { ...plan, steps, ...(isAlone && { nemesis: [WORD] }) };
+}
+
+/** Returns the services to which the test's own list of faults applies a kind, or undefined if it has no list. */
+function listFaulted({ faults }: Test, kind: FaultKind, { services }: Plan): string[] | undefined {
+  const all = services === undefined ? [] : listNodes(services);
+  return faults?.flatMap((entry) => {
+    if (typeof entry === 'string') return splitNemesis(entry).some((word) => word.split(':')[0] === kind) ? all : [];
+    const applies = 'services' in entry && entry.kind === kind && entry.services !== 'leader';
+    return applies ? matchNodes(kind, entry.services, all) : [];
+  });
+}

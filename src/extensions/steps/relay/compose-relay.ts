@@ -1,0 +1,88 @@
+/** Relays the connections of a Compose project's services, through an agent in the network of each (`inside/agent.ts`). */
+import { once } from 'node:events';
+import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
+import { connect, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { INSIDE } from '../../../cluster/docker/inside-paths.ts';
+import type { SupervisorClient } from '../../../cluster/supervisor/supervisor-client.ts';
+import type { MemberDescription } from '../../../cluster/supervisor/supervisor-config.ts';
+import { AGENT_GROUP, type AgentMessage, HEADER, SESSION_OPTIONS } from './agent-protocol.ts';
+import type { Relay, RelayOptions } from './relay.ts';
+
+const AGENT = `${INSIDE.source}/extensions/steps/relay/inside/agent.js`;
+
+export class ComposeRelay implements Relay {
+  readonly #options: RelayOptions;
+  readonly #sockets: Socket[] = [];
+  #isClosed = false;
+
+  constructor(options: RelayOptions) {
+    this.#options = options;
+  }
+
+  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<void> {
+    const { nodes } = await supervisor.call('describe', {});
+    // Services that share a network stack cannot be told apart, so the first one stands for all.
+    const stacks = Map.groupBy(nodes, ({ addresses }) => addresses.join());
+    const relayed = [...stacks.values()].flatMap(
+      (stack) => stack.find(({ name }) => this.#options.services.includes(name)) ?? [],
+    );
+    const results = await Promise.allSettled(relayed.map((node) => this.#startAgent(supervisor, node, nodes)));
+    const failure = results.find((result) => result.status === 'rejected');
+    if (failure === undefined) return;
+    this.close();
+    throw failure.reason;
+  }
+
+  /** An agent removes its rules when its input ends. */
+  close(): void {
+    this.#isClosed = true;
+    for (const socket of this.#sockets) socket.end().unref();
+  }
+
+  async #startAgent(
+    supervisor: Pick<SupervisorClient, 'call'>,
+    { name: from, addresses: own }: MemberDescription,
+    all: readonly MemberDescription[],
+  ): Promise<void> {
+    const peers = new Map(all.flatMap(({ name, addresses }) => addresses.map((each) => [each, name])));
+    const argv = [INSIDE.node, AGENT, ...[...peers.keys()].filter((each) => !own.includes(each))];
+    const socket = connect(await supervisor.call('spawn', { node: from, argv, group: AGENT_GROUP }));
+    this.#sockets.push(socket);
+    await once(socket, 'connect');
+    const session = performServerHandshake(Duplex.from({ readable: socket, writable: socket }), SESSION_OPTIONS);
+    const ready = Promise.withResolvers<void>();
+    const clients = new Map<number, Duplex>();
+    session.on('error', () => {});
+    session.on('stream', (stream, headers) => {
+      stream.on('error', () => {}).respond({ ':status': 200 });
+      const message = JSON.parse(String(headers[HEADER])) as AgentMessage;
+      if (message.type === 'ready') return ready.resolve();
+      if (message.type === 'error') return ready.reject(new Error(message.text));
+      if (message.type === 'client') return void clients.set(message.id, withoutResets(stream));
+      const route = { from, to: peers.get(message.host) ?? message.host };
+      this.#options.onConnection(route, clients.get(message.id) as Duplex, withoutResets(stream));
+      clients.delete(message.id);
+    });
+    socket.on('error', () => {}).once('close', () => ready.reject(new Error('the relay could not be started')));
+    await ready.promise;
+    socket.once('close', () => {
+      if (!this.#isClosed) this.#options.onLost(`the relay of ${from} exited`);
+    });
+  }
+}
+
+/** HTTP/2 treats frequent resets as an attack, so a stream is destroyed by ending it and discarding its input. */
+function withoutResets(stream: ServerHttp2Stream): Duplex {
+  const duplex = new Duplex({
+    read: () => void stream.resume(),
+    write: (chunk: Buffer, _, done) => void (stream.writable ? stream.write(chunk, () => done()) : done()),
+    final: (done) => void (stream.end(), done()),
+    destroy: (_, done) => void (stream.end().resume(), done(null)),
+  });
+  stream.on('data', (chunk: Buffer) => {
+    if (!duplex.destroyed && !duplex.push(chunk)) stream.pause();
+  });
+  stream.once('end', () => duplex.push(null)).once('close', () => duplex.end().push(null));
+  return duplex;
+}

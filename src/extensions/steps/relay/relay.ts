@@ -1,0 +1,21 @@
+/** The interface of the mechanisms that lead an application's connections through hermes. */
+import type { Duplex } from 'node:stream';
+import type { SupervisorClient } from '../../../cluster/supervisor/supervisor-client.ts';
+import type { Target } from '../../../cluster/target.ts';
+import type { Route } from './link.ts';
+
+export interface Relay {
+  wrapTarget?(target: Target): Target;
+  /** Called before the services start. Throws an error that says why relaying is impossible. */
+  open(supervisor: Pick<SupervisorClient, 'call'>): Promise<void>;
+  /** Stops accepting connections. */
+  close(): void;
+}
+
+export interface RelayOptions {
+  /** The services whose connections are relayed. */
+  readonly services: readonly string[];
+  onConnection(route: Route, client: Duplex, server: Duplex): void;
+  /** Called if the relay fails, which cuts the application off from its dependencies. */
+  onLost(reason: string): void;
+}

@@ -1,0 +1,237 @@
+/** Relays an application's connections during one run, opens it with the schedules, and records the steps of failed keys. */
+import type { Duplex } from 'node:stream';
+import { joinList } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
+import { random } from '../../base/random.ts';
+import { redact } from '../../base/secrets.ts';
+import { sleep } from '../../base/timers.ts';
+import type { Coverage, Trace } from '../../checkers/steps/step-events.ts';
+import { formatTrace } from '../../checkers/steps/trace-text.ts';
+import type { SystemEvent } from '../../cluster/system.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { nameStem } from '../../cluster/roles/evidence.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Injector, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
+import { getSettleMs } from '../test-file/settling.ts';
+import type { TestRun } from '../test-file/test-run.ts';
+import { drawInput, listUsedActions } from '../test-file/test-workload.ts';
+import type { Attempt } from './attempt.ts';
+import { Callers } from './callers.ts';
+import { listFamilies, type Permission } from './catalog.ts';
+import { Explorer } from './explorer.ts';
+import { ComposeRelay } from './relay/compose-relay.ts';
+import { Link, type Route } from './relay/link.ts';
+import { ProcessRelay } from './relay/process-relay.ts';
+import type { Relay } from './relay/relay.ts';
+import { Services } from './services.ts';
+import { Tracer } from './tracer.ts';
+import { WatchList } from './watch-list.ts';
+
+type StepsPlan = NonNullable<Plan['steps']>;
+
+/** The steps that the application takes in this time, before any action, are polls and heartbeats. */
+const IDLE_MS = 1200;
+/** The ids of the schedules' calls begin this far below those of the preflight. */
+const ID_OFFSET = 500_000;
+
+export class StepsRun implements RunExtension {
+  readonly #plan: Plan;
+  readonly #steps: StepsPlan;
+  readonly #test: TestRun;
+  readonly #tracer: Tracer;
+  readonly #relay: Relay;
+  /** Why no schedule can run, if that is so. */
+  #obstacle: string | undefined;
+  #hasRoutes = false;
+  #run: RunControls | undefined;
+  #services!: Services;
+  #explorer: Explorer | undefined;
+  #lastKey: number | undefined;
+  #isOpen = false;
+  #isStopped = false;
+
+  constructor(plan: Plan, steps: StepsPlan, test: TestRun, name: string) {
+    this.#plan = plan;
+    this.#steps = steps;
+    this.#test = test;
+    this.#tracer = new Tracer({ prefix: name, nameGroup: (service) => this.#nameGroup(service) });
+    const options = {
+      services: steps.services.race,
+      onConnection: (route: Route, client: Duplex, server: Duplex) =>
+        void this.#tracer.links.add(new Link(route, client, server, this.#tracer)),
+      onLost: (text: string) => this.#run?.emit({ type: 'gone', text, log: [] }),
+    };
+    const { processes, groups = [] } = plan.services ?? {};
+    this.#relay = processes ? new ProcessRelay(options, groups) : new ComposeRelay(options);
+    if (plan.clients.preflight !== true) this.#obstacle = "the test's keys may depend on each other";
+  }
+
+  wrapTarget(target: Target): Target {
+    return this.#relay.wrapTarget?.(target) ?? target;
+  }
+
+  async beforeStart(supervisor: Parameters<Relay['open']>[0]): Promise<void> {
+    try {
+      this.#hasRoutes = await this.#relay.open(supervisor);
+      const advice = this.#plan.services?.processes ? 'no "env" names a dependency on this machine' : 'the project has no dependency';
+      if (!this.#hasRoutes) this.#obstacle = advice;
+    } catch (error) {
+      this.#obstacle = `the connections cannot be relayed (${(error as Error).message})`;
+    }
+  }
+
+  /** This precedes the test's preflight, whose calls would otherwise count as background work. */
+  async prepare(): Promise<void> {
+    if (this.#obstacle !== undefined || this.#steps.budgetMs === 0) return;
+    this.#tracer.isIdle = true;
+    await sleep(IDLE_MS);
+    this.#tracer.isIdle = false;
+  }
+
+  start(run: RunControls, injector: Injector): void {
+    this.#run = run;
+    this.#tracer.nowNs = () => run.nowNs();
+    this.#services = new Services(injector, this.#tracer, this.#plan.nodes);
+  }
+
+  async open(): Promise<void> {
+    const run = this.#run as RunControls;
+    const { monitor } = this.#test;
+    const { budgetMs, isAlone } = this.#steps;
+    if (monitor === undefined || budgetMs === 0) return;
+    if (this.#obstacle === undefined) {
+      const resume = monitor.suspend();
+      const callers = new Callers(run, this.#test.clients, this.#test.preflightId - ID_OFFSET);
+      this.#explorer = this.#createExplorer(run, callers, new WatchList(run, monitor, this.#test.clients.test));
+      this.#isOpen = true;
+      await this.#explorer.run().finally(() => callers.close());
+      this.#isOpen = false;
+      this.#lastKey ??= this.#explorer.unrecovered?.isNormal === false || this.#explorer.hasGivenUp ? this.#explorer.unrecovered?.key : undefined;
+      const hasFaults = [...this.#explorer.attempts.values()].some(({ schedule, isReached }) => isReached && schedule?.kind !== 'race');
+      resume({ hasFaults, quietSinceNs: this.#explorer.quietSinceNs });
+    }
+    run.recorder.observe('steps', this.#describeCoverage());
+    if (isAlone || this.#explorer?.quietSinceNs !== undefined) run.stop();
+  }
+
+  describeOpening(): Progress['opening'] {
+    if (!this.#isOpen || this.#explorer === undefined) return undefined;
+    const counts = Object.values(this.#explorer.coverage.schedules);
+    const sum = (field: 'covered' | 'total'): number => counts.reduce((total, each) => total + each[field], 0);
+    const { activity } = this.#explorer;
+    return { name: 'schedules', done: sum('covered'), total: sum('total'), ...given({ activity }) };
+  }
+
+  onOperation(event: HistoryEvent): void {
+    this.#tracer.takeOperation(event);
+  }
+
+  excusesExit({ node, log }: Extract<SystemEvent, { type: 'exit' }>): boolean {
+    if (!this.#isOpen) return false;
+    if (!this.#services.takeExit(node)) {
+      this.#lastKey ??= [...(this.#explorer?.attempts.keys() ?? [])].at(-1);
+      return false;
+    }
+    const error = log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s/.test(line));
+    const text = `${node} exited when a schedule disturbed its connection, and was restarted${error ? ` (${redact(error)})` : ''}`;
+    this.#run?.emit({ type: 'note', text });
+    return true;
+  }
+
+  stopLoad(): void {
+    this.#isStopped = true;
+  }
+
+  /** Another checker may blame any key, so a test that has one gets the traces of all its schedules. */
+  finish(): void {
+    this.#isStopped = true;
+    const { recorder } = this.#run ?? {};
+    const failed = recorder?.history.observer?.filter(
+      ({ f, value }) => f === 'failed-assert' || (f === 'observe' && 'needed' in value),
+    );
+    const scheduled = (this.#plan.checks?.length ?? 0) > 1 || !this.#test.observe ? this.#explorer?.attempts.keys() : [];
+    const keys = new Set([this.#lastKey, ...(failed ?? []).map(({ key }) => key), ...(scheduled ?? [])]);
+    for (const key of keys)
+      if (key !== undefined && this.#tracer.getTrace(key).length > 0) recorder?.observe('trace', this.#describeTrace(key), key);
+  }
+
+  async close(): Promise<string[]> {
+    this.#isStopped = true;
+    this.#relay.close();
+    return [];
+  }
+
+  #createExplorer(run: RunControls, callers: Callers, watchList: WatchList): Explorer {
+    const { test } = this.#test.clients;
+    const { budgetMs, stallMs, schedule } = this.#steps;
+    const source = random(this.#plan.seed).split('steps');
+    const families = schedule
+      ? [{ ...schedule, seconds: [schedule.second] }]
+      : listFamilies(listUsedActions(test, this.#plan), (action) => drawInput(test, action, source));
+    const inspect = async (key: number): Promise<boolean | undefined> => {
+      const { violated, pending } = await watchList.inspect(key);
+      return violated === undefined ? pending !== undefined : undefined;
+    };
+    const stage = {
+      tracer: this.#tracer,
+      services: this.#services,
+      callers,
+      stallMs,
+      inspect,
+      tails: new Map(),
+      takeKey: () => run.keys.takeFresh(),
+      nameGroup: (service: string) => this.#nameGroup(service),
+    };
+    return new Explorer({
+      stage,
+      watchList,
+      families,
+      budgetMs,
+      schedule,
+      allows: this.#allows,
+      settleMs: getSettleMs(test),
+      isStopped: () => this.#isStopped,
+      onSuspect: (attempt, assertion) => this.#announceSuspect(attempt, assertion),
+    });
+  }
+
+  /** A schedule aims at a step of any instance, so it is allowed only if every instance may get it. */
+  readonly #allows: Permission = (kind, { from, to }) => {
+    const { services } = this.#steps;
+    const instances = services.race.filter((service) => this.#nameGroup(service) === this.#nameGroup(from));
+    const isSpared = kind === 'reset' && this.#plan.services?.spared.includes(to) === true;
+    return !isSpared && instances.every((service) => services[kind].includes(service));
+  };
+
+  #nameGroup(service: string): string {
+    return service.includes(':') ? service : nameStem(service);
+  }
+
+  #announceSuspect({ key }: Attempt, assertion: string): void {
+    const heading = `? suspect: "${assertion}" is false for key ${key}, whose state has stopped changing`;
+    const lines = [heading, ...formatTrace(this.#describeTrace(key)).map((line) => `  ${line}`)];
+    this.#run?.announce(lines.map(redact));
+  }
+
+  #describeTrace(key: number): Trace {
+    const explorer = this.#explorer;
+    const attempt = explorer?.attempts.get(key);
+    return {
+      name: this.#test.clients.nameKey(key),
+      lines: this.#tracer.getTrace(key),
+      ...given({ schedule: attempt?.schedule, replays: explorer?.replays.get(key) }),
+    };
+  }
+
+  #describeCoverage(): Coverage {
+    const { schedules = {}, dependencies = [], gaps = [] } = this.#explorer?.coverage ?? {};
+    const encrypted = this.#tracer.listEncrypted();
+    const others = [
+      this.#obstacle && `all steps, because ${this.#obstacle}`,
+      encrypted.length > 0 && `the connections to ${joinList(encrypted)} that use TLS`,
+    ].filter((gap) => typeof gap === 'string');
+    return { schedules, dependencies, gaps: [...others, ...gaps], isAlone: this.#steps.isAlone, ...given({ lastKey: this.#lastKey }) };
+  }
+}

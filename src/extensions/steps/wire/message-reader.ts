@@ -1,0 +1,30 @@
+/** Splits a stream into messages whose header gives their length. */
+
+const MAX_MESSAGE_BYTES = 16 * 2 ** 20;
+
+export class MessageReader {
+  #chunks: Buffer[] = [];
+  #length = 0;
+  #needed = 0;
+
+  /**
+   * Yields the messages that a chunk completes. `measure` returns the length of the message that starts its argument, or
+   * undefined if the header is incomplete. Throws if that length is impossible.
+   */
+  *read(chunk: Buffer, measure: (start: Buffer) => number | undefined): Generator<Buffer> {
+    this.#chunks.push(chunk);
+    this.#length += chunk.length;
+    if (this.#length < this.#needed) return;
+    for (let rest = Buffer.concat(this.#chunks); ; ) {
+      this.#chunks = [rest];
+      this.#length = rest.length;
+      const length = rest.length === 0 ? undefined : measure(rest);
+      this.#needed = length ?? 0;
+      if (length === undefined) return;
+      if (!(length > 0 && length <= MAX_MESSAGE_BYTES)) throw new RangeError('invalid length');
+      if (length > rest.length) return;
+      yield rest.subarray(0, length);
+      rest = rest.subarray(length);
+    }
+  }
+}
