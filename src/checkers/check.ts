@@ -31,6 +31,7 @@ import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts
 import { checkAssertions } from './assertions/check-assertions.ts';
 import { checkAsserts } from './assertions/check-asserts.ts';
 import { checkPreflight } from './assertions/check-preflight.ts';
+import { withSteps } from './steps/check-steps.ts';
 import { checkRecovery } from './assertions/check-recovery.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
 import { checkSuite } from './suite/check-suite.ts';
@@ -84,7 +85,7 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
   if (skipped !== undefined) verdicts.push(skipped);
   return verdicts.length === 0
     ? unknownVerdict('nothing-to-check', 'No final samples of the replicas were recorded.')
-    : joinVerdicts(verdicts);
+    : withSteps(joinVerdicts(verdicts), history);
 }
 
 /** Returns the built-in checkers that can run. Custom checkers alone do not replace those of a run that used them. */

@@ -1,4 +1,6 @@
 /** Formats a verdict as text, without the history, for use in test failure messages. */
+import { findTrace } from './steps/step-events.ts';
+import { formatTrace } from './steps/trace-text.ts';
 import { truncate } from '../base/truncate.ts';
 import { findAssertionDetail, formatCall } from './assertions/evidence.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
@@ -24,7 +26,9 @@ export function explain(verdict: Verdict): string {
 function explainAnomaly(anomaly: Anomaly): string {
   const { type, key, why } = anomaly;
   const keyText = key === undefined ? '' : ` on key ${key}`;
-  return [`invalid: ${type}${keyText}`, why, ...listEvidence(anomaly)].join('\n  ');
+  const trace = findTrace(anomaly);
+  const steps = trace === undefined ? [] : formatTrace(trace);
+  return [`invalid: ${type}${keyText}`, why, ...listEvidence(anomaly), ...steps].join('\n  ');
 }
 
 /** Returns the evidence that an anomaly carries itself, which for most of them is only the indices of their events. */

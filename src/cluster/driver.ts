@@ -5,6 +5,7 @@
  * A driver provides only mechanisms. The supervisor tracks the members and builds every fault from them, so a new kind
  * of cluster needs no fault logic. `driver.case.ts` is the conformance suite.
  */
+import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
@@ -39,6 +40,8 @@ export interface Driver {
   exec(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
   /** Runs a command inside a running member's container, like `exec`. It is omitted if members have no containers. */
   execInside?(node: NodeName, argv: readonly string[]): Promise<string>;
+  /** Starts a program in the network of a container, as root with this group. It ends with the cluster at the latest. */
+  spawn?(node: NodeName, argv: readonly string[], group: number): ChildProcess;
   /** An object whose methods the run can call in the supervisor, if the cluster has one. */
   readonly companion?: object | undefined;
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */

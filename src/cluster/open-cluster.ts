@@ -215,6 +215,7 @@ async function open(
     onPhase(`${plural(count, noun)} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
+    await Promise.race([options.beforeStart?.(client), stop]);
     const programs = layout === undefined || layout.processes ? buildPrograms(target, all) : {};
     const upgrades = buildUpgrades(options, programs, infos);
     // A process may need the earlier ones, and two instances must not migrate their database at once.

@@ -4,6 +4,7 @@
  */
 import type { NodeName } from '../base/operation.ts';
 import type { Regions } from './regions/regions.ts';
+import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 import type { Capabilities, System } from './system.ts';
 import type { Target } from './target.ts';
 
@@ -47,6 +48,10 @@ export interface RuntimeOptions {
   readonly upgrade?: { readonly image: string } | { readonly target: Target } | undefined;
   /** The seed of the random numbers that the programs of a test suite draw. */
   readonly seed?: number | undefined;
+  /** Called once the nodes have their addresses, and before their programs are chosen. */
+  readonly beforeStart?:
+    | ((supervisor: Pick<SupervisorClient, 'call'>) => Promise<void>)
+    | undefined;
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */

@@ -6,12 +6,16 @@ import { prepareSetup, type TestSetup } from '../runner/setup/test-setup.ts';
 import { createExactExtension } from './exact/extension.ts';
 import { restoreRequest, type SetupPlan } from './restore-request.ts';
 import { createSqlExtension } from './sql/extension.ts';
+import { withSteps } from './steps/extension.ts';
 import { createSuiteExtension } from './suite/extension.ts';
 import { createTestExtension } from './test-file/extension.ts';
 
 /** The hooks of a run are called in this order. The ending of a suite may destroy data, so it follows that of a test. */
 const EXTENSIONS: readonly ExtensionFactory[] = [
-  createTestExtension,
+  async (request) => {
+    const test = await createTestExtension(request);
+    return test && withSteps(test);
+  },
   createSqlExtension,
   createSuiteExtension,
   createExactExtension,

@@ -3,7 +3,7 @@ import { redactValue } from '../base/secrets.ts';
 import type { History } from './event.ts';
 
 const CLIENT_FIELDS = ['value', 'result', 'observed', 'error'];
-const OBSERVER_FIELDS = ['state', 'errors', 'message'];
+const OBSERVER_FIELDS = ['state', 'errors', 'message', 'lines', 'schedule'];
 
 export function redactEvent<Event extends object>(event: Event): Event {
   const { process, value } = event as { readonly process?: unknown; readonly value: object };

@@ -15,6 +15,7 @@ import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
 import { ASSERTION_KINDS } from '../checkers/assertions/observations.ts';
 import type { Anomaly, PropertyResult } from '../checkers/verdict.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
+import { replayLines, stepsSection, traceLines, tracesCalls } from './steps-text.ts';
 import { aligned, COLUMNS, type Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 
@@ -46,7 +47,7 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
 
 /** Returns no lines for other anomalies. */
 export function assertionLines(anomaly: Anomaly): string[] {
-  if (anomaly.type === NO_RECOVERY) return recoveryLines(anomaly);
+  if (anomaly.type === NO_RECOVERY) return [...recoveryLines(anomaly), ...stepsSection(anomaly)];
   const detail = findAssertionDetail(anomaly);
   if (detail === undefined) return [];
   const { kind, name, state, observedNs, calls } = detail;
@@ -56,15 +57,26 @@ export function assertionLines(anomaly: Anomaly): string[] {
   const omitted = anomaly.operations.length - calls.length;
   const hasMarks = calls.some(({ outcome }) => outcome === 'indeterminate');
   const faults = describeFaults(detail);
+  const stateLines =
+    state === undefined
+      ? []
+      : ['', ...paragraph(`Its state ${when} was:`), ...block(formatState(state))];
+  if (tracesCalls(anomaly))
+    return [
+      ...paragraph(`${anomaly.why} This happened to key ${anomaly.key} (KEY is ${name}):`),
+      '',
+      ...traceLines(anomaly),
+      ...stateLines,
+      ...replayLines(anomaly),
+    ];
   return [
     ...paragraph(`${anomaly.why} These calls on key ${anomaly.key} (${name}) show it:`),
     '',
     ...block(formatCalls(calls)),
     ...block(hasMarks ? ['* may have taken effect, at any time after it began'] : []),
     ...block(omitted > 0 ? [`(${plural(omitted, 'other call')} omitted)`] : []),
-    ...(state === undefined
-      ? []
-      : ['', ...paragraph(`Its state ${when} was:`), ...block(formatState(state))]),
+    ...stepsSection(anomaly),
+    ...stateLines,
     ...(faults === undefined ? [] : ['', ...paragraph(faults)]),
   ];
 }

@@ -1,4 +1,5 @@
 /** Formats runs as JUnit XML for CI systems. */
+import { replayLines, traceLines } from './steps-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { RunOutcome } from '../runner/run/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
@@ -95,9 +96,11 @@ function runOutcome(run: RunOutcome): TestOutcome | undefined {
     return { element: 'error', type, message: run.why ?? '', text: repeatLine };
   }
   const [first] = run.anomalies;
-  const anomalyLines = run.anomalies.map(
-    ({ type, key, why }) => `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`,
-  );
+  const anomalyLines = run.anomalies.map((anomaly) => {
+    const { type, key, why } = anomaly;
+    const heading = `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`;
+    return [heading, ...traceLines(anomaly), ...replayLines(anomaly)].join('\n');
+  });
   return {
     element: 'failure',
     type: first?.type ?? 'invalid',

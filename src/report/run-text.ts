@@ -1,4 +1,6 @@
 /** The summary of a run: what was tested, the operations, the faults, the report's path and commands to paste. */
+import { findTrace } from '../checkers/steps/step-events.ts';
+import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { relative } from 'node:path';
 import { count, duration, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
@@ -53,7 +55,11 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', describeOnlineViolation(results)],
-    ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
+    ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
+    ...labelRows(
+      'faults',
+      results.steps?.isAlone ? [] : verbose ? faultTable(results) : summarizeFaults(results),
+    ),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
@@ -72,7 +78,10 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     hasReport ? ['report', `${directory}report.html`] : ['files', directory],
     ...labelRows('exact', describeExact(results, directory)),
     ['repeat', results.again],
-    ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
+    // A schedule is already as small as it can be.
+    results.anomalies.some((anomaly) => findTrace(anomaly)?.schedule)
+      ? ['replay', `hermes replay ${directory}`]
+      : ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
     ['try next', suggestion],
   ]);
 }

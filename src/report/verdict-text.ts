@@ -20,6 +20,7 @@ import { modelLines, transactionLines, describeValidTransactions } from './trans
 import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
 import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
+import { stepsSection } from './steps-text.ts';
 import { assertionLines } from './assertion-text.ts';
 import { SUITE_CAVEAT, suiteFailureLines } from './suite-text.ts';
 
@@ -237,7 +238,7 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
   const culprit = operations.find(({ marked }) => marked)?.call;
   const near = faultsNear(history, times, culprit && { ...culprit.invoke, ...culprit.end });
   lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'faults near' : '', text])));
-  return [...lines, ''];
+  return [...lines, ...stepsSection(anomaly), ''];
 }
 
 /** An anomaly with more operations than this is not drawn. */

@@ -1,6 +1,7 @@
 /** Checks a recorded run, stops its system and writes its results. */
 import { raceAbort } from '../base/aborted.ts';
 import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
+import { withSteps } from '../checkers/steps/check-steps.ts';
 import { joinVerdicts } from '../checkers/check.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
@@ -111,9 +112,12 @@ export async function concludeRun(
   const needsReplay =
     verdict.valid === false &&
     (options.needsReplay?.(verdict.anomalies) ?? options.plan === undefined);
-  const added = await extensions
-    .find((each) => each.addResults)
-    ?.addResults?.(run, needsReplay, attempts);
+  const added: Partial<Results> = {};
+  for (const extension of extensions)
+    Object.assign(
+      added,
+      await extension.addResults?.(run, { results, history, needsReplay, attempts }),
+    );
   const finalResults = await writeRun({ ...results, ...added }, chartInput, run, attempts);
   return { plan, results: finalResults, verdict, history, directory };
 }
@@ -146,7 +150,7 @@ function decideVerdict(
       ? runVerdict
       : beyondPromise(runVerdict, runRecord);
   return explainVerdict(
-    excuseDistortedWaits(promised, runRecord, context.subject.target),
+    withSteps(excuseDistortedWaits(promised, runRecord, context.subject.target), history),
     plan,
     context,
   );

@@ -8,14 +8,14 @@ export function withSteps(verdict: Verdict, history: History): Verdict {
   if (verdict.valid === false)
     return { ...verdict, anomalies: verdict.anomalies.map((each) => withTrace(each, history)) };
   const isCovered = Object.values(coverage?.schedules ?? {}).some(({ covered }) => covered > 0);
-  if (coverage?.isAlone !== true || isCovered) return verdict;
+  if (verdict.valid !== true || coverage?.isAlone !== true || isCovered) return verdict;
   const { checker, operations, keys } = verdict;
   const why = `No schedule reached its step: ${coverage.gaps.join('; ') || 'the run ended first'}.`;
   return { checker, operations, keys, valid: 'unknown', reason: 'nothing-to-check', why };
 }
 
 /** An anomaly without a key, such as a crash, gets the schedule that ended the phase. */
-export function withTrace(anomaly: Anomaly, history: History): Anomaly {
+function withTrace(anomaly: Anomaly, history: History): Anomaly {
   const key = anomaly.key ?? findCoverage(history)?.lastKey;
   const event = history.observer?.find((each) => each.f === 'trace' && each.key === key);
   if (event === undefined || anomaly.detail?.['trace'] !== undefined) return anomaly;

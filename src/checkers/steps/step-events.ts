@@ -41,7 +41,11 @@ export type StepText = {
 };
 
 /** `call` is a letter. It is absent for a step that belongs to no call in particular. */
-export type TraceLine = { readonly call?: string; readonly service: string; readonly timeNs: number } & (
+export type TraceLine = {
+  readonly call?: string;
+  readonly service: string;
+  readonly timeNs: number;
+} & (
   | { readonly type: 'call'; readonly text: string }
   | { readonly type: 'return'; readonly text: string; readonly outcome: 'ok' | 'fail' | 'info' }
   | { readonly type: 'step'; readonly step: StepText }

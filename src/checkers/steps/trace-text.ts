@@ -27,9 +27,14 @@ export function formatTrace({ name, lines }: Trace): string[] {
 export function selectLines(lines: readonly TraceLine[]): (TraceLine | number)[] {
   const fault = lines.find(({ type }) => type === 'fault');
   const steps = lines.filter(({ type }) => type === 'step');
-  const own = lines.filter((line) => line === fault || (line.type === 'step' && line.call === fault?.call));
+  const own = lines.filter(
+    (line) => line === fault || (line.type === 'step' && line.call === fault?.call),
+  );
   const rank = (line: TraceLine): number => {
-    const isNear = fault && own.includes(line) && Math.abs(own.indexOf(line) - own.indexOf(fault)) <= CONTEXT_STEPS;
+    const isNear =
+      fault &&
+      own.includes(line) &&
+      Math.abs(own.indexOf(line) - own.indexOf(fault)) <= CONTEXT_STEPS;
     const isEarlier = (line.call ?? 'Z') < (fault?.call ?? 'A');
     return isNear ? 0 : (isEarlier ? 3 : 1) + Number(line.type === 'step' && !line.step.isWrite);
   };
@@ -47,13 +52,16 @@ export function selectLines(lines: readonly TraceLine[]): (TraceLine | number)[]
 export function shorten(text: string, key: string, maxLength = MAX_REQUEST_LENGTH): string {
   const line = text.replaceAll(key, 'KEY').replaceAll(/\s+/g, ' ');
   const tail = Math.floor(maxLength / 3);
-  return line.length <= maxLength ? line : `${line.slice(0, maxLength - tail - 1)}…${line.slice(-tail)}`;
+  return line.length <= maxLength
+    ? line
+    : `${line.slice(0, maxLength - tail - 1)}…${line.slice(-tail)}`;
 }
 
-export function describeLine(line: TraceLine, key: string): string {
+function describeLine(line: TraceLine, key: string): string {
   if (line.type === 'call') return `calls ${shorten(line.text, key)} on ${line.service}`;
   if (line.type === 'return') return `is ${shorten(line.text, key)}`;
-  if (line.type === 'fault') return line.step ? `${line.text}: ${shorten(line.step.text, key)}` : line.text;
+  if (line.type === 'fault')
+    return line.step ? `${line.text}: ${shorten(line.step.text, key)}` : line.text;
   const { to, text, reply } = line.step;
   const result = reply ? `  ⇒ ${shorten(reply, key, MAX_REPLY_LENGTH)}` : '';
   return `  ${line.service} → ${to}  ${shorten(text, key)}${result}`;
@@ -75,7 +83,8 @@ export function withoutParameters(trace: Trace): Trace {
 /** Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. */
 export function describeCoverage({ schedules, dependencies, gaps }: Coverage): string[] {
   const counts = Object.entries(schedules).map(
-    ([kind, { covered, total }]) => `${count(covered)} of ${plural(total, ...NOUNS[kind as ScheduleKind])}`,
+    ([kind, { covered, total }]) =>
+      `${count(covered)} of ${plural(total, ...NOUNS[kind as ScheduleKind])}`,
   );
   const covered = counts.length === 0 ? [] : [`${counts.join(', ')}, on ${joinList(dependencies)}`];
   return [...covered, ...gaps.map((gap) => `not covered: ${gap}`)];

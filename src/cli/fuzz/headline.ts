@@ -32,10 +32,12 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
       : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
     ...(plan.suite?.mode === 'commands'
       ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
-      : [
-          `${workload.name} on ${plural(workload.keys, 'key')}`,
-          `${plural(clients.count, 'client')}, ${limit}`,
-        ]),
+      : plan.steps?.isAlone
+        ? [`the steps of ${workload.name}`]
+        : [
+            `${workload.name} on ${plural(workload.keys, 'key')}`,
+            `${plural(clients.count, 'client')}, ${limit}`,
+          ]),
   ].join(' · ');
 }
 

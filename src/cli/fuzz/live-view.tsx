@@ -18,6 +18,7 @@ import {
   formatInvoked,
   activeFaults,
   formatOnlineCheck,
+  formatOpening,
   PHASES,
   formatFaultRecord,
   runLeftMs,
@@ -50,6 +51,7 @@ export interface LiveState {
   /** The line of the verdict, which is shown while the cluster is being removed. */
   verdict: string | undefined;
   message: string | undefined;
+  announcement?: readonly string[];
   readonly rates: Rates;
 }
 
@@ -87,6 +89,7 @@ export function liveView(): View {
       state.getProgress = getProgress;
     },
     say: (line) => void (state.message = line),
+    onAnnouncement: (lines) => void (state.announcement = lines),
     onChecking: () => void (state.checking = true),
     onVerdict: (verdict) => void (state.verdict = verdictLine(verdict)),
     close() {
@@ -125,7 +128,14 @@ export function Live({ state }: { readonly state: LiveState }) {
       {steps.slice(finishedSteps.length).map((step) => (
         <StepLine key={step.text} step={step} />
       ))}
-      {progress !== undefined && <RunProgress plan={plan} progress={progress} rates={rates} />}
+      {progress?.opening !== undefined && <OpeningProgress {...progress.opening} />}
+      {progress !== undefined && progress.opening === undefined && (
+        <RunProgress plan={plan} progress={progress} rates={rates} />
+      )}
+      {progress?.opening !== undefined &&
+        state.announcement?.map((line, i) => (
+          <Text key={i} color="yellow" wrap="truncate">{`  ${printable(line)}`}</Text>
+        ))}
       {message !== undefined && <Text>{wrapText(`  ${message}`)}</Text>}
       {checking && verdict === undefined && <Text>{'  checking the history'}</Text>}
       {verdict !== undefined && <Text>{`${wrapText(verdict)}\n  cleaning up`}</Text>}
@@ -148,6 +158,19 @@ function StepLine({ step: { text, beganMs, endedMs } }: { readonly step: ShownSt
   return <Text>{`  ${endedMs === undefined ? '·' : '✔'} ${name} ${elapsed}`}</Text>;
 }
 
+function OpeningProgress(opening: NonNullable<Progress['opening']>) {
+  const percent = Math.floor((100 * opening.done) / Math.max(1, opening.total));
+  return (
+    <Box marginTop={1}>
+      <Text>{wrapText(`  ${drawBar(percent)}${formatOpening(opening)}`)}</Text>
+    </Box>
+  );
+}
+
+function drawBar(percent: number): string {
+  return columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
+}
+
 interface RunProgressProps {
   readonly plan: Plan;
   readonly progress: Progress;
@@ -163,7 +186,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
       ? Math.max(tally.invoked / plan.ops, progress.timeNs / 1e6 / plan.timeLimitMs)
       : healedFaults / progress.faults.length;
   const percent = Math.min(100, Math.floor(100 * share));
-  const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
+  const bar = drawBar(percent);
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress)) ?? '';
   return (

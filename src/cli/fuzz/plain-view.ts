@@ -67,6 +67,7 @@ export function plainView(
         timers.push(setInterval(() => pollChanges(getProgress()).forEach(write), CHANGE_POLL_MS));
     },
     onViolation: (seen) => write(violationText(seen)),
+    onAnnouncement: (lines) => lines.forEach((line) => write(`  ${line}`)),
     onChecking: close,
     close,
   };
@@ -80,7 +81,9 @@ export function warningLine(warning: string): string {
  * Formats a line such as ` 6.0 s 1,204 of 2,000 ok 1,086 mismatch 94 fail 9 info 15 partition one {n1 | n2 n3}`.
  */
 export function progressLine(plan: Plan, progress: Progress): string {
-  const { tally } = progress;
+  const { tally, opening } = progress;
+  if (opening !== undefined)
+    return `  ${formatSeconds(progress.timeNs, 1)}  ${formatOpening(opening)}`;
   const faultTexts = activeFaults(progress).map((record) => formatFaultRecord(record, plan));
   const phase = progress.phase === 'working' ? faultTexts : [PHASES[progress.phase]];
   const onlineCheck = formatOnlineCheck(progress);
@@ -94,6 +97,15 @@ export function progressLine(plan: Plan, progress: Progress): string {
     ...(onlineCheck === undefined ? [] : [onlineCheck]),
     ...phase,
   ].join('  ');
+}
+
+export function formatOpening({
+  name,
+  done,
+  total,
+  activity,
+}: NonNullable<Progress['opening']>): string {
+  return `${count(done)} of ${count(total)} ${name}${activity === undefined ? '' : `, ${activity}`}`;
 }
 
 /**

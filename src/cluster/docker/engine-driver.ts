@@ -78,6 +78,11 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
     );
   }
 
+  spawn(node: NodeName, argv: readonly string[], group: number): ChildProcess {
+    const exec = ['exec', '--interactive', '--user', `0:${group}`, this.sandbox(node)];
+    return this.own(this.engine.spawn([...exec, ...argv], ['pipe', 'pipe', 'inherit']));
+  }
+
   execInside(node: NodeName, argv: readonly string[]): Promise<string> {
     return this.engine.call(['exec', this.container(node).name, ...argv]);
   }

@@ -87,7 +87,7 @@ export function serveTunnel(readable: Readable, writable: Writable): Promise<voi
  * Pipes a socket and a stream into each other. Streams are always ended, never reset: HTTP/2 servers treat frequent
  * resets as an attack and close the session, and client timeouts under faults would trigger that.
  */
-function join(socket: Socket, stream: Duplex): void {
+export function join(socket: Socket, stream: Duplex): void {
   socket.allowHalfOpen = true;
   socket.on('error', () => {});
   stream.on('error', () => {});

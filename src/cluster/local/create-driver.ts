@@ -21,6 +21,7 @@ const GRACE_MS = 1_000;
 /** A remote stub appears to have every member, so it must be told which ones a local driver lacks. */
 const ABSENT: Record<Exclude<keyof Driver, keyof LocalDriver | 'forward'>, undefined> = {
   execInside: undefined,
+  spawn: undefined,
   companion: undefined,
   replace: undefined,
   awaitReplacement: undefined,

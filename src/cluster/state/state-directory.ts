@@ -89,6 +89,7 @@ export const FILES = {
   control: (dir: string) => join(dir, 'control.sock'),
   /** The proxy through which clients reach the addresses of a Compose project. */
   gateway: (dir: string) => join(dir, 'gateway.sock'),
+  program: (dir: string, number: number) => join(dir, `io-${number}.sock`),
   /** The replica's client socket. */
   socket: (dir: string, node: string) => join(dir, `${node}.sock`),
   /** The socket that forwards to a node's TCP port when that port is not directly reachable. */

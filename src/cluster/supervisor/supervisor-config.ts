@@ -95,6 +95,8 @@ export interface ControlCalls {
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };
   /** Runs a command beside a member's process, with its files, and returns its stdout. */
   execInside: { args: { node: NodeName; argv: readonly string[] }; result: string };
+  /** Returns the path of a socket whose first connection becomes the stdin and stdout of `Driver.spawn`. */
+  spawn: { args: { node: NodeName; argv: readonly string[]; group: number }; result: string };
   /** Calls a method of the driver's `companion`. */
   companion: { args: { method: string; args: unknown }; result: unknown };
   /** Removes the files of a member that is down. */

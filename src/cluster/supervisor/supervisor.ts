@@ -20,6 +20,7 @@ import { killGroups } from '../watchdog.ts';
 import { ActiveFaults } from './active-faults.ts';
 import { Cluster } from './cluster.ts';
 import { createClusterFaultSite } from './cluster-fault-site.ts';
+import { serveProgram } from './serve-program.ts';
 import { ProgramFaults } from './program-faults.ts';
 import type { ClusterDescription, ControlCalls, SupervisorConfig } from './supervisor-config.ts';
 
@@ -33,6 +34,7 @@ export class Supervisor {
   readonly #cluster: Cluster;
   readonly #programFaults: ProgramFaults;
   readonly #faults: ActiveFaults;
+  #programs = 0;
   #server: Server | undefined;
   #target: Promise<Target> | undefined;
   #stopped: Promise<readonly string[]> | undefined;
@@ -139,6 +141,10 @@ export class Supervisor {
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),
+      spawn: ({ node, argv, group }) =>
+        serveProgram(FILES.program(this.#config.dir, ++this.#programs), () =>
+          cluster.driver.spawn?.(node, argv, group),
+        ),
       companion: ({ method, args }) =>
         createObjectHandler(cluster.driver.companion ?? {})(method, args),
       erase: ({ node }) => cluster.erase([node]),

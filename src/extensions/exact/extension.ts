@@ -10,8 +10,8 @@ export async function createExactExtension(request: PlanRequest): Promise<Extens
     deploy: (target) => deployOn(runtime, target),
     amendPlan: (plan) => ({ ...plan, exact }),
     record: async (run) => (await import('./record-in-guest.ts')).recordInGuest(run),
-    addResults: async (...args) => ({
-      exact: await (await import('./verify-run.ts')).verifyRun(...args),
+    addResults: async (run, { needsReplay, attempts }) => ({
+      exact: await (await import('./verify-run.ts')).verifyRun(run, needsReplay, attempts),
     }),
   };
 }

@@ -2,7 +2,12 @@
 import { duration } from '../../base/format.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
-import type { PlannedCall, Scenario, Schedule, TraceLine } from '../../checkers/steps/step-events.ts';
+import type {
+  PlannedCall,
+  Scenario,
+  Schedule,
+  TraceLine,
+} from '../../checkers/steps/step-events.ts';
 import { isConnectionError } from '../test-file/call-errors.ts';
 import { Attribution, type Call } from './attribution.ts';
 import type { Callers } from './callers.ts';
@@ -106,7 +111,9 @@ export class Attempt {
     await sleep(stallMs);
     const second = this.#begin(schedule.second, 1, MAX_HOLD_MS);
     const deadlineMs = performance.now() + MAX_HOLD_MS;
-    await this.#until(() => this.#isOver(second) || this.#isBlocked(second, step) || performance.now() > deadlineMs);
+    await this.#until(
+      () => this.#isOver(second) || this.#isBlocked(second, step) || performance.now() > deadlineMs,
+    );
     attribution.release();
     first.activeMs = second.activeMs = performance.now();
     await this.#until(() => this.#isOver(first) && this.#isOver(second));
@@ -116,7 +123,9 @@ export class Attempt {
 
   async #injectFault(schedule: Schedule): Promise<void> {
     const { callers, services, inspect } = this.#stage;
-    const disturbed = await (schedule.side === 'idle' ? this.#resetIdle(schedule) : this.#cut(schedule));
+    const disturbed = await (schedule.side === 'idle'
+      ? this.#resetIdle(schedule)
+      : this.#cut(schedule));
     if (disturbed === undefined) return;
     await this.#finish(disturbed);
     await services.revive();
@@ -191,7 +200,13 @@ export class Attempt {
     const op: Op = { f: action, key: this.key, id: call.id, value: input as Value };
     void callers.call(slot, op, extraMs).then((outcome) => {
       Object.assign(call, { outcome, activeMs: performance.now() });
-      this.#note({ type: 'return', call: letter, service, outcome: outcome.type, text: describeOutcome(op, outcome) });
+      this.#note({
+        type: 'return',
+        call: letter,
+        service,
+        outcome: outcome.type,
+        text: describeOutcome(op, outcome),
+      });
       this.#attribution.onChange();
     });
     return call;
@@ -201,10 +216,12 @@ export class Attempt {
   async #finish(call: Call): Promise<void> {
     const { tails, inspect } = this.#stage;
     await this.#until(() => this.#isOver(call));
-    if (this.schedule !== undefined || this.#getTail(call) !== undefined || !hasResponse(call)) return;
+    if (this.schedule !== undefined || this.#getTail(call) !== undefined || !hasResponse(call))
+      return;
     // A worker that polls may take seconds to begin.
     const deadlineMs = performance.now() + MAX_TAIL_MS;
-    while ((await this.#observe(inspect)) === true && performance.now() < deadlineMs) await sleep(10 * POLL_MS);
+    while ((await this.#observe(inspect)) === true && performance.now() < deadlineMs)
+      await sleep(10 * POLL_MS);
     await this.#until(() => this.#isOver(call));
     const late = call.steps.filter(({ isLate }) => isLate);
     const gapMs = Math.max(0, ...late.map((step) => step.gapMs + 1));
@@ -220,16 +237,20 @@ export class Attempt {
     if (call.outcome === undefined) return false;
     const tail = this.#getTail(call);
     const last = call.steps.at(-1);
-    if (tail?.gapMs === 0 || (last?.step.unanswered === 0 && last.point === tail?.lastPoint)) return true;
+    if (tail?.gapMs === 0 || (last?.step.unanswered === 0 && last.point === tail?.lastPoint))
+      return true;
     const unknownMs = this.schedule === undefined ? FIRST_TAIL_MS : LOCK_WAIT_MS;
-    const quietMs = tail === undefined ? unknownMs : Math.min(MAX_TAIL_MS, 2 * tail.gapMs + FIRST_TAIL_MS);
+    const quietMs =
+      tail === undefined ? unknownMs : Math.min(MAX_TAIL_MS, 2 * tail.gapMs + FIRST_TAIL_MS);
     return performance.now() - call.activeMs > quietMs;
   }
 
   #isBlocked(call: Call, held: Step): boolean {
     if (this.#attribution.isQueued(call)) return true;
     const recent = call.steps.slice(-SPINS).map(({ step }) => step);
-    const results = new Set(recent.map(({ request, replies }) => request.shape + replies.at(-1)?.text));
+    const results = new Set(
+      recent.map(({ request, replies }) => request.shape + replies.at(-1)?.text),
+    );
     // A call that repeats one step with one result is spinning on a lock.
     if (recent.length === SPINS && results.size === 1 && call.outcome === undefined) return true;
     const isWaiting = recent.at(-1)?.unanswered !== 0 && recent.length > 0;
@@ -255,7 +276,9 @@ export class Attempt {
   }
 
   #noteFault({ letter }: Call, step: Step, text: string): void {
-    const described = this.schedule?.side === 'request' && { step: this.#stage.tracer.describe(step) };
+    const described = this.schedule?.side === 'request' && {
+      step: this.#stage.tracer.describe(step),
+    };
     this.#note({ type: 'fault', call: letter, service: step.link.route.from, text, ...described });
   }
 
@@ -269,7 +292,11 @@ type Untimed<Line> = Line extends unknown ? Omit<Line, 'timeNs'> : never;
 
 function hasResponse({ outcome }: Call): boolean {
   if (outcome?.type === 'ok') return true;
-  return outcome !== undefined && outcome.error !== 'timeout' && !isConnectionError(new Error(outcome.error));
+  return (
+    outcome !== undefined &&
+    outcome.error !== 'timeout' &&
+    !isConnectionError(new Error(outcome.error))
+  );
 }
 
 function describeMoment({ side }: Schedule, { link }: Step): string {
@@ -277,7 +304,8 @@ function describeMoment({ side }: Schedule, { link }: Step): string {
 }
 
 function describeOutcome({ f }: Op, outcome: Outcome): string {
-  if (outcome.type !== 'ok') return `${outcome.type === 'fail' ? 'failed' : 'indeterminate'}: ${outcome.error}`;
+  if (outcome.type !== 'ok')
+    return `${outcome.type === 'fail' ? 'failed' : 'indeterminate'}: ${outcome.error}`;
   return `ok${formatValue((f === 'read' ? outcome.value : outcome.result) ?? null)}`;
 }
 

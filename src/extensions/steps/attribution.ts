@@ -51,7 +51,9 @@ export class Attribution {
 
   /** Whether the step has been reached, and the reply has arrived if that is what is held. */
   get isHolding(): boolean {
-    return this.#held !== undefined && (this.#trap?.side === 'request' || this.trapped?.unanswered === 0);
+    return (
+      this.#held !== undefined && (this.#trap?.side === 'request' || this.trapped?.unanswered === 0)
+    );
   }
 
   arm(call: Call, { point, side }: Schedule): void {
@@ -60,7 +62,8 @@ export class Attribution {
 
   /** Forwards what is being held. It also disarms the trap. */
   release(): void {
-    for (const createLine of this.#deferred.splice(0)) this.#tracer.getTrace(this.#key).push(createLine());
+    for (const createLine of this.#deferred.splice(0))
+      this.#tracer.getTrace(this.#key).push(createLine());
     this.#held?.requests.release();
     this.#held?.replies.release();
     this.#held = this.#trap = undefined;
@@ -83,7 +86,8 @@ export class Attribution {
     const call = this.#owners.get(step) ?? this.#findCall(sighting);
     if (call === undefined) return false;
     if (!this.#owners.has(step)) this.#take(call, sighting);
-    if (sighting.side === 'reply' && step.link.inTransaction) this.#transactions.set(step.link, call);
+    if (sighting.side === 'reply' && step.link.inTransaction)
+      this.#transactions.set(step.link, call);
     else if (sighting.side === 'reply') this.#transactions.delete(step.link);
     call.activeMs = performance.now();
     this.onChange();
@@ -99,7 +103,9 @@ export class Attribution {
     if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
     const free = this.calls.filter((call) => this.#held === undefined || call !== this.#trap?.call);
     const { from } = link.route;
-    const inFlight = free.filter(({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from);
+    const inFlight = free.filter(
+      ({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from,
+    );
     const begun = inFlight.filter(({ steps }) => steps.length > 0);
     // An id also travels as data, so it decides only in a service that is answering no call, such as a worker.
     return (
@@ -115,10 +121,21 @@ export class Attribution {
     const { link } = step;
     const point = `${signature} #${call.steps.filter((each) => each.signature === signature).length + 1}`;
     const gapMs = performance.now() - call.activeMs;
-    call.steps.push({ step, signature, point, gapMs, isPolled: side === 'reply', isLate: call.outcome !== undefined });
+    call.steps.push({
+      step,
+      signature,
+      point,
+      gapMs,
+      isPolled: side === 'reply',
+      isLate: call.outcome !== undefined,
+    });
     this.#owners.set(step, call);
     const trap = this.#trap;
-    if (trap?.call === call && trap.point === point && (side === 'request' || trap.side === 'reply')) {
+    if (
+      trap?.call === call &&
+      trap.point === point &&
+      (side === 'request' || trap.side === 'reply')
+    ) {
       this.trapped = step;
       this.#held = link;
       link[trap.side === 'request' ? 'requests' : 'replies'].hold();

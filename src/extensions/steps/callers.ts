@@ -72,7 +72,10 @@ export class Callers {
   }
 
   #disconnect(slot: number): void {
-    this.#connections.get(slot)?.then((client) => client.close(), () => {});
+    this.#connections.get(slot)?.then(
+      (client) => client.close(),
+      () => {},
+    );
     this.#connections.delete(slot);
   }
 }

@@ -29,7 +29,10 @@ export type Family = Omit<Scenario, 'second'> & { readonly seconds: readonly Pla
 const DRAWS = 6;
 
 /** The simplest scenarios come first. Half of the calls that race with their own action get the same input. */
-export function listFamilies(actions: readonly string[], drawInput: (action: string) => Json): Family[] {
+export function listFamilies(
+  actions: readonly string[],
+  drawInput: (action: string) => Json,
+): Family[] {
   const draw = (action: string): PlannedCall => ({ action, input: drawInput(action) });
   const families = [undefined, ...actions].flatMap((earlier) =>
     Array.from({ length: DRAWS }, (_, turn) =>
@@ -65,11 +68,23 @@ export class Catalog {
   }
 
   add({ before, first, seconds }: Family, steps: readonly LearnedStep[]): void {
-    const add = (kind: ScheduleKind, step: LearnedStep, side: Schedule['side'], second = first): void => {
+    const add = (
+      kind: ScheduleKind,
+      step: LearnedStep,
+      side: Schedule['side'],
+      second = first,
+    ): void => {
       if (!this.#allows(kind, step)) return;
       const point = side === 'idle' ? step.to : step.point;
       // A race depends on the data, whereas a fault is tried once for each way in which an action writes.
-      const name = JSON.stringify([kind, side, point, first.action, second.action, side !== 'idle' && path]);
+      const name = JSON.stringify([
+        kind,
+        side,
+        point,
+        first.action,
+        second.action,
+        side !== 'idle' && path,
+      ]);
       if (kind !== 'race' && this.#scheduled.has(name)) return;
       this.#scheduled.add(name);
       getOrCreate(this.#queues, kind, () => []).push({ kind, before, first, second, point, side });
@@ -77,8 +92,10 @@ export class Catalog {
     };
     const writes = steps.filter(({ isDurable }) => isDurable);
     const path = writes.map(({ point }) => point);
-    const earliest = ({ isPolled }: LearnedStep): Schedule['side'] => (isPolled ? 'reply' : 'request');
-    for (const second of seconds) for (const step of steps) add('race', step, earliest(step), second);
+    const earliest = ({ isPolled }: LearnedStep): Schedule['side'] =>
+      isPolled ? 'reply' : 'request';
+    for (const second of seconds)
+      for (const step of steps) add('race', step, earliest(step), second);
     const later = rankLaterWrites(writes);
     for (const step of later) add('kill', step, earliest(step));
     for (const step of writes)
@@ -86,7 +103,8 @@ export class Catalog {
     for (const step of writes) add('reset', step, 'reply');
     for (const step of [...later, ...steps]) if (!step.isPolled) add('reset', step, 'request');
     for (const step of steps) add('reset', step, 'idle');
-    for (const second of seconds) for (const step of later) add('stall', step, earliest(step), second);
+    for (const second of seconds)
+      for (const step of later) add('stall', step, earliest(step), second);
   }
 
   addCovered({ kind }: Schedule): void {

@@ -1,7 +1,13 @@
 /** Learns the steps of each scenario and runs its schedules, until the time is up or a failure is confirmed. */
 import { duration, joinList, plural } from '../../base/format.ts';
 import { waitUntil } from '../../base/timers.ts';
-import type { Coverage, Scenario, Schedule, ScheduleKind, Trace } from '../../checkers/steps/step-events.ts';
+import type {
+  Coverage,
+  Scenario,
+  Schedule,
+  ScheduleKind,
+  Trace,
+} from '../../checkers/steps/step-events.ts';
 import { Attempt, type Stage } from './attempt.ts';
 import { Catalog, type Family, type LearnedStep, type Permission } from './catalog.ts';
 import type { WatchList } from './watch-list.ts';
@@ -29,8 +35,6 @@ export class Explorer {
   /** Every attempt, by its key. */
   readonly attempts = new Map<number, Attempt>();
   readonly replays = new Map<number, NonNullable<Trace['replays']>>();
-  /** The last schedule that disturbed the application, for as long as that has not served a call normally since. */
-  unrecovered: Attempt | undefined;
   /** What the phase is doing, if it is not running schedules. */
   activity: string | undefined;
   /** When the last fault ended, if a suspect has then had the whole settling time. */
@@ -46,6 +50,7 @@ export class Explorer {
   #unlearned = 0;
   /** A scenario that has worked, which shows whether the application has recovered. */
   #reference: Omit<Scenario, 'second'> | undefined;
+  #lastDisturbed: Attempt | undefined;
   #isGivenUp = false;
 
   constructor(options: ExplorerOptions) {
@@ -54,12 +59,18 @@ export class Explorer {
     this.#families = [...options.families];
   }
 
+  /** The key of the schedule after which the actions kept failing, if they did. */
+  get unrecoveredKey(): number | undefined {
+    return this.#isGivenUp ? this.#lastDisturbed?.key : undefined;
+  }
+
   get coverage(): Pick<Coverage, 'schedules' | 'dependencies' | 'gaps'> {
     const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));
     const gaps = [
       stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
       this.#families.length > 0 && `${plural(this.#families.length, 'more sequence')} of calls`,
-      this.#unlearned > 0 && `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
+      this.#unlearned > 0 &&
+        `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
       this.#isGivenUp && 'the remaining schedules, because the actions kept failing after one',
     ].filter((gap) => gap !== false);
     return { schedules: this.#catalog.counts, dependencies: [...this.#dependencies], gaps };
@@ -69,7 +80,8 @@ export class Explorer {
     const { budgetMs, schedule, stage } = this.#options;
     const endMs = performance.now() + budgetMs;
     if (schedule === undefined || !(await this.#repeat(schedule)))
-      while (performance.now() < endMs && !this.#isOver() && (await this.#advance())) await this.#review();
+      while (performance.now() < endMs && !this.#isOver() && (await this.#advance()))
+        await this.#review();
     await this.#conclude();
     await stage.services.revive(true);
   }
@@ -81,12 +93,16 @@ export class Explorer {
   /** Does the next piece of work for the kind that has had the least time. Returns false if none is left. */
   async #advance(): Promise<boolean> {
     const getSpentMs = (kind: ScheduleKind): number => this.#spentMs.get(kind) ?? 0;
-    const kinds = new Set<ScheduleKind>(this.#families.length > 0 ? ['race'] : []).union(new Set(this.#catalog.kinds));
-    const [kind] = [...kinds].toSorted((a, b) => getSpentMs(a) - getSpentMs(b));
+    // The steps of a scenario are learned in the time of the races, which need them first.
+    const kinds: ScheduleKind[] = this.#families.length > 0 ? ['race'] : [];
+    const [kind] = [...kinds, ...this.#catalog.kinds].toSorted(
+      (a, b) => getSpentMs(a) - getSpentMs(b),
+    );
     if (kind === undefined) return false;
     const startMs = performance.now();
     const schedule = this.#catalog.take(kind);
-    if (schedule !== undefined) this.#catalog.conclude(schedule, (await this.#attempt(schedule, schedule)).isCovered);
+    if (schedule !== undefined)
+      this.#catalog.conclude(schedule, (await this.#attempt(schedule, schedule)).isCovered);
     else await this.#learn(this.#families.shift() as Family);
     this.#spentMs.set(kind, getSpentMs(kind) + performance.now() - startMs);
     return true;
@@ -103,7 +119,12 @@ export class Explorer {
     if (later === undefined) return void (this.#unlearned += Number(!this.#isOver()));
     const steps = later
       .filter(({ point }) => earlier?.some((each) => each.point === point))
-      .map(({ point, isPolled, step: { link, isDurable } }): LearnedStep => ({ ...link.route, point, isPolled, isDurable }));
+      .map(({ point, isPolled, step: { link, isDurable } }): LearnedStep => ({
+        ...link.route,
+        point,
+        isPolled,
+        isDurable,
+      }));
     const { action } = family.first;
     this.#hasSteps.set(action, this.#hasSteps.get(action) === true || steps.length > 0);
     for (const { to } of steps) this.#dependencies.add(to);
@@ -114,7 +135,11 @@ export class Explorer {
   async #repeat(schedule: Schedule): Promise<boolean> {
     await this.#learn(this.#families[0] as Family, new Catalog(() => false));
     const runs: Attempt[] = [];
-    while (runs.length < REPLAYS && !this.#isOver() && runs.filter(({ isCovered }) => !isCovered).length < 2) {
+    while (
+      runs.length < REPLAYS &&
+      !this.#isOver() &&
+      runs.filter(({ isCovered }) => !isCovered).length < 2
+    ) {
       runs.push(await this.#attempt(schedule, schedule));
       await this.#review();
     }
@@ -127,8 +152,7 @@ export class Explorer {
   async #attempt(scenario: Omit<Scenario, 'second'>, schedule?: Schedule): Promise<Attempt> {
     const attempt = await this.#perform(scenario, schedule);
     if (attempt.isNormal && schedule === undefined) this.#reference ??= scenario;
-    if (attempt.isReached && (schedule?.kind !== 'race' || !attempt.isNormal)) this.unrecovered = attempt;
-    else if (attempt.isNormal) this.unrecovered = undefined;
+    if (attempt.isReached) this.#lastDisturbed = attempt;
     if (!attempt.isNormal) await this.#recover();
     return attempt;
   }
@@ -145,10 +169,15 @@ export class Explorer {
     const reference = this.#reference;
     if (reference === undefined) return;
     const { isStopped: isCancelled } = this.#options;
-    const hasRecovered = async (): Promise<boolean> => !isCancelled() && (await this.#perform(reference)).isNormal;
-    if (await waitUntil(hasRecovered, { intervalMs: POLL_MS, maxIntervalMs: 1000, timeoutMs: RECOVERY_MS, isCancelled }))
-      this.unrecovered = undefined;
-    else this.#isGivenUp = !isCancelled();
+    const hasRecovered = async (): Promise<boolean> =>
+      !isCancelled() && (await this.#perform(reference)).isNormal;
+    const polling = {
+      intervalMs: POLL_MS,
+      maxIntervalMs: 1000,
+      timeoutMs: RECOVERY_MS,
+      isCancelled,
+    };
+    this.#isGivenUp = !(await waitUntil(hasRecovered, polling)) && !isCancelled();
   }
 
   async #review(): Promise<void> {
@@ -162,7 +191,9 @@ export class Explorer {
     const { watchList, settleMs } = this.#options;
     return watchList.attempts.flatMap((attempt): [Attempt, string][] => {
       const { pending, unchangedMs } = watchList.getStatus(attempt.key);
-      return pending !== undefined && unchangedMs > Math.min(SUSPECT_MS, settleMs) ? [[attempt, pending]] : [];
+      return pending !== undefined && unchangedMs > Math.min(SUSPECT_MS, settleMs)
+        ? [[attempt, pending]]
+        : [];
     });
   }
 
@@ -175,7 +206,10 @@ export class Explorer {
   async #conclude(): Promise<void> {
     const { watchList } = this.#options;
     const mayFail = (): boolean => !this.#isOver() && this.#listSuspects().length === 0;
-    await this.#wait(SUSPECT_MS + POLL_MS, () => mayFail() && watchList.attempts.some((each) => watchList.isOpen(each)));
+    await this.#wait(
+      SUSPECT_MS + POLL_MS,
+      () => mayFail() && watchList.attempts.some((each) => watchList.isOpen(each)),
+    );
     const violation = this.#findViolation();
     if (violation !== undefined) return this.#confirm(violation, 'violated');
     const [suspect] = this.#listSuspects()[0] ?? [];
@@ -187,21 +221,35 @@ export class Explorer {
     const { watchList, settleMs, isStopped } = this.#options;
     const { schedule, key } = original;
     const assertion = watchList.getStatus(key)[failure];
-    const fails = (attempt: Attempt): boolean => watchList.getStatus(attempt.key)[failure] === assertion;
+    const fails = (attempt: Attempt): boolean =>
+      watchList.getStatus(attempt.key)[failure] === assertion;
     const replays: Attempt[] = [];
     this.activity = `replaying the schedule of key ${key}`;
-    for (let tries = 0; schedule && replays.length < REPLAYS && tries < 2 * REPLAYS && !isStopped() && !this.#isGivenUp; tries++) {
+    for (
+      let tries = 0;
+      schedule &&
+      replays.length < REPLAYS &&
+      tries < 2 * REPLAYS &&
+      !isStopped() &&
+      !this.#isGivenUp;
+      tries++
+    ) {
       const attempt = await this.#attempt(schedule, schedule);
       if (attempt.isCovered || fails(attempt)) replays.push(attempt);
     }
     if (failure === 'pending') {
       this.activity = `waiting up to ${duration(settleMs)} for key ${key} to settle`;
       const quietSinceNs = this.#options.stage.tracer.nowNs();
-      const isStuck = (): boolean => this.#findViolation() === undefined && [original, ...replays].some(fails);
+      const isStuck = (): boolean =>
+        this.#findViolation() === undefined && [original, ...replays].some(fails);
       await this.#wait(settleMs, isStuck);
       if (isStuck() && !isStopped()) this.quietSinceNs = quietSinceNs;
-    } else await this.#wait(RECOVERY_MS, () => replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail));
-    if (replays.length > 0) this.replays.set(key, { runs: replays.length, failures: replays.filter(fails).length });
+    } else
+      await this.#wait(RECOVERY_MS, () =>
+        replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail),
+      );
+    if (replays.length > 0)
+      this.replays.set(key, { runs: replays.length, failures: replays.filter(fails).length });
   }
 
   async #wait(timeoutMs: number, mustWait: () => boolean): Promise<void> {
@@ -210,6 +258,10 @@ export class Explorer {
       await this.#review();
       return !mustWait();
     };
-    await waitUntil(isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled: this.#options.isStopped });
+    await waitUntil(isDone, {
+      intervalMs: POLL_MS,
+      timeoutMs,
+      isCancelled: this.#options.isStopped,
+    });
   }
 }

@@ -12,8 +12,12 @@ export function withSteps(base: TestExtension): Extension {
   return {
     ...base,
     planFaults: (request, planning) =>
-      base.planFaults(listRelayed(planning.context).length > 0 ? withoutStepsWord(request) : request, planning),
-    amendPlan: (plan, request, context) => planSteps(base.amendPlan(plan, request, context), request, base.test),
+      base.planFaults(
+        listRelayed(planning.context).length > 0 ? withoutStepsWord(request) : request,
+        planning,
+      ),
+    amendPlan: (plan, request, context) =>
+      planSteps(base.amendPlan(plan, request, context), request, base.test),
     async attach(attachment) {
       const { plan, options } = attachment;
       const test = await base.attach(attachment);
@@ -24,7 +28,8 @@ export function withSteps(base: TestExtension): Extension {
     },
     async addResults({ plan, directory }, { results, history }) {
       const replayed = results.valid === false ? planReplay(plan, results) : undefined;
-      if (replayed !== undefined) await writeAtomically(directory.plan, [`${JSON.stringify(replayed, null, 2)}\n`]);
+      if (replayed !== undefined)
+        await writeAtomically(directory.plan, [`${JSON.stringify(replayed, null, 2)}\n`]);
       const steps = findCoverage(history);
       return steps === undefined ? {} : { steps };
     },
@@ -37,6 +42,11 @@ function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
   const schedule = anomalies.map((anomaly) => findTrace(anomaly)?.schedule).find(Boolean);
   if (steps === undefined) return undefined;
   if (schedule !== undefined)
-    return { ...rest, faults: [], nemesis: ['steps'], steps: { ...steps, isAlone: true, schedule: redactValue(schedule) } };
+    return {
+      ...rest,
+      faults: [],
+      nemesis: ['steps'],
+      steps: { ...steps, isAlone: true, schedule: redactValue(schedule) },
+    };
   return steps.isAlone ? undefined : { ...plan, steps: { ...steps, budgetMs: 0 } };
 }

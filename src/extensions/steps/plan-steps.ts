@@ -31,25 +31,31 @@ export function listRelayed({ services }: Pick<PlanContext, 'services'>): string
 /** Removes the word `steps` from `--nemesis`. If it is the only one, no other faults remain. */
 export function withoutStepsWord(request: PlanRequest): PlanRequest {
   const words = request.nemesis?.flatMap(splitNemesis).filter((word) => word !== WORD);
-  return words === undefined ? request : { ...request, nemesis: words.length === 0 ? ['none'] : words };
+  return words === undefined
+    ? request
+    : { ...request, nemesis: words.length === 0 ? ['none'] : words };
 }
 
 export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
   const services = listRelayed(plan);
   if (services.length === 0) return plan;
-  const { nemesis, timeLimitS, failoverS = 0, skipsSteps } = request;
+  const { nemesis, timeLimitS, failoverS = 0, skipsOpening } = request;
   const isAlone = nemesis?.join() === WORD;
   const aimed = services.filter((service) => plan.services?.aimed.includes(service));
   const selected = SCHEDULE_KINDS.map((kind) => {
     if (kind === 'race') return [kind, services];
-    const named = nemesis === undefined || isAlone ? listFaulted(test, FAULTS[kind], plan) : undefined;
-    const isRequested = nemesis === undefined || isAlone || plan.faults.some((fault) => fault.kind === FAULTS[kind]);
+    const named =
+      nemesis === undefined || isAlone ? listFaulted(test, FAULTS[kind], plan) : undefined;
+    const isRequested =
+      nemesis === undefined || isAlone || plan.faults.some((fault) => fault.kind === FAULTS[kind]);
     return [kind, isRequested ? aimed.filter((service) => named?.includes(service) ?? true) : []];
   });
   const limitMs = timeLimitS && timeLimitS * 1000;
-  const budgetMs = isAlone ? (limitMs ?? ALONE_BUDGET_MS) : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
+  const budgetMs = isAlone
+    ? (limitMs ?? ALONE_BUDGET_MS)
+    : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
   const steps = {
-    budgetMs: skipsSteps && !isAlone ? 0 : Math.round(budgetMs),
+    budgetMs: skipsOpening && !isAlone ? 0 : Math.round(budgetMs),
     stallMs: Math.max(MIN_STALL_MS, 1500 * failoverS),
     services: Object.fromEntries(selected) as Record<ScheduleKind, string[]>,
     isAlone,
@@ -61,7 +67,8 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
 function listFaulted({ faults }: Test, kind: FaultKind, { services }: Plan): string[] | undefined {
   const all = services === undefined ? [] : listNodes(services);
   return faults?.flatMap((entry) => {
-    if (typeof entry === 'string') return splitNemesis(entry).some((word) => word.split(':')[0] === kind) ? all : [];
+    if (typeof entry === 'string')
+      return splitNemesis(entry).some((word) => word.split(':')[0] === kind) ? all : [];
     const applies = 'services' in entry && entry.kind === kind && entry.services !== 'leader';
     return applies ? matchNodes(kind, entry.services, all) : [];
   });

@@ -42,7 +42,8 @@ export class Services {
 
   /** Restarts the services that have exited. With `isLast`, it first waits until no further exit would be excused. */
   async revive(isLast = false): Promise<void> {
-    if (isLast) await waitUntil(() => performance.now() > this.#disturbedUntilMs, { intervalMs: 50 });
+    if (isLast)
+      await waitUntil(() => performance.now() > this.#disturbedUntilMs, { intervalMs: 50 });
     for (const service of this.#exited) {
       this.#exited.delete(service);
       await this.restart(service);
@@ -52,14 +53,26 @@ export class Services {
   /** Kills a service, calls `whileDown`, and starts it again. Returns whether it was running. */
   async restart(service: NodeName, whileDown?: () => void): Promise<boolean> {
     const id = this.#nextId++;
-    const fault: Fault = { id, kind: 'kill', shape: 'one', nodes: [service], links: [], params: {}, atNs: 0, forNs: 0 };
+    const fault: Fault = {
+      id,
+      kind: 'kill',
+      shape: 'one',
+      nodes: [service],
+      links: [],
+      params: {},
+      atNs: 0,
+      forNs: 0,
+    };
     const listLinks = (): unknown[] => this.#tracer.listLinks(({ from }) => from === service);
     const old = listLinks();
     const report = await new Promise<FaultReport>((done) => this.#injector.inject(fault, done));
     whileDown?.();
     await new Promise((done) => this.#injector.undo(id, done));
     if (!this.#endpoints.includes(service))
-      await waitUntil(() => listLinks().some((link) => !old.includes(link)), { intervalMs: 20, timeoutMs: RECONNECT_MS });
+      await waitUntil(() => listLinks().some((link) => !old.includes(link)), {
+        intervalMs: 20,
+        timeoutMs: RECONNECT_MS,
+      });
     return report.bitten;
   }
 }

@@ -51,6 +51,7 @@ export class StepsRun implements RunExtension {
   #lastKey: number | undefined;
   #isOpen = false;
   #isStopped = false;
+  #isFinished = false;
 
   constructor(plan: Plan, steps: StepsPlan, test: TestRun, name: string) {
     this.#plan = plan;
@@ -65,7 +66,8 @@ export class StepsRun implements RunExtension {
     };
     const { processes, groups = [] } = plan.services ?? {};
     this.#relay = processes ? new ProcessRelay(options, groups) : new ComposeRelay(options);
-    if (plan.clients.preflight !== true) this.#obstacle = "the test's keys may depend on each other";
+    if (plan.clients.preflight !== true)
+      this.#obstacle = "the test's keys may depend on each other";
   }
 
   wrapTarget(target: Target): Target {
@@ -75,7 +77,9 @@ export class StepsRun implements RunExtension {
   async beforeStart(supervisor: Parameters<Relay['open']>[0]): Promise<void> {
     try {
       this.#hasRoutes = await this.#relay.open(supervisor);
-      const advice = this.#plan.services?.processes ? 'no "env" names a dependency on this machine' : 'the project has no dependency';
+      const advice = this.#plan.services?.processes
+        ? 'no "env" names a dependency on this machine'
+        : 'the project has no dependency';
       if (!this.#hasRoutes) this.#obstacle = advice;
     } catch (error) {
       this.#obstacle = `the connections cannot be relayed (${(error as Error).message})`;
@@ -104,14 +108,21 @@ export class StepsRun implements RunExtension {
     if (this.#obstacle === undefined) {
       const resume = monitor.suspend();
       const callers = new Callers(run, this.#test.clients, this.#test.preflightId - ID_OFFSET);
-      this.#explorer = this.#createExplorer(run, callers, new WatchList(run, monitor, this.#test.clients.test));
+      this.#explorer = this.#createExplorer(
+        run,
+        callers,
+        new WatchList(run, monitor, this.#test.clients.test),
+      );
       this.#isOpen = true;
       await this.#explorer.run().finally(() => callers.close());
       this.#isOpen = false;
-      this.#lastKey ??= this.#explorer.unrecovered?.isNormal === false || this.#explorer.hasGivenUp ? this.#explorer.unrecovered?.key : undefined;
-      const hasFaults = [...this.#explorer.attempts.values()].some(({ schedule, isReached }) => isReached && schedule?.kind !== 'race');
+      this.#lastKey ??= this.#explorer.unrecoveredKey;
+      const hasFaults = [...this.#explorer.attempts.values()].some(
+        ({ schedule, isReached }) => isReached && schedule?.kind !== 'race',
+      );
       resume({ hasFaults, quietSinceNs: this.#explorer.quietSinceNs });
     }
+    if (this.#isFinished) return;
     run.recorder.observe('steps', this.#describeCoverage());
     if (isAlone || this.#explorer?.quietSinceNs !== undefined) run.stop();
   }
@@ -119,7 +130,8 @@ export class StepsRun implements RunExtension {
   describeOpening(): Progress['opening'] {
     if (!this.#isOpen || this.#explorer === undefined) return undefined;
     const counts = Object.values(this.#explorer.coverage.schedules);
-    const sum = (field: 'covered' | 'total'): number => counts.reduce((total, each) => total + each[field], 0);
+    const sum = (field: 'covered' | 'total'): number =>
+      counts.reduce((total, each) => total + each[field], 0);
     const { activity } = this.#explorer;
     return { name: 'schedules', done: sum('covered'), total: sum('total'), ...given({ activity }) };
   }
@@ -146,15 +158,23 @@ export class StepsRun implements RunExtension {
 
   /** Another checker may blame any key, so a test that has one gets the traces of all its schedules. */
   finish(): void {
-    this.#isStopped = true;
+    this.#isStopped = this.#isFinished = true;
     const { recorder } = this.#run ?? {};
     const failed = recorder?.history.observer?.filter(
       ({ f, value }) => f === 'failed-assert' || (f === 'observe' && 'needed' in value),
     );
-    const scheduled = (this.#plan.checks?.length ?? 0) > 1 || !this.#test.observe ? this.#explorer?.attempts.keys() : [];
-    const keys = new Set([this.#lastKey, ...(failed ?? []).map(({ key }) => key), ...(scheduled ?? [])]);
+    const scheduled =
+      (this.#plan.checks?.length ?? 0) > 1 || !this.#test.observe
+        ? this.#explorer?.attempts.keys()
+        : [];
+    const keys = new Set([
+      this.#lastKey,
+      ...(failed ?? []).map(({ key }) => key),
+      ...(scheduled ?? []),
+    ]);
     for (const key of keys)
-      if (key !== undefined && this.#tracer.getTrace(key).length > 0) recorder?.observe('trace', this.#describeTrace(key), key);
+      if (key !== undefined && this.#tracer.getTrace(key).length > 0)
+        recorder?.observe('trace', this.#describeTrace(key), key);
   }
 
   async close(): Promise<string[]> {
@@ -169,7 +189,9 @@ export class StepsRun implements RunExtension {
     const source = random(this.#plan.seed).split('steps');
     const families = schedule
       ? [{ ...schedule, seconds: [schedule.second] }]
-      : listFamilies(listUsedActions(test, this.#plan), (action) => drawInput(test, action, source));
+      : listFamilies(listUsedActions(test, this.#plan), (action) =>
+          drawInput(test, action, source),
+        );
     const inspect = async (key: number): Promise<boolean | undefined> => {
       const { violated, pending } = await watchList.inspect(key);
       return violated === undefined ? pending !== undefined : undefined;
@@ -200,7 +222,9 @@ export class StepsRun implements RunExtension {
   /** A schedule aims at a step of any instance, so it is allowed only if every instance may get it. */
   readonly #allows: Permission = (kind, { from, to }) => {
     const { services } = this.#steps;
-    const instances = services.race.filter((service) => this.#nameGroup(service) === this.#nameGroup(from));
+    const instances = services.race.filter(
+      (service) => this.#nameGroup(service) === this.#nameGroup(from),
+    );
     const isSpared = kind === 'reset' && this.#plan.services?.spared.includes(to) === true;
     return !isSpared && instances.every((service) => services[kind].includes(service));
   };
@@ -232,6 +256,12 @@ export class StepsRun implements RunExtension {
       this.#obstacle && `all steps, because ${this.#obstacle}`,
       encrypted.length > 0 && `the connections to ${joinList(encrypted)} that use TLS`,
     ].filter((gap) => typeof gap === 'string');
-    return { schedules, dependencies, gaps: [...others, ...gaps], isAlone: this.#steps.isAlone, ...given({ lastKey: this.#lastKey }) };
+    return {
+      schedules,
+      dependencies,
+      gaps: [...others, ...gaps],
+      isAlone: this.#steps.isAlone,
+      ...given({ lastKey: this.#lastKey }),
+    };
   }
 }

@@ -109,13 +109,17 @@ export class Tracer implements LinkListener {
     const { nameGroup } = this.#options;
     const signature = `${nameGroup(link.route.from)} → ${nameGroup(link.route.to)} ${limit(request.shape)}`;
     if (this.isIdle) this.#background.add(signature);
-    const content = chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
-    const keys = [...new Set(Array.from(content.matchAll(this.#mention), ([, key]) => Number(key)))];
+    const content =
+      chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
+    const keys = [
+      ...new Set(Array.from(content.matchAll(this.#mention), ([, key]) => Number(key))),
+    ];
     const isBackground = this.#background.has(signature);
     if (this.claim?.({ step, side, signature, content, keys, isBackground }) === true) return;
     const earlier = link.inTransaction ? (this.#transactions.get(link) ?? []) : [];
     const all = keys.length > MAX_KEYS_PER_STEP ? earlier : [...new Set([...earlier, ...keys])];
-    if (side === 'request' || all.length > 0) this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
+    if (side === 'request' || all.length > 0)
+      this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
     if (!this.#texts.has(step)) for (const key of all) this.#record(step, key);
   }
 
@@ -124,7 +128,12 @@ export class Tracer implements LinkListener {
     if (step.request.kind === 'read' && !this.#inFlight.has(key)) return;
     const lines = this.getTrace(key);
     if (lines.length >= MAX_LINES_PER_KEY) return;
-    lines.push({ type: 'step', service: step.link.route.from, timeNs: this.nowNs(), step: this.describe(step) });
+    lines.push({
+      type: 'step',
+      service: step.link.route.from,
+      timeNs: this.nowNs(),
+      step: this.describe(step),
+    });
   }
 }
 

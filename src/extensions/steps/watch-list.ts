@@ -46,9 +46,12 @@ export class WatchList {
     const events = this.#run.recorder.history.observer?.filter((event) => event.key === key) ?? [];
     const observations = events.filter(({ f }) => f === 'observe');
     const failures = observations.map(({ value }) => (value as RecordedObservation).violated);
-    const failedAssert = events.find(({ f }) => f === 'failed-assert')?.value as FailedAssert | undefined;
+    const failedAssert = events.find(({ f }) => f === 'failed-assert')?.value as
+      | FailedAssert
+      | undefined;
     return {
-      violated: failedAssert?.place ?? failures.flat().find((name) => !this.#eventually.includes(name)),
+      violated:
+        failedAssert?.place ?? failures.flat().find((name) => !this.#eventually.includes(name)),
       pending: failures.at(-1)?.find((name) => this.#eventually.includes(name)),
       unchangedMs: (this.#run.nowNs() - (observations.at(-1)?.time ?? 0)) / 1e6,
     };

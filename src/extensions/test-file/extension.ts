@@ -1,13 +1,15 @@
 /** Runs a test file, whose actions, assertions and faults replace the workload, the checks and the schedule. */
 import { listNodes } from '../../nemesis/groups.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { Extension } from '../../runner/setup/extension.ts';
+import type { Test } from './test.ts';
+import type { TestRun } from './test-run.ts';
+import type { Attachment, Extension } from '../../runner/setup/extension.ts';
 import { type LoadedTest, loadTest } from './load-test.ts';
 import { deployLibrary } from './library.ts';
 import { completeAddress } from './processes/layout.ts';
 import { deployProcesses } from './processes/deploy.ts';
 import { classifySystem, type TestSystem } from './test-system.ts';
-import { planTest } from './plan-test.ts';
+import { planTest, type TestHooks } from './plan-test.ts';
 import { resolveTestSubject, resolveTestWorkload } from './resolve-test.ts';
 
 export interface TestRequest extends PlanRequest {
@@ -15,7 +17,15 @@ export interface TestRequest extends PlanRequest {
   readonly loadedTest?: LoadedTest | undefined;
 }
 
-export async function createTestExtension(request: TestRequest): Promise<Extension | undefined> {
+/** The extension with the members that the schedules of its steps build on. */
+export interface TestExtension extends Omit<Extension, keyof TestHooks>, TestHooks {
+  readonly test: Test;
+  attach(run: Attachment): Promise<TestRun>;
+}
+
+export async function createTestExtension(
+  request: TestRequest,
+): Promise<TestExtension | undefined> {
   const test =
     request.loadedTest ?? (request.test === undefined ? undefined : await loadTest(request.test));
   if (test === undefined) return undefined;
@@ -24,6 +34,7 @@ export async function createTestExtension(request: TestRequest): Promise<Extensi
     system.kind === 'processes' ? { address: completeAddress(address, system.instances) } : {};
   const impliedOptions = test.savedOptions ?? test.options;
   return {
+    test: test.value,
     ...planTest(test.value),
     ...deploySystem(system),
     // The roles of the services depend on whether the subject is a store or an application.

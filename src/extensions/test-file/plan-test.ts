@@ -19,7 +19,9 @@ const MAX_OPS_PER_ONLY_KEY = 100;
 const WRITE_NS = 2e9;
 const CLIENT_RESETS = 'disconnect:clients';
 
-export function planTest(test: Test): PlanHooks {
+export type TestHooks = PlanHooks & Required<Pick<PlanHooks, 'planFaults' | 'amendPlan'>>;
+
+export function planTest(test: Test): TestHooks {
   return {
     withDefaults: (request) => ({
       ...request,

@@ -1,5 +1,7 @@
 /** Decides how long to keep observing after the last fault. */
 import type { Settlement } from '../../checkers/assertions/observations.ts';
+import { requireDuration } from './define-test.ts';
+import type { Test } from './test.ts';
 
 /** What is known after a round in which every key was observed. Times are relative to the end of the faults and the load. */
 export interface Round {
@@ -11,10 +13,14 @@ export interface Round {
   readonly isPending: boolean;
 }
 
-export const DEFAULT_SETTLE_MS = 60_000;
+const DEFAULT_SETTLE_MS = 60_000;
 const QUIET_MS = 3000;
 /** Without a declared `settle`, hermes waits for this long at most while the system works off a backlog. */
 const MAX_WAIT_MS = 300_000;
+
+export function getSettleMs({ settle }: Pick<Test, 'settle'>): number {
+  return settle === undefined ? DEFAULT_SETTLE_MS : requireDuration(settle, 'settle');
+}
 
 /** Returns the outcome, or undefined if another round is needed. `declaredMs` is the test's `settle`. */
 export function decideSettlement(

@@ -132,6 +132,15 @@ export class TestClients {
     return this.#takeResult(state, 'observe');
   }
 
+  /** Prepares a key for calls in the history, which otherwise the first of them does. */
+  async prepareKey(key: number, signal: AbortSignal): Promise<void> {
+    if (this.test.prepare === undefined) return;
+    const user = await this.openUser();
+    await getOrCreate(this.#preparations, key, () => this.#prepare(user, key, signal)).finally(() =>
+      user.close(),
+    );
+  }
+
   /** Reports the error if it comes from an assertion that the user wrote. */
   reportAssert(error: unknown, subject: string, op?: Op): void {
     const place = locateAssertion(error);

@@ -4,10 +4,9 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { describeRequestFailure } from './call-errors.ts';
-import { requireDuration } from './define-test.ts';
 import type { Preflight } from './preflight.ts';
 import { RecoveryCheck } from './recovery.ts';
-import { DEFAULT_SETTLE_MS } from './settling.ts';
+import { getSettleMs } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
 import { TestObserver } from './test-observer.ts';
 import { hasAssertions } from './test-workload.ts';
@@ -23,6 +22,9 @@ export class TestMonitor {
   readonly #invocations = new Map<number, HistoryEvent>();
   /** An `observe` that throws is retried, but each assert is recorded only once for a key. */
   readonly #failedAsserts = new Set<string>();
+  /** The violations that have been found during a suspension. */
+  #deferred: Parameters<RunControls['reportViolation']>[0][] | undefined;
+  #wasDisturbed = false;
   #isClosed = false;
 
   constructor(
@@ -31,11 +33,14 @@ export class TestMonitor {
     clients: TestClients,
     preflight: Preflight | undefined,
   ) {
-    this.#run = run;
+    this.#run = {
+      ...run,
+      reportViolation: (cause) => this.#deferred?.push(cause) ?? run.reportViolation(cause),
+    };
     this.#clients = clients;
     this.#recovery = new RecoveryCheck(clients, preflight);
     const observer = hasAssertions(clients.test)
-      ? new TestObserver(run, system, clients)
+      ? new TestObserver(this.#run, system, clients)
       : undefined;
     this.#observer = observer;
     this.observe = observer?.conclude.bind(observer);
@@ -48,17 +53,35 @@ export class TestMonitor {
     this.#observer?.take(event, invocation);
   }
 
+  /**
+   * Lets the caller decide when keys are observed, and defers the violations, until the returned function is called. That
+   * takes whether the caller has injected faults, and the time since which the system has been left to settle, if it has.
+   */
+  suspend(): (phase: { hasFaults: boolean; quietSinceNs: number | undefined }) => void {
+    const deferred = (this.#deferred = [] as Parameters<RunControls['reportViolation']>[0][]);
+    this.#observer?.suspend();
+    return ({ hasFaults, quietSinceNs }) => {
+      this.#deferred = undefined;
+      this.#wasDisturbed = hasFaults;
+      this.#observer?.resume(quietSinceNs);
+      for (const cause of deferred) this.#run.reportViolation(cause);
+    };
+  }
+
+  /** Observes a key now. Resolves with false if that has to be repeated. */
+  async inspect(key: number): Promise<boolean> {
+    return (await this.#observer?.inspect(key)) ?? true;
+  }
+
   checkRecovery(done: () => void): void {
     const run = this.#run;
     for (const text of this.#listFailures()) run.emit({ type: 'note', text });
     // A crash already explains any failure to recover.
     if (!this.#hasFaults() || run.isHurried() || run.hasCrash()) return done();
     run.enter('probing');
-    const { settle } = this.#clients.test;
-    const settleMs = settle === undefined ? DEFAULT_SETTLE_MS : requireDuration(settle, 'settle');
     const options = {
       // A short `settle` describes the system's background work, and need not allow for a restart.
-      limitMs: Math.max(settleMs, run.plan.final.timeoutMs),
+      limitMs: Math.max(getSettleMs(this.#clients.test), run.plan.final.timeoutMs),
       timeoutMs: run.plan.clients.timeoutMs,
       isCancelled: () => this.#isClosed || run.isHurried(),
     };
@@ -89,7 +112,7 @@ export class TestMonitor {
   }
 
   #hasFaults(): boolean {
-    return this.#run.recorder.history.nemesis.length > 0;
+    return this.#wasDisturbed || this.#run.recorder.history.nemesis.length > 0;
   }
 
   #recordAssert(failure: FailedAssert, key: number | undefined): void {

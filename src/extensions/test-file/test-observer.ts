@@ -46,6 +46,8 @@ export class TestObserver {
   /** The keys that will be observed again before the faults end, except those being observed. */
   readonly #scheduled = new Set<KeyState>();
   #phase: 'running' | 'settling' | 'done' = 'running';
+  #isSuspended = false;
+  #quietSinceNs: number | undefined;
   #observations = 0;
   #isViolated = false;
   #lastChange: { readonly timeNs: number; readonly key: number } | undefined;
@@ -78,10 +80,31 @@ export class TestObserver {
     if (this.#clients.isAbandoned(key)) this.#run.keys.retire(key);
   }
 
+  suspend(): void {
+    this.#isSuspended = true;
+  }
+
+  /** With `quietSinceNs`, the settling time counts from then. */
+  resume(quietSinceNs: number | undefined): void {
+    this.#isSuspended = false;
+    this.#quietSinceNs = quietSinceNs;
+  }
+
+  /** Resolves with false if the observation failed, or if an action overlapped with it. */
+  async inspect(key: number): Promise<boolean> {
+    const state = this.#keys.get(key);
+    if (state === undefined || !this.#isAtRest(state)) return true;
+    const { promise: late, resolve } = Promise.withResolvers<boolean>();
+    // No observation is sent while no client can connect.
+    this.#after(2 * this.#run.plan.clients.timeoutMs * MS, () => resolve(false));
+    return Promise.race([this.#observe(state), late]);
+  }
+
   conclude(done: () => void): void {
     this.#phase = 'settling';
     this.#queue.clear();
-    this.#lastChange = undefined;
+    if ((this.#lastChange?.timeNs ?? 0) < (this.#quietSinceNs ?? Infinity))
+      this.#lastChange = undefined;
     // The clients have been closed, so a call that is still in flight will never complete.
     for (const state of this.#keys.values()) state.inFlight = 0;
     void this.#settle().then((settlement) => {
@@ -99,7 +122,7 @@ export class TestObserver {
   #tick(): void {
     if (this.#phase !== 'running') return;
     const nowNs = this.#run.nowNs();
-    for (const state of this.#scheduled)
+    for (const state of this.#isSuspended ? [] : this.#scheduled)
       if (state.dueNs <= nowNs && this.#isAtRest(state) && this.#run.isRetired(state.key)) {
         this.#scheduled.delete(state);
         void this.#observe(state).then((isObserved) => this.#reschedule(state, isObserved));
@@ -180,7 +203,7 @@ export class TestObserver {
   async #settle(): Promise<Settlement> {
     const { settle, observe } = this.#clients.test;
     const declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
-    const fromNs = this.#run.nowNs();
+    const fromNs = this.#quietSinceNs ?? this.#run.nowNs();
     const states = [...this.#keys.values()].filter((state) => this.#isAtRest(state));
     for (let gapNs = RETRY_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
       const waitedMs = Math.round((this.#run.nowNs() - fromNs) / MS);

@@ -54,11 +54,11 @@ const CONNECT_RETRY_MS = 250;
 /** The preflight's ids lie below this one if the run's start at 1. They fit into a column of 32 bits. */
 const PREFLIGHT_ID = 2e9;
 
-export async function attachTest(options: TestRunOptions): Promise<RunExtension> {
+export async function attachTest(options: TestRunOptions): Promise<TestRun> {
   return new TestRun(options, await describeAddress(options.flags, options.system.kind));
 }
 
-class TestRun implements RunExtension {
+export class TestRun implements RunExtension {
   readonly recordsUserData = true;
   readonly firstId: number | undefined;
   readonly #options: TestRunOptions;
@@ -86,6 +86,21 @@ class TestRun implements RunExtension {
     this.firstId = keepsData ? randomInt(1, 2000) * 1e6 + 1 : undefined;
   }
 
+  /** They exist once the system has started. */
+  get clients(): TestClients {
+    return this.#clients as TestClients;
+  }
+
+  /** It exists once the run has started, unless the preflight has failed. */
+  get monitor(): TestMonitor | undefined {
+    return this.#monitor;
+  }
+
+  /** The ids below this one are not the workload's. */
+  get preflightId(): number {
+    return this.firstId ?? PREFLIGHT_ID;
+  }
+
   wrapTarget(base: Target): Target {
     // The replicas can be compared only by the keys of the built-in workloads.
     const { peek: _, ...rest } = base;
@@ -94,7 +109,7 @@ class TestRun implements RunExtension {
         await base.setup?.(nodes, signal);
         await this.#setUp(this.#useClients(nodes), signal);
       },
-      connect: async (node) => (this.#clients as TestClients).connect(node),
+      connect: async (node) => this.clients.connect(node),
       teardown: async (nodes, signal) => base.teardown?.(nodes, signal),
     };
     return withSpec({ ...rest, ...hooks }, getSpec(base), getSecret(base));
@@ -111,7 +126,7 @@ class TestRun implements RunExtension {
     });
     this.#preflight = new Preflight(clients, {
       actions: listUsedActions(test, plan),
-      firstId: this.firstId ?? PREFLIGHT_ID,
+      firstId: this.preflightId,
       timeoutMs: plan.clients.timeoutMs,
       signal,
     });
@@ -119,7 +134,7 @@ class TestRun implements RunExtension {
   }
 
   wrapInjector(injector: Injector): Injector {
-    const clients = this.#clients as TestClients;
+    const { clients } = this;
     const builtIn = withClientFaults(injector, clients.network);
     const exec =
       this.#options.system.kind === 'processes'
@@ -157,12 +172,7 @@ class TestRun implements RunExtension {
       run.recorder.observe('failed-preflight', this.#failedPreflight);
       return run.stop();
     }
-    this.#monitor = new TestMonitor(
-      run,
-      this.#system,
-      this.#clients as TestClients,
-      this.#preflight,
-    );
+    this.#monitor = new TestMonitor(run, this.#system, this.clients, this.#preflight);
   }
 
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {

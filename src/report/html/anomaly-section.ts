@@ -14,6 +14,7 @@ import { type ShownTransaction, casesIn, edgesIn, transactionsIn } from '../tran
 import { headline, describeEvidenceSize, isNonlinearizable } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';
 import { formatResult, formatInvocation, displayValue } from './operations.ts';
+import { stepsFigure } from './steps-figure.ts';
 import { table } from './tables.ts';
 import { describeStates, walkSection } from './walk-section.ts';
 import { type Window, type WindowOperation, selectWindow } from './window.ts';
@@ -83,6 +84,7 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
     <p>
       ${violation.length > 0 ? '' : casesIn(anomaly).length > 0 ? String(detail['introduction']) : chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}
     </p>
+    ${stepsFigure(anomaly)}
     ${typeof totalOperations === 'number' && html`<p class="soft">${describeEvidenceSize(anomaly, totalOperations)}</p>`}
     ${chart !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(chart)}</div></figure>`}
     ${chart === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}

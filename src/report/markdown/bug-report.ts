@@ -2,7 +2,9 @@
 import { formatSeconds, plural } from '../../base/format.ts';
 import { escapeBidi, printable } from '../../base/printable.ts';
 import { redact } from '../../base/secrets.ts';
-import type { Invalid } from '../../checkers/verdict.ts';
+import { findTrace } from '../../checkers/steps/step-events.ts';
+import { withoutParameters } from '../../checkers/steps/trace-text.ts';
+import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
 import type { RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import { listSettings } from '../../search/diagnosis/recipe-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -40,7 +42,8 @@ export function formatBugReport(raw: BugReportInput): string {
     recipe: raw.recipe && maskStrings(raw.recipe),
   };
   const { plan, results, history, recipe, logs } = input;
-  const verdict = { ...results, operations: results.ops } as Invalid;
+  const anomalies = results.anomalies.map(withoutData);
+  const verdict = { ...results, anomalies, operations: results.ops } as Invalid;
   const evidence = verdictText({
     verdict,
     history,
@@ -60,6 +63,14 @@ export function formatBugReport(raw: BugReportInput): string {
     ...(logs === undefined ? [] : describeLogs(logs)),
   ];
   return `${sections.filter(Boolean).join('\n\n')}\n`;
+}
+
+/** A report is meant to be published, and the parameters of a step may be anybody's data. */
+function withoutData(anomaly: Anomaly): Anomaly {
+  const trace = findTrace(anomaly);
+  return trace
+    ? { ...anomaly, detail: { ...anomaly.detail, trace: withoutParameters(trace) } }
+    : anomaly;
 }
 
 /** A secret would no longer be recognized once it has been wrapped. */

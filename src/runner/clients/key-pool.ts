@@ -52,6 +52,11 @@ export class KeyPool {
     return this.#slots[slot] as number;
   }
 
+  /** Returns an unused key that occupies no slot, and so is retired from the start. */
+  takeFresh(): number {
+    return this.#next++;
+  }
+
   /** Replaces the key in a slot with a fresh one, unless keys have no quota. */
   renew(slot: number): void {
     if (this.#options.opsPerKey > 0) this.#retire(this.at(slot));

@@ -15,6 +15,8 @@ export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
   readonly objects?: GivenObjects | undefined;
   /** The path of a test file. Its own options must already be part of the request. */
   readonly test?: string | undefined;
+  /** Whether the load begins at once, as in the rounds of a hunt that follow its first. */
+  readonly skipsOpening?: boolean | undefined;
 }
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {

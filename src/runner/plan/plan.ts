@@ -1,4 +1,5 @@
 /** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
+import type { Schedule as StepSchedule, ScheduleKind } from '../../checkers/steps/step-events.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
@@ -124,6 +125,18 @@ export interface Plan {
     readonly colliding?: true;
     /** If set, each kind of operation is first tried alone, on a key outside of the history. */
     readonly preflight?: true;
+  };
+  /** If set, the application's connections are relayed, and the run begins with the schedules of its steps. */
+  readonly steps?: {
+    /** With 0, the steps are only recorded. */
+    readonly budgetMs: number;
+    readonly stallMs: number;
+    /** The services that each kind of schedule may disturb. */
+    readonly services: Readonly<Record<ScheduleKind, readonly NodeName[]>>;
+    /** Whether the run ends with the schedules. */
+    readonly isAlone: boolean;
+    /** The schedule that has failed, which is then the only one. */
+    readonly schedule?: StepSchedule;
   };
   readonly ops: number;
   readonly timeLimitMs: number;

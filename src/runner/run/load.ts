@@ -41,11 +41,13 @@ export class Load {
   /** The system as the workload's clients and the final reads use it. */
   readonly system: ClientSystem;
   readonly clients: ClientPool;
+  readonly #options: LoadOptions;
   readonly #createAdapter: (() => Adapter) | undefined;
   #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
 
   constructor(options: LoadOptions) {
     const { plan, extensions } = options;
+    this.#options = options;
     const { keys, mix, valueBytes, txnLength, shortValues, revision } = plan.workload;
     const firstId = extensions.find((each) => each.firstId !== undefined)?.firstId;
     const settings = {
@@ -81,13 +83,18 @@ export class Load {
       faults: plan.faults,
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
-      onEvent: (event, invocation) => {
-        this.tally.take(event, invocation);
-        if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
-        options.onEvent(event, invocation);
-      },
+      onEvent: (event, invocation) => this.#take(event, invocation),
     });
   }
+
+  /** Records an operation that is not one of the clients'. */
+  readonly recordInvocation: Recorder['invoke'] = (process, op, node) => {
+    this.keys.recordInvocation(op.key);
+    return this.#take(this.#options.recorder.invoke(process, op, node));
+  };
+
+  readonly recordCompletion: Recorder['complete'] = (invocation, outcome) =>
+    this.#take(this.#options.recorder.complete(invocation, outcome), invocation);
 
   /** The template for the final write, if the workload wrote anything. */
   get write(): WriteTemplate | undefined {
@@ -97,6 +104,14 @@ export class Load {
   /** The first process id that the clients have not used. */
   get nextProcess(): number {
     return Math.max(0, ...this.clients.workers.map(({ process }) => process)) + this.clients.count;
+  }
+
+  #take(event: HistoryEvent, invocation?: HistoryEvent): HistoryEvent {
+    const { plan, onEvent } = this.#options;
+    this.tally.take(event, invocation);
+    if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
+    onEvent(event, invocation);
+    return event;
   }
 
   /**

@@ -96,6 +96,15 @@ function initialState(fault: Fault): FaultState {
   };
 }
 
+function delay(fault: Fault, ns: number): Fault {
+  const { atNs, deadlineNs } = fault;
+  return {
+    ...fault,
+    atNs: atNs + ns,
+    ...(deadlineNs !== undefined && { deadlineNs: deadlineNs + ns }),
+  };
+}
+
 function isActive({ state }: FaultState): boolean {
   return state !== 'planned' && state !== 'off';
 }
@@ -153,9 +162,10 @@ export class NemesisRun {
     );
   }
 
-  /** Starts the schedule, taking the system's current time as time 0. */
-  start(): void {
-    this.#startNs = this.#options.system.nowNs();
+  /** Starts the schedule. `fromNs` is the current time of the run, by which every fault is delayed. */
+  start(fromNs = 0): void {
+    this.#startNs = this.#options.system.nowNs() - fromNs;
+    if (fromNs > 0) for (const entry of this.#entries) entry.fault = delay(entry.fault, fromNs);
     const started = new Set<number>();
     for (const entry of this.#entries) {
       const { atNs, sequence } = entry.fault;

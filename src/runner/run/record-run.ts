@@ -28,6 +28,8 @@ export interface RecordingObserver {
   onRunning?(look: () => Progress): void;
   /** Called when the online check finds a violation, which makes the run invalid. */
   onViolation?(seen: OnlineViolation): void;
+  /** Called with a finding that the user should see before the run ends. */
+  onAnnouncement?(lines: readonly string[]): void;
 }
 
 export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
@@ -97,6 +99,7 @@ export async function recordRun(
       run.logWatcher?.begin();
       observer.onRunning?.(look);
     },
+    onAnnouncement: (lines) => observer.onAnnouncement?.(lines),
     onViolation: (seen) => observer.onViolation?.(seen),
   });
   const delay = monitorEventLoopDelay({ resolution: 5 });

@@ -1,6 +1,7 @@
 /**
  * Builds `results.json`, which `hermes fuzz --json` also prints: the verdict and the metrics of one run, as plain data.
  */
+import type { Coverage } from '../../checkers/steps/step-events.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { countRaces } from '../clients/count-races.ts';
@@ -109,6 +110,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly faults: readonly FaultResult[];
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
+  /** What the schedules of an application's steps have covered. */
+  readonly steps?: Coverage;
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
   readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };

@@ -3,17 +3,19 @@ import type { NodeName, Op } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Session, System, SystemEvent } from '../../cluster/system.ts';
+import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Phase } from './run-record.ts';
+import type { Phase, Progress } from './run-record.ts';
 
 export type Injector = Pick<System, 'inject' | 'undo'>;
 
 export interface RunExtension {
   wrapTarget?(target: Target): Target;
+  readonly beforeStart?: RuntimeOptions['beforeStart'];
   /** Called once the system has started, and before the faults are final. */
   prepare?(system: System): Promise<void>;
   /** The services that only exercise the system, which faults are not aimed at. */
@@ -28,7 +30,12 @@ export interface RunExtension {
   wrapSession?(session: Session, client: number | undefined): Session;
   wrapInjector?(injector: Injector): Injector;
   /** Called just before the first operation. */
-  start?(run: RunControls): void;
+  start?(run: RunControls, injector: Injector): void;
+  /** Performs a phase before the load and the faults. It must end soon after `stopLoad`. */
+  open?(): Promise<void>;
+  describeOpening?(): Progress['opening'];
+  /** Returns whether the extension has caused an exit, which is then no crash. */
+  excusesExit?(exit: Extract<SystemEvent, { type: 'exit' }>): boolean;
   /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
   onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
   /** Called when no further operation may start. It must be idempotent. */
@@ -59,7 +66,10 @@ export interface OwnLoad {
 export interface RunControls {
   readonly plan: Plan;
   readonly recorder: Pick<Recorder, 'observe' | 'history'>;
-  readonly keys: Pick<KeyPool, 'retire'>;
+  readonly keys: Pick<KeyPool, 'retire' | 'takeFresh'>;
+  /** These record an operation that the extension performs itself, as one of the workload's. */
+  readonly recordInvocation: Recorder['invoke'];
+  readonly recordCompletion: Recorder['complete'];
   /** Returns the time on the history's clock. */
   nowNs(): number;
   /** Returns whether the workload is done with a key. */
@@ -73,6 +83,8 @@ export interface RunControls {
   enter(phase: Phase): void;
   /** Handles an event, such as a note, as if the system had reported it. */
   emit(event: SystemEvent): void;
+  /** Shows lines to the user while the run continues. */
+  announce(lines: readonly string[]): void;
   /** Stops the workload and the faults. */
   stop(): void;
   /** Reports that the run is invalid, if possible with the key and the last invocation that are involved. */
@@ -93,7 +105,7 @@ export interface OpenRun {
 export async function openRun(
   extensions: readonly RunExtension[],
   target: Target,
-  open: (target: Target) => Promise<System>,
+  open: (target: Target, beforeStart: RuntimeOptions['beforeStart']) => Promise<System>,
 ): Promise<OpenRun> {
   let system: System | undefined;
   const stop = async (): Promise<{ readonly left: readonly string[] }> => {
@@ -104,6 +116,9 @@ export async function openRun(
   try {
     system = await open(
       extensions.reduce((inner, each) => each.wrapTarget?.(inner) ?? inner, target),
+      async (supervisor) => {
+        for (const extension of extensions) await extension.beforeStart?.(supervisor);
+      },
     );
     for (const extension of extensions) await extension.prepare?.(system);
     return { system, extensions, stop };

@@ -54,6 +54,15 @@ export interface Progress {
   readonly tally: Tally;
   readonly faults: readonly FaultRecord[];
   readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
+  /** The progress of the phase that precedes the load, while that lasts. `name` is the plural of its unit. */
+  readonly opening?:
+    | {
+        readonly name: string;
+        readonly done: number;
+        readonly total: number;
+        readonly activity?: string;
+      }
+    | undefined;
   /** The progress of the online check, if the workload has one. */
   readonly followed?: OnlineProgress | undefined;
   /** The first violation that the online check found. */

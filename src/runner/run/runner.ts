@@ -54,10 +54,13 @@ export interface RunnerOptions {
   readonly onProgress?: (look: () => Progress) => void;
   /** Called for the first violation, as soon as it is found. */
   readonly onViolation?: (seen: OnlineViolation) => void;
+  readonly onAnnouncement?: (lines: readonly string[]) => void;
 }
 
 /** A phase calls `next` when it is complete. */
 type Step = (next: () => void) => void;
+
+type Part = 'opening' | 'clients' | 'nemesis';
 
 const MS = 1e6;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
@@ -72,13 +75,14 @@ export class Runner {
   readonly #options: RunnerOptions;
   readonly #extensions: readonly RunExtension[];
   readonly #load: Load;
+  readonly #injector: Injector;
   readonly #nemesis: RunNemesis;
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
   readonly #notes: string[];
   readonly #ended = Promise.withResolvers<RunRecord>();
   /** The parts of the work that have not finished. */
-  readonly #working = new Set<'clients' | 'nemesis'>(['clients', 'nemesis']);
+  readonly #working = new Set<Part>(['clients', 'nemesis']);
   #phase: Phase = 'working';
   #isStopping = false;
   #isInterrupted = false;
@@ -100,6 +104,14 @@ export class Runner {
       onDone: () => this.#onWorkDone('clients'),
       onMistake: (error) => this.#abort(error),
     });
+    const { system } = options;
+    this.#injector = extensions.reduce<Injector>(
+      (inner, each) => each.wrapInjector?.(inner) ?? inner,
+      {
+        inject: (fault, done) => system.inject(fault, done),
+        undo: (id, done) => system.undo(id, done),
+      },
+    );
     this.#nemesis = this.#createNemesis();
     const run = {
       ...options,
@@ -182,14 +194,29 @@ export class Runner {
   }
 
   #start(): void {
-    const { system, plan, clock } = this.#options;
+    const { plan, clock } = this.#options;
     clock.begin();
     this.#options.onProgress?.(() => this.#progress());
     this.#monitor.start(plan.faults.length > 0);
-    for (const extension of this.#extensions) extension.start?.(this.#createControls());
+    for (const extension of this.#extensions)
+      extension.start?.(this.#createControls(), this.#injector);
+    const opening = this.#extensions.find((each) => each.open);
+    if (opening === undefined) return this.#startLoad(0);
+    this.#working.add('opening');
+    opening.open?.().then(
+      () => {
+        if (!this.#isStopping) this.#startLoad(clock.nowNs());
+        this.#onWorkDone('opening');
+      },
+      (error: Error) => this.#abort(error),
+    );
+  }
+
+  #startLoad(fromNs: number): void {
+    const { system, plan, clock } = this.#options;
     this.#load.clients.start();
-    this.#nemesis.start();
-    system.at(clock.systemNs(plan.timeLimitMs * MS), () => this.#stopWork());
+    this.#nemesis.start(fromNs);
+    system.at(clock.systemNs(fromNs + plan.timeLimitMs * MS), () => this.#stopWork());
   }
 
   #stopWork(): void {
@@ -210,11 +237,12 @@ export class Runner {
     const isInjecting = this.#nemesis.records.some(
       ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
     );
-    if (!isInjecting || leftNs <= 0 || plan.sim !== undefined) return this.#endWork();
+    const isBusy = isInjecting || this.#working.has('opening');
+    if (!isBusy || leftNs <= 0 || plan.sim !== undefined) return this.#endWork();
     system.at(system.nowNs() + SETTLE_NS, () => this.#endWorkAfterInjections(leftNs - SETTLE_NS));
   }
 
-  #onWorkDone(part: 'clients' | 'nemesis'): void {
+  #onWorkDone(part: Part): void {
     this.#working.delete(part);
     this.#endWorkIfDone();
   }
@@ -286,13 +314,7 @@ export class Runner {
       recorder,
       createNemesis = (settings) => new NemesisRun(settings),
     } = this.#options;
-    const { inject, undo } = this.#extensions.reduce<Injector>(
-      (inner, each) => each.wrapInjector?.(inner) ?? inner,
-      {
-        inject: (fault, done) => system.inject(fault, done),
-        undo: (id, done) => system.undo(id, done),
-      },
-    );
+    const { inject, undo } = this.#injector;
     return createNemesis({
       system,
       inject: plan.clients.colliding ? injectWithSurge(system, inject, this.#load.clients) : inject,
@@ -311,12 +333,15 @@ export class Runner {
 
   #createControls(): RunControls {
     const { plan, recorder, clock } = this.#options;
-    const { keys } = this.#load;
+    const { keys, recordInvocation, recordCompletion } = this.#load;
     const lastPlannedNs = new Map(plan.operations?.map(({ key, atNs }) => [key, atNs]));
     return {
       plan,
       recorder,
       keys,
+      recordInvocation,
+      recordCompletion,
+      announce: (lines) => this.#options.onAnnouncement?.(lines),
       nowNs: () => clock.nowNs(),
       isRetired: (key) =>
         (lastPlannedNs.get(key) ?? Infinity) < clock.nowNs() ||
@@ -354,6 +379,7 @@ export class Runner {
 
   #onSystemEvent(event: SystemEvent): void {
     if (this.#phase === 'done') return;
+    if (event.type === 'exit' && this.#extensions.some((each) => each.excusesExit?.(event))) return;
     if (event.type !== 'client-error') return this.#monitor.take(event);
     const { hook, error } = event;
     if (hook === 'connect') this.#load.tally.takeConnectError(describeError(error));
@@ -391,6 +417,7 @@ export class Runner {
       tally: this.#load.tally,
       faults: this.#nemesis.records,
       status: this.#monitor.status,
+      opening: this.#extensions.find((each) => each.open)?.describeOpening?.(),
       followed: onlineChecker?.idle === false ? onlineChecker.progress : undefined,
       violation: this.#violation,
     };

@@ -63,8 +63,8 @@ export class SharedNemesis {
       damaged: (node) => nemesis.damaged(node),
       observe: (event) => (run === 0 ? nemesis.observe(event) : undefined),
       ready: () => this.#arrive(run),
-      start: () => {
-        if (!this.#started) nemesis.start();
+      start: (fromNs) => {
+        if (!this.#started) nemesis.start(fromNs);
         this.#started = true;
       },
       stop: () => this.stop(),

@@ -40,6 +40,7 @@ export interface OpenOptions {
   readonly onPhase: (phase: string) => void;
   readonly signal: AbortSignal;
   readonly upgrade?: RuntimeOptions['upgrade'];
+  readonly beforeStart?: RuntimeOptions['beforeStart'];
   /** Whether the clients of a shared cluster connect to the nodes' own addresses, to which the caller has a route. */
   readonly direct?: boolean;
   /** The disks for the faults of later runs. By default, they are those that the plan needs. */
@@ -170,7 +171,7 @@ export async function deployOn(
     open: (
       plan,
       runTarget,
-      { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct },
+      { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct, beforeStart },
     ) => {
       if (sharedWith !== undefined)
         return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run, direct);
@@ -184,6 +185,7 @@ export async function deployOn(
         logDir,
         disks: disks ?? neededDisks(plan, runTarget),
         upgrade,
+        beforeStart,
         detached: false,
         clientTimeoutMs: plan.clients.timeoutMs,
       } as const;

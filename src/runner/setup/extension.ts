@@ -1,5 +1,6 @@
 /** The interface of everything that a user can attach to a run. The runner calls extensions without knowing any of them. */
 import type { Target } from '../../cluster/target.ts';
+import type { History } from '../../history/event.ts';
 import type { PlanHooks } from '../plan/plan-context.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -37,15 +38,19 @@ export interface Extension extends PlanHooks {
   /** The URL of a module that runs in the supervisor of a Compose project (`cluster/compose/companion.ts`). */
   readonly companion?: string;
   /** Joins a run before its system starts. */
-  attach?(run: Attachment): Promise<RunExtension | undefined>;
+  attach?(run: Attachment): Promise<RunExtension | RunExtension[] | undefined>;
   /** Performs the run elsewhere, in place of starting its system and recording it here. */
   record?(run: RunToRecord): Promise<Recording>;
-  /** Returns further members of a finished run's results. `needsReplay` is set if it is a failure worth confirming. */
-  addResults?(
-    run: RunToRecord,
-    needsReplay: boolean,
-    attempts: BestEffort,
-  ): Promise<Partial<Results>>;
+  /** Returns further members of a finished run's results. */
+  addResults?(run: RunToRecord, finished: FinishedRun): Promise<Partial<Results>>;
+}
+
+export interface FinishedRun {
+  readonly results: Results;
+  readonly history: History;
+  /** Whether it is a failure worth confirming. */
+  readonly needsReplay: boolean;
+  readonly attempts: BestEffort;
 }
 
 export interface Attachment {

@@ -168,9 +168,9 @@ async function createSetup(
         extensions.map(async (each) => each.attach?.({ plan, flags, workload, options: settings })),
       );
       return openRun(
-        attached.filter((each) => each !== undefined),
+        attached.flatMap((each) => each ?? []),
         clientTarget,
-        (target) => deployment.open(plan, target, settings),
+        (target, beforeStart) => deployment.open(plan, target, { ...settings, beforeStart }),
       );
     },
   };

@@ -25,6 +25,7 @@ const ENTRIES = [
   'cluster/docker/inside/by-hand',
   'cluster/disk/main',
   'cluster/clock/main',
+  'extensions/steps/relay/inside/agent',
   'extensions/suite/inside/agent',
   'extensions/suite/inside/terminate',
 ] as const;

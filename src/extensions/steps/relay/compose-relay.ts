@@ -20,16 +20,19 @@ export class ComposeRelay implements Relay {
     this.#options = options;
   }
 
-  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<void> {
+  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean> {
     const { nodes } = await supervisor.call('describe', {});
     // Services that share a network stack cannot be told apart, so the first one stands for all.
     const stacks = Map.groupBy(nodes, ({ addresses }) => addresses.join());
+    if (stacks.size < 2) return false;
     const relayed = [...stacks.values()].flatMap(
       (stack) => stack.find(({ name }) => this.#options.services.includes(name)) ?? [],
     );
-    const results = await Promise.allSettled(relayed.map((node) => this.#startAgent(supervisor, node, nodes)));
+    const results = await Promise.allSettled(
+      relayed.map((node) => this.#startAgent(supervisor, node, nodes)),
+    );
     const failure = results.find((result) => result.status === 'rejected');
-    if (failure === undefined) return;
+    if (failure === undefined) return true;
     this.close();
     throw failure.reason;
   }
@@ -45,12 +48,19 @@ export class ComposeRelay implements Relay {
     { name: from, addresses: own }: MemberDescription,
     all: readonly MemberDescription[],
   ): Promise<void> {
-    const peers = new Map(all.flatMap(({ name, addresses }) => addresses.map((each) => [each, name])));
+    const peers = new Map(
+      all.flatMap(({ name, addresses }) => addresses.map((each) => [each, name])),
+    );
     const argv = [INSIDE.node, AGENT, ...[...peers.keys()].filter((each) => !own.includes(each))];
-    const socket = connect(await supervisor.call('spawn', { node: from, argv, group: AGENT_GROUP }));
+    const socket = connect(
+      await supervisor.call('spawn', { node: from, argv, group: AGENT_GROUP }),
+    );
     this.#sockets.push(socket);
     await once(socket, 'connect');
-    const session = performServerHandshake(Duplex.from({ readable: socket, writable: socket }), SESSION_OPTIONS);
+    const session = performServerHandshake(
+      Duplex.from({ readable: socket, writable: socket }),
+      SESSION_OPTIONS,
+    );
     const ready = Promise.withResolvers<void>();
     const clients = new Map<number, Duplex>();
     session.on('error', () => {});
@@ -64,7 +74,9 @@ export class ComposeRelay implements Relay {
       this.#options.onConnection(route, clients.get(message.id) as Duplex, withoutResets(stream));
       clients.delete(message.id);
     });
-    socket.on('error', () => {}).once('close', () => ready.reject(new Error('the relay could not be started')));
+    socket
+      .on('error', () => {})
+      .once('close', () => ready.reject(new Error('the relay could not be started')));
     await ready.promise;
     socket.once('close', () => {
       if (!this.#isClosed) this.#options.onLost(`the relay of ${from} exited`);
@@ -76,7 +88,8 @@ export class ComposeRelay implements Relay {
 function withoutResets(stream: ServerHttp2Stream): Duplex {
   const duplex = new Duplex({
     read: () => void stream.resume(),
-    write: (chunk: Buffer, _, done) => void (stream.writable ? stream.write(chunk, () => done()) : done()),
+    write: (chunk: Buffer, _, done) =>
+      void (stream.writable ? stream.write(chunk, () => done()) : done()),
     final: (done) => void (stream.end(), done()),
     destroy: (_, done) => void (stream.end().resume(), done(null)),
   });

@@ -65,7 +65,13 @@ export class Link {
     const requests = this.#wire.request(chunk);
     if (requests.length === 0) return;
     const request = joinRequests(requests);
-    const step = { link: this, request, replies: [], unanswered: requests.length, isDurable: false };
+    const step = {
+      link: this,
+      request,
+      replies: [],
+      unanswered: requests.length,
+      isDurable: false,
+    };
     this.#unanswered.push(step);
     if (request.kind !== 'control') listener.onRequest(step, chunk);
   }

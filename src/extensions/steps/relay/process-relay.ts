@@ -40,10 +40,11 @@ export class ProcessRelay implements Relay {
     return withSpec({ ...base, program }, getSpec(base));
   }
 
-  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<void> {
+  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean> {
     const { nodes } = await supervisor.call('describe', {});
     for (const node of nodes.filter(({ name }) => this.#options.services.includes(name)))
       await this.#openFor(node, nodes);
+    return this.#servers.length > 0;
   }
 
   close(): void {
@@ -52,7 +53,9 @@ export class ProcessRelay implements Relay {
 
   async #openFor(node: NodeInfo, all: readonly NodeInfo[]): Promise<void> {
     const { env = {} } = this.#base.program?.(node, { bootstrap: true, founders: [] }) ?? {};
-    const outbound = Object.fromEntries(Object.entries(env).filter(([name]) => !OWN_ADDRESS.test(name)));
+    const outbound = Object.fromEntries(
+      Object.entries(env).filter(([name]) => !OWN_ADDRESS.test(name)),
+    );
     const group = this.#groups.find((each) => each.includes(node.name)) ?? [];
     const ownPorts = all.map(({ port }) => port);
     const found = new Set<number>();
@@ -62,11 +65,16 @@ export class ProcessRelay implements Relay {
       const peer = all.find((each) => each.port === port)?.name;
       // The process may be about to listen on a port that nothing listens on yet.
       const isDependency =
-        peer === undefined ? await isListening(port, AbortSignal.timeout(PROBE_MS)) : !group.includes(peer);
+        peer === undefined
+          ? await isListening(port, AbortSignal.timeout(PROBE_MS))
+          : !group.includes(peer);
       const route = { from: node.name, to: peer ?? `${LOCALHOST}:${port}` };
       if (isDependency) relayed.set(port, await this.#listen(route, port));
     }
-    this.#variables.set(node.name, rewriteEnv(outbound, ownPorts, (port) => relayed.get(port)));
+    this.#variables.set(
+      node.name,
+      rewriteEnv(outbound, ownPorts, (port) => relayed.get(port)),
+    );
   }
 
   async #listen(route: Route, port: number): Promise<number> {
@@ -75,7 +83,10 @@ export class ProcessRelay implements Relay {
       for (const socket of [client, server]) socket.unref();
       this.#options.onConnection(route, client, server);
     };
-    const [ipv4, ipv6] = [createServer(SOCKET_OPTIONS, accept), createServer(SOCKET_OPTIONS, accept)];
+    const [ipv4, ipv6] = [
+      createServer(SOCKET_OPTIONS, accept),
+      createServer(SOCKET_OPTIONS, accept),
+    ];
     this.#servers.push(ipv4, ipv6);
     await once(ipv4.listen(0, LOOPBACK).unref(), 'listening');
     // A client may resolve `localhost` to either address, if the machine has both.

@@ -6,8 +6,8 @@ import type { Route } from './link.ts';
 
 export interface Relay {
   wrapTarget?(target: Target): Target;
-  /** Called before the services start. Throws an error that says why relaying is impossible. */
-  open(supervisor: Pick<SupervisorClient, 'call'>): Promise<void>;
+  /** Called before the services start. Returns whether there is anything to relay, or throws why that is impossible. */
+  open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean>;
   /** Stops accepting connections. */
   close(): void;
 }

@@ -38,5 +38,7 @@ export function rewriteEnv(
         return port ? `${start}:${port}` : start;
       });
   };
-  return Object.fromEntries(Object.entries(env).map(([name, value]) => [name, rewrite(name, value)]));
+  return Object.fromEntries(
+    Object.entries(env).map(([name, value]) => [name, rewrite(name, value)]),
+  );
 }

@@ -1,5 +1,11 @@
 /** Labels HTTP/1 by the first lines of its messages. Headers and bodies are never recorded. */
-import { blankNumbers, type Decoder, MAX_TEXT_LENGTH, type Reply, type Request } from './decoder.ts';
+import {
+  blankNumbers,
+  type Decoder,
+  MAX_TEXT_LENGTH,
+  type Reply,
+  type Request,
+} from './decoder.ts';
 import { maskMembers } from './masking.ts';
 
 const REQUEST_LINE = /^([A-Z]{3,10}) (\S+) HTTP\/1\.[01]\r\n/;
@@ -12,7 +18,8 @@ export function startsHttp(chunk: Buffer): boolean {
 /** A client waits for each response before its next request, so every message starts a chunk. */
 export class HttpDecoder implements Decoder {
   request(chunk: Buffer): Request[] {
-    const [, method, target] = REQUEST_LINE.exec(chunk.toString('latin1', 0, MAX_TEXT_LENGTH)) ?? [];
+    const [, method, target] =
+      REQUEST_LINE.exec(chunk.toString('latin1', 0, MAX_TEXT_LENGTH)) ?? [];
     if (method === undefined || target === undefined) return [];
     return [
       {

@@ -2,8 +2,10 @@
 import { isSecretName, MASK } from '../../../base/secrets.ts';
 
 /** Tables, columns and keys with these words hold the sessions and tokens that an application generates itself. */
-const SENSITIVE_WORD = /(?:^|[^a-z])(?:sess|sessions?|sid|(?:auth)?tokens?|salt|otp|credentials?)(?![a-z])/i;
-const NAMED_VALUE = /(["']?)([\w.-]{1,64})\1(\s{0,4}[:=]\s{0,4})("(?:[^"\\]|\\.)*"?|[^\s&,;'"{}[\]]+)/g;
+const SENSITIVE_WORD =
+  /(?:^|[^a-z])(?:sess|sessions?|sid|(?:auth)?tokens?|salt|otp|credentials?)(?![a-z])/i;
+const NAMED_VALUE =
+  /(["']?)([\w.-]{1,64})\1(\s{0,4}[:=]\s{0,4})("(?:[^"\\]|\\.)*"?|[^\s&,;'"{}[\]]+)/g;
 
 export function isSensitiveName(name: string): boolean {
   return isSecretName(name) || SENSITIVE_WORD.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'));

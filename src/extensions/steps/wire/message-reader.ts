@@ -8,22 +8,27 @@ export class MessageReader {
   #needed = 0;
 
   /**
-   * Yields the messages that a chunk completes. `measure` returns the length of the message that starts its argument, or
-   * undefined if the header is incomplete. Throws if that length is impossible.
+   * Passes each message that a chunk completes to `take`, and joins the results. `measure` returns the length of the message
+   * that starts its argument, or undefined if the header is incomplete. Throws if that length is impossible.
    */
-  *read(chunk: Buffer, measure: (start: Buffer) => number | undefined): Generator<Buffer> {
+  read<T>(
+    chunk: Buffer,
+    measure: (start: Buffer) => number | undefined,
+    take: (message: Buffer) => T[],
+  ): T[] {
+    const results: T[] = [];
     this.#chunks.push(chunk);
     this.#length += chunk.length;
-    if (this.#length < this.#needed) return;
-    for (let rest = Buffer.concat(this.#chunks); ; ) {
+    if (this.#length < this.#needed) return results;
+    for (let rest = Buffer.concat(this.#chunks); ;) {
       this.#chunks = [rest];
       this.#length = rest.length;
       const length = rest.length === 0 ? undefined : measure(rest);
       this.#needed = length ?? 0;
-      if (length === undefined) return;
+      if (length === undefined) return results;
       if (!(length > 0 && length <= MAX_MESSAGE_BYTES)) throw new RangeError('invalid length');
-      if (length > rest.length) return;
-      yield rest.subarray(0, length);
+      if (length > rest.length) return results;
+      results.push(...take(rest.subarray(0, length)));
       rest = rest.subarray(length);
     }
   }

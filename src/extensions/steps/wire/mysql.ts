@@ -1,6 +1,13 @@
 /** Decodes MySQL's protocol, in which the server speaks first and a client has one command in flight. */
 import { plural } from '../../../base/format.ts';
-import { CONTROL, type Decoder, describeBytes, Encrypted, type Reply, type Request } from './decoder.ts';
+import {
+  CONTROL,
+  type Decoder,
+  describeBytes,
+  Encrypted,
+  type Reply,
+  type Request,
+} from './decoder.ts';
 import { MessageReader } from './message-reader.ts';
 import { describeRows, formatValue, labelStatement, type Rows } from './sql.ts';
 
@@ -46,24 +53,19 @@ export class MysqlDecoder implements Decoder {
   #lastSource = '';
 
   request(chunk: Buffer): Request[] {
-    return this.#requests
-      .read(chunk, measurePacket)
-      .flatMap((packet) => this.#takeRequest(packet))
-      .toArray();
+    return this.#requests.read(chunk, measurePacket, (packet) => this.#takeRequest(packet));
   }
 
   reply(chunk: Buffer): Reply[] {
-    return this.#replies
-      .read(chunk, measurePacket)
-      .flatMap((packet) => {
-        const [command] = this.#commands;
-        // The definitions that follow the reply to a preparation belong to no command.
-        if (command === undefined || (packet[3] !== 1 && command.columnsLeft === undefined)) return [];
-        const reply = this.#takeReply(command, new Fields(packet));
-        if (reply !== undefined) this.#commands.shift();
-        return reply === undefined ? [] : [reply];
-      })
-      .toArray();
+    return this.#replies.read(chunk, measurePacket, (packet) => {
+      const [command] = this.#commands;
+      // The definitions that follow the reply to a preparation belong to no command.
+      if (command === undefined || (packet[3] !== 1 && command.columnsLeft === undefined))
+        return [];
+      const reply = this.#takeReply(command, new Fields(packet));
+      if (reply !== undefined) this.#commands.shift();
+      return reply === undefined ? [] : [reply];
+    });
   }
 
   #takeRequest(packet: Buffer): Request[] {
@@ -110,7 +112,11 @@ export class MysqlDecoder implements Decoder {
       });
     // A long value is sent in earlier packets, and is then missing here.
     const values = statement.types.map((type, i) =>
-      (nulls[i >> 3] ?? 0) & (1 << (i & 7)) ? formatValue(null) : fields.isOver ? '?' : readBinary(fields, type),
+      (nulls[i >> 3] ?? 0) & (1 << (i & 7))
+        ? formatValue(null)
+        : fields.isOver
+          ? '?'
+          : readBinary(fields, type),
     );
     return labelStatement(statement.source, 'mysql', values);
   }
@@ -133,7 +139,11 @@ export class MysqlDecoder implements Decoder {
       if (!fields.isOver && fields.integer(1) === 0) command.columnsLeft = 0;
       command.awaitsEof = !this.#has('deprecateEof');
     } else if (command.columnsLeft) {
-      rows.columns.push(Array.from({ length: 6 }, () => fields.text()).slice(4).join(' '));
+      rows.columns.push(
+        Array.from({ length: 6 }, () => fields.text())
+          .slice(4)
+          .join(' '),
+      );
       command.columnsLeft -= 1;
     } else if (command.awaitsEof) command.awaitsEof = false;
     else if (command.columnsLeft === undefined || fields.first === PACKET.eof)
@@ -149,9 +159,13 @@ export class MysqlDecoder implements Decoder {
     const changed = isEof ? fields.integer(2) : fields.length();
     if (!isEof) fields.length();
     const status = fields.integer(2);
-    const result = columnsLeft === undefined ? `${plural(changed, 'row')} changed` : describeRows(rows, request);
+    const result =
+      columnsLeft === undefined ? `${plural(changed, 'row')} changed` : describeRows(rows, request);
     const text = request.kind === 'write' || request.kind === 'read' ? result : 'ok';
-    return { text, ...(!(status & MORE_RESULTS) && { inTransaction: (status & IN_TRANSACTION) > 0 }) };
+    return {
+      text,
+      ...(!(status & MORE_RESULTS) && { inTransaction: (status & IN_TRANSACTION) > 0 }),
+    };
   }
 
   #has(capability: keyof typeof CAPABILITY): boolean {

@@ -34,8 +34,7 @@ export class PostgresDecoder implements Decoder {
   request(chunk: Buffer): Request[] {
     const measure = (start: Buffer): number | undefined =>
       measureMessage(start, this.#phase === 'session' ? 1 : 0);
-    const messages = this.#requests.read(chunk, measure);
-    const requests = messages.flatMap((message) => this.#takeRequest(message)).toArray();
+    const requests = this.#requests.read(chunk, measure, (message) => this.#takeRequest(message));
     this.#unanswered.push(...requests);
     return requests;
   }
@@ -46,8 +45,8 @@ export class PostgresDecoder implements Decoder {
       this.#phase = 'start';
       return [];
     }
-    const messages = this.#replies.read(chunk, (start) => measureMessage(start, 1));
-    return messages.flatMap((message) => this.#takeReply(message)).toArray();
+    const measure = (start: Buffer): number | undefined => measureMessage(start, 1);
+    return this.#replies.read(chunk, measure, (message) => this.#takeReply(message));
   }
 
   #takeRequest(message: Buffer): Request[] {
@@ -65,7 +64,9 @@ export class PostgresDecoder implements Decoder {
     if (type === 'P') this.#statements.set(first, second);
     if (type !== 'B') return [];
     const parameters = readValues(message, at + 2 + 2 * message.readUInt16BE(at));
-    this.#bound.push(labelStatement(this.#statements.get(second) ?? 'EXECUTE', 'postgres', parameters));
+    this.#bound.push(
+      labelStatement(this.#statements.get(second) ?? 'EXECUTE', 'postgres', parameters),
+    );
     return [];
   }
 
@@ -119,7 +120,9 @@ function readValues(message: Buffer, start: number): string[] {
     if (length < 0) return formatValue(null);
     // A small integer in the binary format starts with a zero byte, which no text does.
     const isInteger = bytes[0] === 0 && length <= 8;
-    return formatValue(isInteger ? String(BigInt(`0x${bytes.toString('hex')}`)) : describeBytes(bytes));
+    return formatValue(
+      isInteger ? String(BigInt(`0x${bytes.toString('hex')}`)) : describeBytes(bytes),
+    );
   });
 }
 

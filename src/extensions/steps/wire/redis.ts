@@ -2,10 +2,18 @@
 import { createHash } from 'node:crypto';
 import { MASK } from '../../../base/secrets.ts';
 import { type Reply as Value, ReplyParser } from '../../../cluster/wire/resp.ts';
-import { blankNumbers, CONTROL, type Decoder, describeBytes, type Reply, type Request } from './decoder.ts';
+import {
+  blankNumbers,
+  CONTROL,
+  type Decoder,
+  describeBytes,
+  type Reply,
+  type Request,
+} from './decoder.ts';
 import { isSensitiveName, maskMembers } from './masking.ts';
 
-const CONTROLS = /^(?:HELLO|AUTH|ACL|CONFIG|MIGRATE|INFO|CLIENT|SELECT|PING|QUIT|RESET|SENTINEL|CLUSTER|COMMAND|SCRIPT|FUNCTION|TIME|MULTI)$/;
+const CONTROLS =
+  /^(?:HELLO|AUTH|ACL|CONFIG|MIGRATE|INFO|CLIENT|SELECT|PING|QUIT|RESET|SENTINEL|CLUSTER|COMMAND|SCRIPT|FUNCTION|TIME|MULTI)$/;
 const READS =
   /^(?:[HM]?GET|HMGET|HGETALL|H?EXISTS|H?KEYS|HVALS|P?TTL|TYPE|[HLX]LEN|STRLEN|LINDEX|LPOS|[LXZ](?:REV)?RANGE\w*|SM?ISMEMBER|SMEMBERS|[SZ]CARD|ZSCORE|ZCOUNT|ZRANK|[HSZ]?SCAN|XREAD|(?:UN)?WATCH|WAIT|\w+_RO)$/;
 const SUBSCRIPTION = /^(?:[PS]?SUBSCRIBE|MONITOR)$/;
@@ -45,7 +53,10 @@ export class RedisDecoder implements Decoder {
     if (this.#isSubscribed && this.#unanswered.length === 0) return [];
     const replies = readAll(this.#replies, chunk).filter(({ type }) => type !== 'push');
     return replies.slice(0, this.#unanswered.length).map((reply) => ({
-      text: this.#unanswered.shift() || reply.type === 'integer' || reply.type === 'null' ? formatReply(reply) : MASK,
+      text:
+        this.#unanswered.shift() || reply.type === 'integer' || reply.type === 'null'
+          ? formatReply(reply)
+          : MASK,
       isError: reply.type === 'error',
       inTransaction: this.#inTransaction,
     }));
@@ -60,7 +71,14 @@ function readAll(parser: ReplyParser, chunk: Buffer): Value[] {
 }
 
 function labelCommand(name: string, words: readonly string[], script: Value | undefined): Request {
-  const kind = name === 'EXEC' ? 'commit' : name === 'DISCARD' ? 'rollback' : READS.test(name) ? 'read' : 'write';
+  const kind =
+    name === 'EXEC'
+      ? 'commit'
+      : name === 'DISCARD'
+        ? 'rollback'
+        : READS.test(name)
+          ? 'read'
+          : 'write';
   if (!name.startsWith('EVAL')) {
     const masked = maskWords(words);
     const shape = blankNumbers([name, ...masked.slice(0, 1)].join(' '));
@@ -78,9 +96,13 @@ function labelCommand(name: string, words: readonly string[], script: Value | un
 function nameScript(command: string, script: Value | undefined): string {
   const bytes = Buffer.from(script?.type === 'bulk' ? script.value : []);
   const isSource = !command.startsWith('EVALSHA');
-  const sha = isSource ? createHash('sha1').update(bytes).digest('hex') : bytes.toString('latin1', 0, 40);
-  const [, title] = /^\s*--(?:\[\[)?\s*([A-Za-z][\w ,.-]{3,40})/.exec(bytes.toString('latin1', 0, 200)) ?? [];
-  if (isSource && title !== undefined && scriptTitles.size < MAX_SCRIPTS) scriptTitles.set(sha, title.trim());
+  const sha = isSource
+    ? createHash('sha1').update(bytes).digest('hex')
+    : bytes.toString('latin1', 0, 40);
+  const [, title] =
+    /^\s*--(?:\[\[)?\s*([A-Za-z][\w ,.-]{3,40})/.exec(bytes.toString('latin1', 0, 200)) ?? [];
+  if (isSource && title !== undefined && scriptTitles.size < MAX_SCRIPTS)
+    scriptTitles.set(sha, title.trim());
   return scriptTitles.get(sha) ?? `script ${sha.slice(0, 7)}`;
 }
 
@@ -102,7 +124,8 @@ function maskWords(words: readonly string[]): string[] {
 }
 
 function formatReply(reply: Value): string {
-  const items = reply.type === 'map' ? reply.entries.flat() : 'items' in reply ? reply.items : undefined;
+  const items =
+    reply.type === 'map' ? reply.entries.flat() : 'items' in reply ? reply.items : undefined;
   if (items === undefined) return maskMembers(formatValue(reply));
   return `[${maskWords(items.slice(0, MAX_WORDS).map(formatReply)).join(' ')}]`;
 }

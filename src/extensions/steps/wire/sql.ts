@@ -75,7 +75,7 @@ export function describeRows({ columns, first, count }: Rows, statement: Request
 
 function readsSensitiveTable(shape: string): boolean {
   const tables = shape.matchAll(/\b(?:from|into|update|join) ([\w."`]+)/gi);
-  return tables.some(([, table = '']) => isSensitiveName(table.replaceAll(/["`]/g, '')));
+  return [...tables].some(([, table = '']) => isSensitiveName(table.replaceAll(/["`]/g, '')));
 }
 
 function classify(shape: string): Request['kind'] {
@@ -107,7 +107,8 @@ class ValueMasker {
     const isName = /^\w/.test(token);
     const isSensitive = isName && isSensitiveName(token);
     this.#isTableName =
-      TABLE_KEYWORD.test(this.#previous) || (this.#isTableName && (token === '.' || this.#previous === '.'));
+      TABLE_KEYWORD.test(this.#previous) ||
+      (this.#isTableName && (token === '.' || this.#previous === '.'));
     this.hasSensitiveTable ||= this.#isTableName && isSensitive;
     this.#previous = token;
     if (token === '(') this.#depth += 1;
@@ -120,7 +121,8 @@ class ValueMasker {
 
   mask(value: string): string {
     const insert = this.#insert;
-    const isInSensitiveColumn = insert !== undefined && this.#sensitivePositions.has(insert.position);
+    const isInSensitiveColumn =
+      insert !== undefined && this.#sensitivePositions.has(insert.position);
     return isInSensitiveColumn || this.#sensitiveDepth !== undefined ? MASK : maskMembers(value);
   }
 

@@ -8,7 +8,8 @@ import { PostgresDecoder, startsPostgres } from './postgres.ts';
 import { RedisDecoder } from './redis.ts';
 
 /** The commands of text protocols such as those of memcached, NATS, beanstalkd and SMTP. No other bytes are shown. */
-const VERB = /^(?:gets?|set|add|cas|incr|decr|delete|put|reserve|PUB|HPUB|SUB|PING|PONG|MAIL|RCPT|DATA)\b/;
+const VERB =
+  /^(?:gets?|set|add|cas|incr|decr|delete|put|reserve|PUB|HPUB|SUB|PING|PONG|MAIL|RCPT|DATA)\b/;
 
 export class Wire {
   #decoder: Decoder | 'opaque' | 'encrypted' | undefined;
@@ -32,7 +33,10 @@ export class Wire {
     this.#decoder ??= startsMysql(chunk) ? new MysqlDecoder() : 'opaque';
     const replies =
       this.#decode((decoder) => decoder.reply(chunk))?.slice(0, this.#unanswered) ??
-      Array.from({ length: this.#unanswered }, () => ({ text: plural(chunk.length, 'byte'), inTransaction: false }));
+      Array.from({ length: this.#unanswered }, () => ({
+        text: plural(chunk.length, 'byte'),
+        inTransaction: false,
+      }));
     this.#unanswered -= replies.length;
     return replies;
   }

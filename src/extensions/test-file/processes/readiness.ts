@@ -48,7 +48,7 @@ export async function requireFreePorts(
       );
 }
 
-function isListening(port: number, signal: AbortSignal): Promise<boolean> {
+export function isListening(port: number, signal: AbortSignal): Promise<boolean> {
   return openSocket({ host: LOCALHOST, port }, signal, () => new Error('timeout')).then(
     (socket) => socket.destroy().destroyed,
     () => false,

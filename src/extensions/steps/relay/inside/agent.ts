@@ -14,7 +14,8 @@ import { type Destination, Redirection } from './redirection.ts';
 const FIRST_PORT = 29_100;
 const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true };
 
-const createConnection = (): Duplex => Duplex.from({ readable: process.stdin, writable: process.stdout });
+const createConnection = (): Duplex =>
+  Duplex.from({ readable: process.stdin, writable: process.stdout });
 const session = connectHttp2('http://relay', { ...SESSION_OPTIONS, createConnection });
 const redirection = new Redirection(process.argv.slice(2), listen);
 let nextPort = FIRST_PORT;
@@ -27,7 +28,9 @@ function send(message: AgentMessage): Duplex {
 
 async function listen(destination: Destination): Promise<number> {
   const server = createServer(SOCKET_OPTIONS, (client) => relay(client, destination));
-  const isListening = await once(server.listen(nextPort++, '127.0.0.1'), 'listening').catch(() => false);
+  const isListening = await once(server.listen(nextPort++, '127.0.0.1'), 'listening').catch(
+    () => false,
+  );
   return isListening ? (server.address() as AddressInfo).port : listen(destination);
 }
 

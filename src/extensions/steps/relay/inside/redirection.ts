@@ -91,7 +91,9 @@ export class Redirection {
 }
 
 function iptables(line: string): void {
-  const { status, stderr } = spawnSync('iptables', ['-w', ...line.split(' ')], { encoding: 'utf8' });
+  const { status, stderr } = spawnSync('iptables', ['-w', ...line.split(' ')], {
+    encoding: 'utf8',
+  });
   if (status !== 0) throw new Error(`iptables failed: ${stderr.trim().split('\n')[0]}`);
 }
 
@@ -101,7 +103,10 @@ function listAttempts(): Destination[] {
     const [, , remote = '', state] = row.trim().split(/\s+/);
     const [, address, port = ''] = /(\w{8}):(\w{4})$/.exec(remote) ?? [];
     if (state !== SYN_SENT || address === undefined) return [];
-    return { host: Buffer.from(address, 'hex').reverse().join('.'), port: Number.parseInt(port, 16) };
+    return {
+      host: Buffer.from(address, 'hex').reverse().join('.'),
+      port: Number.parseInt(port, 16),
+    };
   });
 }
 

@@ -1,0 +1,31 @@
+/** Formats the steps that led to an anomaly. */
+import { findTrace } from '../checkers/steps/step-events.ts';
+import { describeReplays, formatTrace } from '../checkers/steps/trace-text.ts';
+import type { Anomaly } from '../checkers/verdict.ts';
+
+/** Returns no lines if no step was recorded. */
+export function traceLines(anomaly: Anomaly): string[] {
+  const trace = findTrace(anomaly);
+  if (trace === undefined) return [];
+  return formatTrace(trace).map((line) => `  ${line}`);
+}
+
+export function replayLines(anomaly: Anomaly): string[] {
+  const trace = findTrace(anomaly);
+  const text = trace && describeReplays(trace);
+  return text === undefined ? [] : ['', `  replayed     ${text}`];
+}
+
+/** Returns whether the trace has the calls too, which makes a table of them redundant. */
+export function tracesCalls(anomaly: Anomaly): boolean {
+  return findTrace(anomaly)?.lines.some(({ type }) => type === 'call') === true;
+}
+
+/** Returns the section that follows any other evidence. */
+export function stepsSection(anomaly: Anomaly): string[] {
+  const lines = traceLines(anomaly);
+  if (lines.length === 0) return [];
+  const heading =
+    anomaly.key === undefined ? 'This was the last schedule:' : 'These steps concerned the key:';
+  return ['', `  ${heading}`, ...lines, ...replayLines(anomaly)];
+}
