@@ -83,3 +83,22 @@ export function findCoverage({ observer }: History): Coverage | undefined {
 export function findTrace({ detail }: Anomaly): Trace | undefined {
   return detail?.['trace'] as Trace | undefined;
 }
+
+/** Returns the operations and faults of the random phase, with times that count from its start. */
+export function withoutSchedules(history: History): History {
+  const startNs = history.observer?.find(({ f }) => f === 'steps')?.time ?? 0;
+  const shift = <Event extends { readonly time: number }>(event: Event): Event => ({
+    ...event,
+    time: event.time - startNs,
+  });
+  const events = history.events
+    .filter(({ process }) => Number(process) < FIRST_SCHEDULE_PROCESS)
+    .map(shift);
+  const nemesis = history.nemesis.map((event) => {
+    const { endedNs } = event.value;
+    const value =
+      typeof endedNs === 'number' ? { ...event.value, endedNs: endedNs - startNs } : event.value;
+    return shift({ ...event, value });
+  });
+  return startNs === 0 ? history : { ...history, events, nemesis };
+}

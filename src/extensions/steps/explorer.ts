@@ -22,7 +22,8 @@ export interface ExplorerOptions {
   /** The only schedule to run, in a replay. */
   readonly schedule: Schedule | undefined;
   isStopped(): boolean;
-  onSuspect(attempt: Attempt, assertion: string): void;
+  /** Called as soon as an assertion is false, before the replays. */
+  onFinding(key: number, assertion: string, isSuspect: boolean): void;
 }
 
 const REPLAYS = 5;
@@ -30,6 +31,8 @@ const REPLAYS = 5;
 const SUSPECT_MS = 3000;
 const RECOVERY_MS = 20_000;
 const POLL_MS = 200;
+/** Races are fast and their failures the easiest to understand, so they begin before the faults. */
+const HEAD_START_MS = 2500;
 
 export class Explorer {
   /** Every attempt, by its key. */
@@ -42,7 +45,7 @@ export class Explorer {
   readonly #options: ExplorerOptions;
   readonly #catalog: Catalog;
   readonly #families: Family[];
-  readonly #spentMs = new Map<ScheduleKind, number>();
+  readonly #spentMs = new Map<ScheduleKind, number>([['race', -HEAD_START_MS]]);
   readonly #dependencies = new Set<string>();
   /** For each action, whether one of its calls has taken a step. */
   readonly #hasSteps = new Map<string, boolean>();
@@ -181,10 +184,11 @@ export class Explorer {
   }
 
   async #review(): Promise<void> {
-    const { watchList, onSuspect } = this.#options;
+    const { watchList, onFinding } = this.#options;
     await watchList.review();
     for (const [attempt, assertion] of this.#listSuspects())
-      if (this.#suspected.size < this.#suspected.add(assertion).size) onSuspect(attempt, assertion);
+      if (this.#suspected.size < this.#suspected.add(assertion).size)
+        onFinding(attempt.key, assertion, true);
   }
 
   #listSuspects(): [Attempt, string][] {
@@ -224,6 +228,7 @@ export class Explorer {
     const fails = (attempt: Attempt): boolean =>
       watchList.getStatus(attempt.key)[failure] === assertion;
     const replays: Attempt[] = [];
+    if (failure === 'violated') this.#options.onFinding(key, assertion ?? '', false);
     this.activity = `replaying the schedule of key ${key}`;
     for (
       let tries = 0;

@@ -17,7 +17,6 @@ import type { Progress } from '../../runner/run/run-record.ts';
 import { getSettleMs } from '../test-file/settling.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import { drawInput, listUsedActions } from '../test-file/test-workload.ts';
-import type { Attempt } from './attempt.ts';
 import { Callers } from './callers.ts';
 import { listFamilies, type Permission } from './catalog.ts';
 import { Explorer } from './explorer.ts';
@@ -215,7 +214,7 @@ export class StepsRun implements RunExtension {
       allows: this.#allows,
       settleMs: getSettleMs(test),
       isStopped: () => this.#isStopped,
-      onSuspect: (attempt, assertion) => this.#announceSuspect(attempt, assertion),
+      onFinding: (...finding) => this.#announce(...finding),
     });
   }
 
@@ -233,8 +232,10 @@ export class StepsRun implements RunExtension {
     return service.includes(':') ? service : nameStem(service);
   }
 
-  #announceSuspect({ key }: Attempt, assertion: string): void {
-    const heading = `? suspect: "${assertion}" is false for key ${key}, whose state has stopped changing`;
+  #announce(key: number, assertion: string, isSuspect: boolean): void {
+    const heading = isSuspect
+      ? `? suspect: "${assertion}" is false for key ${key}, whose state has stopped changing`
+      : `✘ "${assertion}" is false for key ${key}`;
     const lines = [heading, ...formatTrace(this.#describeTrace(key)).map((line) => `  ${line}`)];
     this.#run?.announce(lines.map(redact));
   }

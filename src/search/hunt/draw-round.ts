@@ -14,6 +14,7 @@ import {
   type WorkloadChoice,
 } from './draw-request.ts';
 import { listFirstSuiteRequests } from './draw-suite.ts';
+import { listFirstTestRequests } from './draw-test.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -42,6 +43,8 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
   if (space.suiteFaults !== undefined)
     return listFirstSuiteRequests(fixed, space.suiteFaults).map((request) => [request]);
+  if (space.test !== undefined)
+    return listFirstTestRequests(fixed, space.test).map((request) => [request]);
   if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));

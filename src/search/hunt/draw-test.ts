@@ -6,6 +6,8 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 /** What a hunt with a test file may vary. */
 export interface TestSpace {
   readonly hasFaults: boolean;
+  /** Whether the application's steps can be disturbed. */
+  readonly hasSteps?: boolean;
   /** The duration of the whole hunt. */
   readonly budgetMs?: number;
 }
@@ -19,6 +21,17 @@ const FAULTS_PER_RUN = 5;
 const MIN_RUN_S = 20;
 const FAULTLESS_RUN_S = 4;
 const MAX_SHARE_OF_HUNT = 0.2;
+const STEPS_SHARE_OF_HUNT = 0.4;
+
+/** The schedules of an application's steps run first, until none is left or they have had their share of the hunt. */
+export function listFirstTestRequests(
+  fixed: PlanRequest,
+  { hasSteps, budgetMs }: TestSpace,
+): PlanRequest[] {
+  if (hasSteps !== true || fixed.nemesis !== undefined) return [];
+  const timeLimitS = budgetMs && Math.ceil((STEPS_SHARE_OF_HUNT * budgetMs) / 1000);
+  return [given({ ...fixed, nemesis: ['steps'], timeLimitS })];
+}
 
 export function drawTestRequest(
   source: Random,
@@ -39,6 +52,7 @@ export function drawTestRequest(
     concurrency: source.pick(['4', '8', '16']),
     rate: source.pick(hasFaults ? ['15', '30', '60'] : ['60', '100', '200']),
     ...timing,
+    skipsOpening: true,
     ...(fixed.ops !== undefined && { timeLimitS: undefined }),
     ...given(fixed),
   });

@@ -164,7 +164,7 @@ async function record(
   }
 }
 
-/** Simulated and exact runs repeat exactly, so they are shrunk instead of being diagnosed. */
+/** Simulated and exact runs repeat exactly, so they are shrunk instead of being diagnosed. A schedule is its own recipe. */
 function cutNewFailures(
   { plan, history, results }: FuzzResult,
   run: ClassifiedRun,
@@ -172,6 +172,7 @@ function cutNewFailures(
   { knobs, settings: { logPatterns } }: RunTask,
 ): CutRun[] {
   if (run.class !== 'failed' || plan.sim !== undefined || plan.exact !== undefined) return [];
+  if (plan.steps?.isAlone === true) return [];
   const isNew = (signature: string): boolean =>
     run.failures.some((failure) => failure.status === 'new' && failure.signature === signature);
   const { target } = context.subject;

@@ -102,7 +102,8 @@ function surveyTest(
   budgetMs: number | undefined,
 ): Survey {
   const { name, mix } = context.workload;
-  const faults = [...new Set(makePlan(request, 0, context).faults.map(({ kind }) => kind))];
+  const plan = makePlan(request, 0, context);
+  const faults = [...new Set(plan.faults.map(({ kind }) => kind))];
   const modes = [{ promises: [], faults }];
   const space: SearchSpace = {
     fixed: request,
@@ -115,7 +116,11 @@ function surveyTest(
     workloads: [{ name, operations: Object.keys(mix), mix, transactional: false, modes }],
     knobs: {},
     ...(findSuiteMode(request) === 'commands' && { suiteFaults: faults }),
-    test: { hasFaults: faults.length > 0, ...given({ budgetMs }) },
+    test: {
+      hasFaults: faults.length > 0,
+      hasSteps: plan.steps !== undefined,
+      ...given({ budgetMs }),
+    },
   };
   return { space, skipped: [] };
 }

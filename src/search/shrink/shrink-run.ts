@@ -9,6 +9,7 @@ import { basename, join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
+import { withoutSchedules } from '../../checkers/steps/step-events.ts';
 import { readHistory } from '../../history/read.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
@@ -34,7 +35,12 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  const { history } = await readHistory(directory.history);
+  if (stored.steps?.isAlone === true)
+    throw new UserError(
+      `${directory.dir} failed in the schedules of its steps, which cannot be made smaller.`,
+      `To run them again on the current code: hermes replay ${directory.dir}`,
+    );
+  const history = withoutSchedules((await readHistory(directory.history)).history);
   const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
   const first = makeExplicit(plan, events);
