@@ -50,7 +50,9 @@ export function selectLines(lines: readonly TraceLine[]): (TraceLine | number)[]
 
 /** Replaces the name of the key with `KEY`, and cuts the middle of a text that is still too long. */
 export function shorten(text: string, key: string, maxLength = MAX_REQUEST_LENGTH): string {
-  const line = text.replaceAll(key, 'KEY').replaceAll(/\s+/g, ' ');
+  const line = text
+    .replaceAll(key, (_, at: number) => (/\d/.test(text.charAt(at + key.length)) ? key : 'KEY'))
+    .replaceAll(/\s+/g, ' ');
   const tail = Math.floor(maxLength / 3);
   return line.length <= maxLength
     ? line

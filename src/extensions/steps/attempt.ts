@@ -216,15 +216,18 @@ export class Attempt {
   async #finish(call: Call): Promise<void> {
     const { tails, inspect } = this.#stage;
     await this.#until(() => this.#isOver(call));
-    if (this.schedule !== undefined || this.#getTail(call) !== undefined || !hasResponse(call))
+    if (this.schedule !== undefined || !hasResponse(call) || this.#getTail(call)?.gapMs === 0)
       return;
     // A worker that polls may take seconds to begin.
     const deadlineMs = performance.now() + MAX_TAIL_MS;
     while ((await this.#observe(inspect)) === true && performance.now() < deadlineMs)
       await sleep(10 * POLL_MS);
     await this.#until(() => this.#isOver(call));
+    const known = this.#getTail(call);
     const late = call.steps.filter(({ isLate }) => isLate);
-    const gapMs = Math.max(0, ...late.map((step) => step.gapMs + 1));
+    if (known !== undefined && late.length === 0) return;
+    // The first call is often slow, so the expected pause falls by up to half with each further one.
+    const gapMs = Math.max((known?.gapMs ?? 0) / 2, ...late.map((step) => step.gapMs + 1));
     tails.set(this.#nameTail(call), { gapMs, lastPoint: late.at(-1)?.point });
   }
 
@@ -236,9 +239,9 @@ export class Attempt {
   #isOver(call: Call): boolean {
     if (call.outcome === undefined) return false;
     const tail = this.#getTail(call);
-    const last = call.steps.at(-1);
-    if (tail?.gapMs === 0 || (last?.step.unanswered === 0 && last.point === tail?.lastPoint))
-      return true;
+    // Only a pause shows that a call which is being learned, or which has yet to reach its step, has no further one.
+    const last = call.steps.find(({ point }) => this.isReached && point === tail?.lastPoint);
+    if (tail?.gapMs === 0 || last?.step.unanswered === 0) return true;
     const unknownMs = this.schedule === undefined ? FIRST_TAIL_MS : LOCK_WAIT_MS;
     const quietMs =
       tail === undefined ? unknownMs : Math.min(MAX_TAIL_MS, 2 * tail.gapMs + FIRST_TAIL_MS);

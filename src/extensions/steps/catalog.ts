@@ -125,11 +125,15 @@ export class Catalog {
   }
 }
 
-/** Returns the writes that follow another. No transaction can span two dependencies, so those boundaries come first. */
+/** Returns the writes that follow another. No transaction can span two dependencies, so those boundaries come first, and
+ * of equal ones the later, which leaves more unfinished work. */
 function rankLaterWrites(writes: readonly LearnedStep[]): LearnedStep[] {
   const rank = (step: LearnedStep): number => {
     const previous = writes[writes.indexOf(step) - 1] as LearnedStep;
     return previous.from === step.from ? Number(previous.to === step.to) : 2;
   };
-  return writes.slice(1).toSorted((a, b) => rank(a) - rank(b));
+  return writes
+    .slice(1)
+    .toReversed()
+    .toSorted((a, b) => rank(a) - rank(b));
 }

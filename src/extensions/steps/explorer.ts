@@ -9,6 +9,7 @@ import type {
   Trace,
 } from '../../checkers/steps/step-events.ts';
 import { Attempt, type Stage } from './attempt.ts';
+import type { TakenStep } from './attribution.ts';
 import { Catalog, type Family, type LearnedStep, type Permission } from './catalog.ts';
 import type { WatchList } from './watch-list.ts';
 
@@ -27,10 +28,13 @@ export interface ExplorerOptions {
 }
 
 const REPLAYS = 5;
+const MAX_LEARNING_RUNS = 4;
 /** A key becomes a suspect once an `eventually` assertion has been false for this long without any change. */
 const SUSPECT_MS = 3000;
 const RECOVERY_MS = 20_000;
 const POLL_MS = 200;
+/** Kills get this many times as much time as another kind, because each includes a restart. */
+const KILL_SHARE = 2;
 /** Races are fast and their failures the easiest to understand, so they begin before the faults. */
 const HEAD_START_MS = 2500;
 
@@ -50,6 +54,8 @@ export class Explorer {
   /** For each action, whether one of its calls has taken a step. */
   readonly #hasSteps = new Map<string, boolean>();
   readonly #suspected = new Set<string>();
+  readonly #seenPoints = new Set<string>();
+  readonly #learnedPoints = new Set<string>();
   #unlearned = 0;
   /** A scenario that has worked, which shows whether the application has recovered. */
   #reference: Omit<Scenario, 'second'> | undefined;
@@ -69,7 +75,9 @@ export class Explorer {
 
   get coverage(): Pick<Coverage, 'schedules' | 'dependencies' | 'gaps'> {
     const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));
+    const varying = this.#seenPoints.size - this.#learnedPoints.size;
     const gaps = [
+      varying > 0 && `${plural(varying, 'step')} that only some calls took`,
       stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
       this.#families.length > 0 && `${plural(this.#families.length, 'more sequence')} of calls`,
       this.#unlearned > 0 &&
@@ -107,27 +115,33 @@ export class Explorer {
     if (schedule !== undefined)
       this.#catalog.conclude(schedule, (await this.#attempt(schedule, schedule)).isCovered);
     else await this.#learn(this.#families.shift() as Family);
-    this.#spentMs.set(kind, getSpentMs(kind) + performance.now() - startMs);
+    this.#spentMs.set(
+      kind,
+      getSpentMs(kind) + (performance.now() - startMs) / (kind === 'kill' ? KILL_SHARE : 1),
+    );
     return true;
   }
 
-  /** A step that only one of two runs takes is background work, or a cache being filled. */
+  /** Repeats a call until two runs take the same steps, because the first one may fill a cache or meet earlier work. */
   async #learn(family: Family, catalog = this.#catalog): Promise<void> {
-    const runs: Attempt[] = [];
-    for (let tries = 0; runs.length < 2 && tries < 3 && !this.#isOver(); tries++) {
-      const attempt = await this.#attempt(family);
-      if (attempt.isNormal) runs.push(attempt);
+    const runs: (readonly TakenStep[])[] = [];
+    const listCommon = (): TakenStep[] =>
+      runs.at(-1)?.filter(({ point }) => runs.at(-2)?.some((each) => each.point === point)) ?? [];
+    const isStable = (): boolean =>
+      runs.length > 1 && runs.slice(-2).every(({ length }) => length === listCommon().length);
+    for (let tries = 0; !isStable() && tries < MAX_LEARNING_RUNS && !this.#isOver(); tries++) {
+      const { isNormal, first } = await this.#attempt(family);
+      if (isNormal && first !== undefined) runs.push(first.steps);
     }
-    const [earlier, later] = runs.map(({ first }) => first?.steps ?? []);
-    if (later === undefined) return void (this.#unlearned += Number(!this.#isOver()));
-    const steps = later
-      .filter(({ point }) => earlier?.some((each) => each.point === point))
-      .map(({ point, isPolled, step: { link, isDurable } }): LearnedStep => ({
-        ...link.route,
-        point,
-        isPolled,
-        isDurable,
-      }));
+    if (runs.length < 2) return void (this.#unlearned += Number(!this.#isOver()));
+    const steps = listCommon().map(({ point, isPolled, step }): LearnedStep => ({
+      ...step.link.route,
+      point,
+      isPolled,
+      isDurable: step.isDurable,
+    }));
+    for (const { point } of runs.slice(-2).flat()) this.#seenPoints.add(point);
+    for (const { point } of steps) this.#learnedPoints.add(point);
     const { action } = family.first;
     this.#hasSteps.set(action, this.#hasSteps.get(action) === true || steps.length > 0);
     for (const { to } of steps) this.#dependencies.add(to);

@@ -56,7 +56,12 @@ export class StepsRun implements RunExtension {
     this.#plan = plan;
     this.#steps = steps;
     this.#test = test;
-    this.#tracer = new Tracer({ prefix: name, nameGroup: (service) => this.#nameGroup(service) });
+    const isBehindProxy = !plan.nodes.some((node) => steps.services.race.includes(node));
+    this.#tracer = new Tracer({
+      prefix: name,
+      nameGroup: (service) => this.#nameGroup(service),
+      isWorker: (service) => !plan.nodes.includes(service) && !isBehindProxy,
+    });
     const options = {
       services: steps.services.race,
       onConnection: (route: Route, client: Duplex, server: Duplex) =>
@@ -87,10 +92,9 @@ export class StepsRun implements RunExtension {
 
   /** This precedes the test's preflight, whose calls would otherwise count as background work. */
   async prepare(): Promise<void> {
-    if (this.#obstacle !== undefined || this.#steps.budgetMs === 0) return;
-    this.#tracer.isIdle = true;
-    await sleep(IDLE_MS);
-    this.#tracer.isIdle = false;
+    this.#tracer.phase = 'idle';
+    if (this.#obstacle === undefined && this.#steps.budgetMs > 0) await sleep(IDLE_MS);
+    this.#tracer.phase = 'running';
   }
 
   start(run: RunControls, injector: Injector): void {

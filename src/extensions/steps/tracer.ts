@@ -12,6 +12,7 @@ export interface Sighting {
   /** The same for the corresponding steps of all calls, whichever instance takes them. */
   readonly signature: string;
   readonly content: string;
+  /** A key of the preflight is NaN. */
   readonly keys: readonly number[];
   /** Whether the application also takes such steps while no call is in flight. */
   readonly isBackground: boolean;
@@ -22,6 +23,7 @@ export interface TracerOptions {
   readonly prefix: string;
   /** Returns the name that all instances of a service share. */
   nameGroup(service: string): string;
+  isWorker(service: string): boolean;
 }
 
 const MAX_SCANNED_BYTES = 65_536;
@@ -35,8 +37,8 @@ export class Tracer implements LinkListener {
   readonly links = new Set<Link>();
   /** The dependencies that a service has connected to with TLS. */
   readonly encrypted = new Set<string>();
-  /** While this is set, every step counts as background work. */
-  isIdle = false;
+  /** The steps before the first action are background work. */
+  phase: 'starting' | 'idle' | 'running' = 'starting';
   /** Returns whether a schedule takes the step, which it may then hold. */
   claim: ((sighting: Sighting) => boolean) | undefined;
   nowNs: () => number = () => 0;
@@ -51,7 +53,7 @@ export class Tracer implements LinkListener {
 
   constructor(options: TracerOptions) {
     this.#options = options;
-    this.#mention = new RegExp(`${options.prefix.replaceAll(/\W/g, '\\W')}-(\\d+)`, 'g');
+    this.#mention = new RegExp(`${options.prefix.replaceAll(/\W/g, '\\W')}-(p?\\d+)`, 'g');
   }
 
   getTrace(key: number): TraceLine[] {
@@ -106,21 +108,35 @@ export class Tracer implements LinkListener {
 
   #take(step: Step, side: Sighting['side'], chunk: Buffer): void {
     const { link, request } = step;
-    const { nameGroup } = this.#options;
-    const signature = `${nameGroup(link.route.from)} → ${nameGroup(link.route.to)} ${limit(request.shape)}`;
-    if (this.isIdle) this.#background.add(signature);
     const content =
       chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
-    const keys = [
-      ...new Set(Array.from(content.matchAll(this.#mention), ([, key]) => Number(key))),
-    ];
-    const isBackground = this.#background.has(signature);
+    const mentions = Array.from(content.matchAll(this.#mention), ([, key]) => Number(key));
+    const keys = [...new Set(mentions)];
+    const { signature, isBackground } = this.#classify(step);
     if (this.claim?.({ step, side, signature, content, keys, isBackground }) === true) return;
     const earlier = link.inTransaction ? (this.#transactions.get(link) ?? []) : [];
     const all = keys.length > MAX_KEYS_PER_STEP ? earlier : [...new Set([...earlier, ...keys])];
     if (side === 'request' || all.length > 0)
       this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
-    if (!this.#texts.has(step)) for (const key of all) this.#record(step, key);
+    if (!this.#texts.has(step))
+      for (const key of all.filter(Number.isInteger)) this.#record(step, key);
+  }
+
+  /** A client may send a heartbeat together with a call's request, which must not change that request's signature. */
+  #classify({ link: { route }, requests }: Step): Pick<Sighting, 'signature' | 'isBackground'> {
+    const { nameGroup, isWorker } = this.#options;
+    const start = `${nameGroup(route.from)} → ${nameGroup(route.to)} `;
+    const shapes = requests
+      .filter(({ kind }) => kind !== 'control')
+      .map(({ shape }) => limit(shape));
+    // A worker's blocking poll may outlast the idle time, whereas a server's start-up may resemble its calls.
+    if (this.phase === 'idle' || (this.phase === 'starting' && isWorker(route.from)))
+      for (const shape of shapes) this.#background.add(start + shape);
+    const own = shapes.filter((shape) => !this.#background.has(start + shape));
+    return {
+      signature: start + limit((own.length > 0 ? own : shapes).join('; ')),
+      isBackground: own.length === 0,
+    };
   }
 
   #record(step: Step, key: number): void {

@@ -16,6 +16,8 @@ export interface Route {
 /** The requests that a service sends to a dependency at once, together with their replies. */
 export interface Step {
   readonly link: Link;
+  readonly requests: readonly Request[];
+  /** Their combination. */
   readonly request: Request;
   readonly replies: Reply[];
   unanswered: number;
@@ -67,6 +69,7 @@ export class Link {
     const request = joinRequests(requests);
     const step = {
       link: this,
+      requests,
       request,
       replies: [],
       unanswered: requests.length,

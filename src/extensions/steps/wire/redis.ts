@@ -100,7 +100,7 @@ function nameScript(command: string, script: Value | undefined): string {
     ? createHash('sha1').update(bytes).digest('hex')
     : bytes.toString('latin1', 0, 40);
   const [, title] =
-    /^\s*--(?:\[\[)?\s*([A-Za-z][\w ,.-]{3,40})/.exec(bytes.toString('latin1', 0, 200)) ?? [];
+    /^\s*--(?:\[\[)?\s*([A-Za-z][\w ]{2,30}\w\b)/.exec(bytes.toString('latin1', 0, 200)) ?? [];
   if (isSource && title !== undefined && scriptTitles.size < MAX_SCRIPTS)
     scriptTitles.set(sha, title.trim());
   return scriptTitles.get(sha) ?? `script ${sha.slice(0, 7)}`;
