@@ -1,9 +1,9 @@
 /** The summary of a run: what was tested, the operations, the faults, the report's path and commands to paste. */
-import { findTrace } from '../checkers/steps/step-events.ts';
-import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { relative } from 'node:path';
 import { count, duration, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
+import { findTrace } from '../checkers/steps/step-events.ts';
+import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { formatEffect } from '../nemesis/effect-text.ts';
 import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
@@ -44,6 +44,9 @@ export function formatRun(
 export function runLines(results: Results, { verbose, suggestion }: SummaryOptions = {}): Line[] {
   const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
+  // A failed schedule names its own fault, and is already as small as it can be.
+  const isScheduled = results.anomalies.some((anomaly) => findTrace(anomaly)?.schedule);
+  const hasNoFaults = results.steps?.isAlone || (isScheduled && results.faultKinds.length === 0);
   return withText([
     ['caveat', results.caveat],
     ...logRows(results),
@@ -54,11 +57,11 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['races', describeRaces(results)],
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
-    ['detected', describeOnlineViolation(results)],
+    ['detected', isScheduled ? undefined : describeOnlineViolation(results)],
     ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
     ...labelRows(
       'faults',
-      results.steps?.isAlone ? [] : verbose ? faultTable(results) : summarizeFaults(results),
+      hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
     ),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],
@@ -78,8 +81,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     hasReport ? ['report', `${directory}report.html`] : ['files', directory],
     ...labelRows('exact', describeExact(results, directory)),
     ['repeat', results.again],
-    // A schedule is already as small as it can be.
-    results.anomalies.some((anomaly) => findTrace(anomaly)?.schedule)
+    isScheduled
       ? ['replay', `hermes replay ${directory}`]
       : ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
     ['try next', suggestion],

@@ -4,6 +4,7 @@ import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { type FaultInterval, listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { Call } from '../calls.ts';
+import { listReplayedKeys } from '../steps/step-events.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type AssertionKind,
@@ -80,7 +81,9 @@ export function describeViolation(
   const { kind, name, violations } = violation;
   const intervals = listFaultIntervals(history.nemesis);
   const byKey = Map.groupBy(listObservations(history), ({ key }) => key);
-  const { first, calls, context } = violations
+  const replayedKeys = listReplayedKeys(history);
+  const replayed = violations.filter(({ key }) => replayedKeys.includes(key));
+  const { first, calls, context } = (replayed.length > 0 ? replayed : violations)
     .map((event) => {
       const { time, key, value } = event;
       const own = callsOf(event).filter(({ invoke }) => invoke.time <= time);

@@ -74,10 +74,19 @@ export type Coverage = {
   readonly isAlone: boolean;
   /** The key of the schedule after which a service crashed or the actions kept failing. */
   readonly lastKey?: number;
+  /** When the first violation or suspect was shown, which precedes its replays. */
+  readonly reportedNs?: number;
 };
 
 export function findCoverage({ observer }: History): Coverage | undefined {
   return observer?.find(({ f }) => f === 'steps')?.value as Coverage | undefined;
+}
+
+/** Returns the keys whose schedule was run again. */
+export function listReplayedKeys({ observer = [] }: History): unknown[] {
+  return observer.flatMap(({ f, key, value }) =>
+    f === 'trace' && (value as Trace).replays !== undefined ? [key] : [],
+  );
 }
 
 export function findTrace({ detail }: Anomaly): Trace | undefined {

@@ -48,6 +48,7 @@ export class StepsRun implements RunExtension {
   #services!: Services;
   #explorer: Explorer | undefined;
   #lastKey: number | undefined;
+  #reportedNs: number | undefined;
   #isOpen = false;
   #isStopped = false;
   #isFinished = false;
@@ -241,6 +242,7 @@ export class StepsRun implements RunExtension {
       ? `? suspect: "${assertion}" is false for key ${key}, whose state has stopped changing`
       : `✘ "${assertion}" is false for key ${key}`;
     const lines = [heading, ...formatTrace(this.#describeTrace(key)).map((line) => `  ${line}`)];
+    this.#reportedNs ??= this.#run?.nowNs();
     this.#run?.announce(lines.map(redact));
   }
 
@@ -266,7 +268,7 @@ export class StepsRun implements RunExtension {
       dependencies,
       gaps: [...others, ...gaps],
       isAlone: this.#steps.isAlone,
-      ...given({ lastKey: this.#lastKey }),
+      ...given({ lastKey: this.#lastKey, reportedNs: this.#reportedNs }),
     };
   }
 }

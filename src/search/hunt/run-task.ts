@@ -72,8 +72,9 @@ export async function performRound(
     // A guest enforces its own time limit.
     if (plan.exact !== undefined) return await record(task, setup, worker, stop);
     const suiteMs = SUITE_WAITS * (plan.suite?.timeoutMs ?? 0);
+    const stepsMs = plan.steps?.budgetMs ?? 0;
     timeout = abortAfter(
-      plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs,
+      plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs + stepsMs,
     );
     if (plan.sim === undefined)
       return await record(task, setup, worker, AbortSignal.any([stop, timeout]));
