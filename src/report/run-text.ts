@@ -82,7 +82,10 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('exact', describeExact(results, directory)),
     ['repeat', results.again],
     isScheduled
-      ? ['replay', `hermes replay ${directory}`]
+      ? [
+          'replay',
+          results.again.startsWith('hermes replay') ? undefined : `hermes replay ${directory}`,
+        ]
       : ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
     ['try next', suggestion],
   ]);

@@ -130,6 +130,7 @@ function decideVerdict(
   { plan, options, setup: { context } }: StartedRun,
 ): Verdict {
   const runVerdict = decideRunVerdict(checked, runRecord, {
+    isSystematic: plan.steps?.isAlone,
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: mustServe(plan),
     panics,

@@ -105,6 +105,7 @@ export function formatOpening({
   total,
   activity,
 }: NonNullable<Progress['opening']>): string {
+  if (total === 0) return activity ?? `listing the ${name}`;
   return `${count(done)} of ${count(total)} ${name}${activity === undefined ? '' : `, ${activity}`}`;
 }
 

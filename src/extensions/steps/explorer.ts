@@ -150,6 +150,7 @@ export class Explorer {
 
   /** Replays a stored schedule. Returns false if the code has changed so that its step no longer occurs. */
   async #repeat(schedule: Schedule): Promise<boolean> {
+    this.activity = 'replaying the stored schedule';
     await this.#learn(this.#families[0] as Family, new Catalog(() => false));
     const runs: Attempt[] = [];
     while (
@@ -160,6 +161,7 @@ export class Explorer {
       runs.push(await this.#attempt(schedule, schedule));
       await this.#review();
     }
+    this.activity = undefined;
     if (!runs.some(({ isCovered }) => isCovered)) return false;
     this.#families.length = 0;
     this.#catalog.addCovered(schedule);

@@ -38,6 +38,11 @@ export const PAGE_STYLE = [
   '.lines{max-height:55vh;overflow:auto;position:relative;border:1px solid var(--grid);border-radius:4px}.lines table{width:100%;font:12px/1.45 ui-monospace,"DejaVu Sans Mono",Consolas,monospace}.lines th{position:sticky;top:0;background:var(--page)}',
   '.lines td,.lines th{padding:1px 6px;border:0;white-space:nowrap}.lines td.n{color:var(--soft)}.lines td:last-child{width:100%;min-width:24em;max-width:none;white-space:pre-wrap;overflow-wrap:anywhere}.logs p{max-width:none}',
   '.lines tr:not(.output) td{background:var(--panel);font-weight:700}.lines .operation{color:var(--line)}.lines .event{color:var(--doubt)}.lines .anomalous{color:var(--bad)}.lines .focus td{border-bottom:2px solid var(--bad)}.lines tbody tr:hover td{background:var(--out)}',
+  '.sequence{min-width:calc(var(--lanes)*170px);font:12px/1.4 ui-monospace,"DejaVu Sans Mono",Consolas,monospace}.sequence>div{display:flex;text-align:center}.sequence>div b{flex:1}',
+  '.sequence ol{list-style:none;margin:0;padding:1px 0 8px;background:linear-gradient(90deg,transparent calc(50% - .5px),var(--view) 0 calc(50% + .5px),transparent 0) 0 0/calc(100%/var(--lanes)) 100%}',
+  '.sequence li{position:relative;box-sizing:border-box;margin-top:7px;padding:0 12px 2px;overflow-wrap:anywhere}.sequence span{background:var(--page)}.sequence .omitted{text-align:center;color:var(--soft)}',
+  '.sequence .request{border-bottom:1.5px solid var(--line)}.sequence .reply{border-bottom:1.5px dashed var(--soft);color:var(--soft);text-align:right}.sequence .fault{border-left:3px solid var(--bad);color:var(--bad);font-weight:700}',
+  '.sequence .right:after,.sequence .left:after{content:"";position:absolute;bottom:-5px;border:4.5px solid transparent}.sequence .right:after{right:-4px;border-left:9px solid var(--line)}.sequence .left:after{left:-4px;border-right:9px solid var(--soft)}',
   '.brush{fill:var(--line);opacity:.2}details summary{cursor:pointer;margin:6px 0}',
   '@media print{:root{color-scheme:light}nav,.tools,.detail{display:none!important}main{max-width:none;padding:0}figure,tr{break-inside:avoid}figure svg{min-width:0}.wide,.lines{overflow:visible;max-height:none}details:not([open])>*{display:block}}',
 ].join('\n');

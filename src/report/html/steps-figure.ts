@@ -1,49 +1,69 @@
-/** Draws the steps that led to an anomaly as a sequence diagram. */
-import { drawSvg } from '../../base/diagram/draw-svg.ts';
+/** Draws the steps that led to an anomaly as a sequence diagram. It uses HTML, in which a long statement can wrap. */
 import { plural } from '../../base/format.ts';
-import type { TraceEvent } from '../../base/trace-event.ts';
 import { findTrace, type TraceLine } from '../../checkers/steps/step-events.ts';
 import { selectLines, shorten } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { type Html, html } from './html.ts';
 
-const MAX_LABEL_LENGTH = 64;
+interface Arrow {
+  readonly from: string;
+  readonly to: string;
+  readonly text: string;
+  readonly kind: 'request' | 'reply' | 'fault';
+}
+
+const CLIENTS = 'clients';
+const MAX_LABEL_LENGTH = 300;
 
 export function stepsFigure(anomaly: Anomaly): Html | undefined {
   const trace = findTrace(anomaly);
   if (trace === undefined) return undefined;
-  const lines = selectLines(trace.lines);
-  const events = lines.flatMap((line, i) =>
-    typeof line === 'number' ? [] : toEvents(line, i, trace.name),
-  );
-  const omitted = trace.lines.length - lines.filter((line) => typeof line !== 'number').length;
-  const notes = omitted === 0 ? [] : [`${plural(omitted, 'step')} omitted`];
-  const svg = drawSvg(events, { title: `The steps on key ${trace.name}`, notes, keyless: true });
-  // As an image, the drawing cannot restyle the page.
-  const source = `data:image/svg+xml,${encodeURIComponent(svg)}`;
-  return html`<figure>
-    <div class="wide" tabindex="0">
-      <img src="${source}" alt="A sequence diagram of the steps above" />
+  const lanes = listLanes(trace.lines);
+  const locate = (lane: string): number => (100 * (lanes.indexOf(lane) + 0.5)) / lanes.length;
+  const drawRow = (line: TraceLine | number): Html | Html[] => {
+    if (typeof line === 'number') return html`<li class="omitted">… ${plural(line, 'step')}</li>`;
+    return listArrows(line).map(({ from, to, text, kind }) => {
+      const [start, end] = [locate(from), locate(to)];
+      const direction = start === end ? '' : start < end ? 'right' : 'left';
+      const width = start === end ? 100 - start : Math.abs(end - start);
+      const label = shorten(text, trace.name, MAX_LABEL_LENGTH);
+      return html`<li
+        class="${kind} ${direction}"
+        style="margin-left:${Math.min(start, end)}%;width:${width}%"
+        title="${from} → ${to}"
+      >
+        <span>${line.call && html`<b>${line.call}</b> `}${label}</span>
+      </li>`;
+    });
+  };
+  return html`<figure class="wide" tabindex="0">
+    <figcaption>The steps on key ${trace.name}</figcaption>
+    <div class="sequence" style="--lanes:${lanes.length}">
+      <div>${lanes.map((lane) => html`<b>${lane}</b>`)}</div>
+      <ol>
+        ${selectLines(trace.lines).map(drawRow)}
+      </ol>
     </div>
   </figure>`;
 }
 
-function toEvents(line: TraceLine, index: number, key: string): TraceEvent[] {
-  const { service: node, call } = line;
-  const at = line.timeNs / 1000;
-  const cut = (text: string): string => shorten(text, key, MAX_LABEL_LENGTH);
-  if (line.type === 'fault') return [{ type: 'fault', at, node, kind: line.text, begins: true }];
-  const client = { at, node, op: call?.charCodeAt(0) ?? 0, client: call ?? '' };
-  if (line.type === 'call') return [{ ...client, type: 'request', text: cut(line.text) }];
+/** The dependencies come last, so that requests point to the right. */
+function listLanes(lines: readonly TraceLine[]): string[] {
+  const arrows = lines.flatMap(listArrows).filter(({ kind }) => kind !== 'reply');
+  return [...new Set([...arrows.map(({ from }) => from), ...arrows.map(({ to }) => to)])];
+}
+
+function listArrows(line: TraceLine): Arrow[] {
+  const { service } = line;
+  if (line.type === 'call')
+    return [{ from: CLIENTS, to: service, text: line.text, kind: 'request' }];
   if (line.type === 'return')
-    return [{ ...client, type: 'reply', text: cut(line.text), outcome: line.outcome }];
+    return [{ from: service, to: CLIENTS, text: line.text, kind: 'reply' }];
+  if (line.type === 'fault') {
+    const text = line.step ? `${line.text}: ${line.step.text}` : line.text;
+    return [{ from: service, to: service, text, kind: 'fault' }];
+  }
   const { to, text, reply } = line.step;
-  const exchange = (from: string, receiver: string, label: string): TraceEvent[] => {
-    const message = { at, id: `${index} ${from}`, kind: cut(call ? `${call}: ${label}` : label) };
-    return [
-      { ...message, type: 'send', node: from, to: receiver },
-      { ...message, type: 'receive', node: receiver, from },
-    ];
-  };
-  return [...exchange(node, to, text), ...(reply ? exchange(to, node, reply) : [])];
+  const request: Arrow = { from: service, to, text, kind: 'request' };
+  return reply ? [request, { from: to, to: service, text: reply, kind: 'reply' }] : [request];
 }

@@ -1,6 +1,7 @@
 /** Renders the header of a report: the verdict, what it means, and what was run. */
 import { rewriteCommands } from '../../base/invocation.ts';
 import { count, duration, plural } from '../../base/format.ts';
+import { describeCoverage } from '../../checkers/steps/trace-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
@@ -173,6 +174,7 @@ function runFacts(results: Results): Line[] {
       `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${interruptionNote}`,
     ],
     ['updates', describeUpdates(results)],
+    ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],

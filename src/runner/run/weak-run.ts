@@ -10,6 +10,8 @@ import type { RunRecord } from './run-record.ts';
 type Exercise = Pick<RunRecord, 'updates' | 'leaderChanges' | 'faults'>;
 
 export interface Requirements {
+  /** Whether the run enumerates its cases, so that the number of updates says nothing about its strength. */
+  readonly isSystematic?: boolean | undefined;
   readonly outlastMs?: Plan['outlastMs'];
   /** Whether only concurrent updates of one key can violate the workload's checks. */
   readonly needsContention?: boolean | undefined;
@@ -24,6 +26,7 @@ const MIN_CONTENDED = 5;
 
 /** Returns the verdict as `unknown` if no violation was possible, and as weak if one was unlikely. */
 export function qualifyPass(verdict: Valid, run: Exercise, requirements: Requirements): Verdict {
+  if (requirements.isSystematic === true) return verdict;
   const why = explainVacuous(run, requirements);
   if (why !== undefined) {
     const { checker, operations, keys } = verdict;
