@@ -1,6 +1,6 @@
 /** Formats the steps that led to an anomaly. */
 import { findTrace } from '../checkers/steps/step-events.ts';
-import { describeReplays, formatTrace } from '../checkers/steps/trace-text.ts';
+import { formatReplays, formatTrace } from '../checkers/steps/trace-text.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 
 /** Returns no lines if no step was recorded. */
@@ -12,8 +12,7 @@ export function traceLines(anomaly: Anomaly): string[] {
 
 export function replayLines(anomaly: Anomaly): string[] {
   const trace = findTrace(anomaly);
-  const text = trace && describeReplays(trace);
-  return text === undefined ? [] : ['', `  replayed     ${text}`];
+  return trace === undefined ? [] : formatReplays(trace);
 }
 
 /** Returns whether the trace has the calls too, which makes a table of them redundant. */

@@ -69,8 +69,14 @@ function describeLine(line: TraceLine, key: string): string {
   return `  ${line.service} → ${to}  ${shorten(text, key)}${result}`;
 }
 
-export function describeReplays({ replays }: Trace): string | undefined {
-  return replays && `${replays.failures} of ${plural(replays.runs, 'time')} with the same result`;
+export function formatReplays({ replays }: Trace): string[] {
+  if (replays === undefined) return [];
+  const { failures, runs } = replays;
+  return ['', `  replayed     ${failures} of ${plural(runs, 'time')} with the same result`];
+}
+
+export function formatReplayedTrace(trace: Trace): string[] {
+  return [...formatTrace(trace).map((line) => `  ${line}`), ...formatReplays(trace)];
 }
 
 /** Returns a trace that may be published, because it has none of the application's data. */

@@ -46,6 +46,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     ['operations', `${count(operations)} succeeded`],
     ...(verbose ? [featureLine('', 'operation')] : []),
     ['races', races ? describeRaces({ races }) : undefined],
+    ...labelRows('steps', result.coverage.steps ?? []),
     [
       'faults',
       faults.injected === 0

@@ -78,6 +78,7 @@ export function groupLines(group: FailureGroup, result: Pick<HuntResult, 'diagno
   // With a diagnosis, `shrunk` only repeats a recipe.
   const shrunk = result.diagnosis === undefined ? group.shrunk : undefined;
   const [example] = examples;
+  const size = example?.steps === undefined ? example?.size : undefined;
   const isShrunk = shrunk !== undefined && 'dir' in shrunk;
   return withText([
     ['occurred in', describeOccurrence(group, result)],
@@ -85,9 +86,14 @@ export function groupLines(group: FailureGroup, result: Pick<HuntResult, 'diagno
     ['new cluster', describeRepetition(group)],
     ['caveat', caveat],
     ['in common', common.join(', ') || undefined],
-    ['smallest run', isShrunk ? describeShrunk(shrunk) : example && describeSize(example.size)],
+    ['smallest run', isShrunk ? describeShrunk(shrunk) : size && describeSize(size)],
     ['not shrunk', isShrunk ? undefined : shrunk?.error],
   ]);
+}
+
+/** Returns the steps of the schedule that shows the failure, if one does. They must not be wrapped. */
+export function listSteps({ examples }: FailureGroup): readonly string[] {
+  return examples.find(({ steps }) => steps !== undefined)?.steps ?? [];
 }
 
 /** Says whether a failure that was found on a shared cluster also occurs on a new one. */
@@ -107,6 +113,8 @@ export function describeShrunk(shrunk: Shrunk): string {
 /** Returns the commands that replay the smallest run and repeat the recorded run. */
 export function commandLines({ shrunk, examples }: FailureGroup): Line[] {
   const exact = examples.find((example) => example.exact === true);
+  const scheduled = examples.find(({ steps }) => steps !== undefined);
+  if (scheduled !== undefined) return [['replay', `hermes replay ${shellQuote(scheduled.dir)}`]];
   return withText([
     ['exact', exact && `hermes replay ${shellQuote(exact.dir)}`],
     ['replay', shrunk !== undefined && 'dir' in shrunk ? shrunk.again : undefined],

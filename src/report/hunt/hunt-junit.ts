@@ -3,7 +3,7 @@ import type { FailureGroup, HuntResult } from '../../search/hunt/hunt-result.ts'
 import type { TestOutcome, TestSuite } from '../junit.ts';
 import type { Line } from '../text.ts';
 import { coverageLines } from './coverage-lines.ts';
-import { commandLines, groupLines, listRecipes, STATUSES } from './group-lines.ts';
+import { commandLines, groupLines, listRecipes, listSteps, STATUSES } from './group-lines.ts';
 import { huntCommand, huntHeadline } from './hunt-summary.ts';
 import { recipeLines } from './recipe-lines.ts';
 
@@ -38,12 +38,15 @@ function groupOutcome(group: FailureGroup, result: HuntResult): TestOutcome {
     element: ELEMENTS[status],
     type: status,
     message: examples[0]?.why ?? signature,
-    text: format([
-      [status, STATUSES[status].meaning],
-      ...groupLines(group, result),
-      ...recipes.flatMap((recipe): Line[] => [['recipe', recipe.title], ...recipeLines(recipe)]),
-      ...commandLines(group),
-    ]),
+    text: [
+      ...listSteps(group),
+      format([
+        [status, STATUSES[status].meaning],
+        ...groupLines(group, result),
+        ...recipes.flatMap((recipe): Line[] => [['recipe', recipe.title], ...recipeLines(recipe)]),
+        ...commandLines(group),
+      ]),
+    ].join('\n'),
   };
 }
 

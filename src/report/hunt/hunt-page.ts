@@ -14,7 +14,7 @@ import { labelRows } from '../text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { describeSize } from '../../search/trials/explicit-plan.ts';
-import { commandLines, groupLines, STATUSES } from './group-lines.ts';
+import { commandLines, groupLines, listSteps, STATUSES } from './group-lines.ts';
 import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';
 import {
   describeUnexplained,
@@ -117,9 +117,11 @@ function overview(groups: readonly FailureGroup[]): Html {
 }
 
 function groupSection(group: FailureGroup, index: number, result: HuntResult): Html {
+  const steps = listSteps(group);
   return html`<section id="failure-${index + 1}">
     <h2>${statusLabel(group)} <code>${group.signature}</code></h2>
     <p class="soft">${STATUSES[group.status].meaning}</p>
+    ${steps.length > 0 && html`<pre>${steps.join('\n')}</pre>`}
     ${definitions([
       ...groupLines(group, result).map(([label, text]): Row => [
         label,

@@ -11,6 +11,7 @@ import {
   commandLines,
   describeOccurrence,
   groupLines,
+  listSteps,
   isShown,
   listRecipes,
   STATUSES,
@@ -51,6 +52,7 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
     ...(diagnosis === undefined ? [] : formatDiagnosis(diagnosis, true)),
     ...detailed.map((group) => [
       heading(group),
+      ...listSteps(group).map(singleLine),
       ...formatLines(detailLines(group, result, verbose)),
     ]),
     brief.flatMap((group) => [heading(group), ...formatLines(briefLines(group, result))]),

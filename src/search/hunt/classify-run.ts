@@ -1,6 +1,8 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { given } from '../../base/given.ts';
 import { getSignature, matchesSignature } from '../../checkers/signature.ts';
+import { findCoverage, findTrace } from '../../checkers/steps/step-events.ts';
+import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import { countRaces } from '../../runner/clients/count-races.ts';
@@ -23,6 +25,7 @@ export interface RunFailure {
   readonly status: GroupStatus;
   readonly why: string;
   readonly caveat?: string;
+  readonly steps?: readonly string[];
 }
 
 /** A run that tested nothing. Runs with the same `cause` are counted together. */
@@ -45,6 +48,7 @@ export interface CountedRun {
   readonly races: number;
   readonly leaderChanges: number | null;
   readonly reached?: Coverage['reached'];
+  readonly steps?: Coverage['steps'];
 }
 
 export type ClassifiedRun = WastedRun | CountedRun;
@@ -75,6 +79,7 @@ export function classifyRun(
   const successes = listSuccesses(history);
   const effective = faults.filter(({ bitten }) => bitten);
   const effectivePlanned = plan.faults.filter(({ id }) => effective.some((each) => each.id === id));
+  const coverage = plan.steps?.isAlone ? findCoverage(history) : undefined;
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
     failures: listFailures(verdict, plan).map((failure) =>
@@ -101,6 +106,7 @@ export function classifyRun(
     exposures: verdict.valid === 'unknown' ? 0 : effective.length,
     races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
+    ...(coverage && { steps: describeCoverage(coverage) }),
     ...(plan.suite && { reached: countReached(verdict) }),
   };
 }
@@ -149,9 +155,16 @@ function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   const bySignature = Map.groupBy(anomalies, getSignature);
   return [...bySignature].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
+    const trace = findTrace(first as Anomaly);
+    const steps = trace?.schedule && formatReplayedTrace(trace);
     const caveat = findCaveat(plan, [{ type }]);
     const isPromised = caveat === undefined || plan.expect !== undefined || CRASHES.has(type);
-    return { signature, why, status: isPromised ? 'new' : 'unpromised', ...given({ caveat }) };
+    return {
+      signature,
+      why,
+      status: isPromised ? 'new' : 'unpromised',
+      ...given({ caveat, steps }),
+    };
   });
 }
 

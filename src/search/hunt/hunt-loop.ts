@@ -341,11 +341,20 @@ export class HuntLoop {
       const kept = this.tally.groups
         .flatMap(({ examples }) => examples)
         .find((each) => each.dir === recorded?.dir);
-      for (const cut of cuts) this.#diagnose(cut, request, kept?.dir);
+      for (const cut of cuts)
+        if (!cut.signatures.every((signature) => this.#hasSchedule(signature)))
+          this.#diagnose(cut, request, kept?.dir);
       if (kept !== undefined) this.#requests.set(kept.dir, request);
       else if (recorded !== undefined) await rm(recorded.dir, { recursive: true, force: true });
     }
     return outcome;
+  }
+
+  /** A schedule that shows a failure explains it better than a recipe could. */
+  #hasSchedule(signature: string): boolean {
+    return this.tally.groups.some(
+      (group) => group.signature === signature && group.examples.some(({ steps }) => steps),
+    );
   }
 
   /** The trials wait in a queue until `#startNext` has a job for them. */

@@ -90,6 +90,8 @@ export interface Example {
   readonly repeated?: boolean;
   /** With `--exact`, whether a replay of the run was identical, or null if there was none. */
   readonly exact?: boolean | null;
+  /** If a schedule of the application's steps failed, the lines that show it. */
+  readonly steps?: readonly string[];
 }
 
 export type Shrunk =
@@ -142,6 +144,8 @@ export interface Coverage {
   readonly leaderChanges: number | null;
   /** For each assertion and command of a test suite, the number of runs that reached or completed it. */
   readonly reached?: Readonly<Record<string, number>>;
+  /** What the schedules of an application's steps covered and left out, as lines. */
+  readonly steps?: readonly string[];
   /** The number of wasted runs by cause. */
   readonly wasted: Readonly<Record<string, number>>;
   /** The cause of the last error, if the hunt gave up because its rounds kept ending with errors. */

@@ -46,13 +46,13 @@ export function tallyRun(
   ]);
   return {
     runs,
-    groups: failures.map(({ why, ...failure }) => ({
+    groups: failures.map(({ why, steps, ...failure }) => ({
       ...failure,
       count: 1,
       firstMs: endMs,
       shared: features,
       common: [],
-      examples: recorded === undefined ? [] : [{ ...recorded, why }],
+      examples: recorded === undefined ? [] : [{ ...recorded, why, ...given({ steps }) }],
     })),
     coverage: {
       ...EMPTY_TALLY.coverage,
@@ -62,7 +62,7 @@ export function tallyRun(
       exposures,
       races,
       leaderChanges,
-      ...given({ reached: run.reached }),
+      ...given({ reached: run.reached, steps: run.steps }),
     },
   };
 }
@@ -137,6 +137,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     ...given({
       needsFaults: a.needsFaults ?? b.needsFaults,
       minRuns: a.minRuns ?? b.minRuns,
+      steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,
     }),
     leaderChanges:
