@@ -3,23 +3,27 @@
  * settings, and counts the verdicts on the fixed applications. It needs a build, and Docker with Compose.
  *
  *   --seeds 1..10        the seeds of each bug and of each fixed variant       (default 1..10)
- *   --only lock,orders   only these tests: orders, transfers, lock or jobs
- *   --variants bugs      only the bugs, or only the `fixed` variants           (default bugs,fixed)
+ *   --only lock,orders   only these tests, by the names of their files
+ *   --variants bugs      `bugs`, `fixed`, or `random` for the bugs without the schedules of their steps (default all)
+ *   --jobs 1             the number of concurrent runs; more keep the cores busy (default 1)
  *   --store DIR          keeps the runs in this directory
  *
- * The exit code is 1 if a bug is found in fewer than 90% of its runs, or if a run of a fixed variant is not valid.
+ * The exit code is 1 if a bug is found in fewer than 90% of its ordinary runs, or if a run of a fixed variant is not valid.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
+import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import { quantile } from '../src/base/quantile.ts';
-import { parseSeeds } from '../src/runner/fuzz-batch.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import { findTrace, type Trace } from '../src/checkers/steps/step-events.ts';
 import { parseHistory } from '../src/history/read.ts';
+import { parseSeeds } from '../src/runner/fuzz-batch.ts';
+import type { Plan } from '../src/runner/plan/plan.ts';
+import type { Results } from '../src/runner/run/results.ts';
 
 interface Variant {
   /** The path of the test file, without `.hermes.ts`. */
@@ -28,18 +32,41 @@ interface Variant {
   readonly fixes: readonly string[];
   /** The assertion that the bug violates. A fixed variant has none. */
   readonly violates?: string;
+  readonly kind: 'bugs' | 'random' | 'fixed';
 }
 
-const VARIANTS: readonly Variant[] = [
+interface Outcome {
+  readonly name: string;
+  /** If the bug was found, the time from the start of the run until it was reported, at least as a suspect. */
+  readonly seconds?: number;
+  readonly replays?: Trace['replays'];
+}
+
+const BUGS: readonly Omit<Variant, 'kind'>[] = [
+  { test: 'narrow/carts', fixes: [], violates: 'the total is the sum of the items' },
+  { test: 'narrow/moves', fixes: [], violates: 'the books balance' },
+  { test: 'narrow/votes', fixes: [], violates: 'no vote counts twice' },
+  { test: 'narrow/signups', fixes: [], violates: 'every signup is queued' },
   { test: 'shop/orders', fixes: [], violates: 'a key has at most one order' },
   { test: 'shop/transfers', fixes: [], violates: 'no account is overdrawn' },
   { test: 'lock/lock', fixes: [], violates: 'no increment is lost' },
   { test: 'jobs/jobs', fixes: [], violates: 'no job runs twice' },
   { test: 'jobs/jobs', fixes: ['DEDUPLICATED'], violates: 'every accepted job runs' },
+];
+const FIXED: readonly Omit<Variant, 'kind'>[] = [
+  { test: 'narrow/carts', fixes: ['FIXED'] },
+  { test: 'narrow/moves', fixes: ['FIXED'] },
+  { test: 'narrow/votes', fixes: ['FIXED'] },
+  { test: 'narrow/signups', fixes: ['FIXED'] },
   { test: 'shop/orders', fixes: ['FIXED'] },
   { test: 'shop/transfers', fixes: ['FIXED'] },
   { test: 'lock/lock', fixes: ['FENCED'] },
   { test: 'jobs/jobs', fixes: ['DEDUPLICATED', 'REPLICATED'] },
+];
+const VARIANTS: readonly Variant[] = [
+  ...BUGS.map((bug): Variant => ({ ...bug, kind: 'bugs' })),
+  ...BUGS.map((bug): Variant => ({ ...bug, kind: 'random' })),
+  ...FIXED.map((fixed): Variant => ({ ...fixed, kind: 'fixed' })),
 ];
 const ALL_FIXES = VARIANTS.flatMap(({ fixes }) => fixes);
 const LAUNCHER = fileURLToPath(new URL('../bin/run.js', import.meta.url));
@@ -48,71 +75,104 @@ const { values: flags } = parseArgs({
   options: {
     seeds: { type: 'string', default: '1..10' },
     only: { type: 'string' },
-    variants: { type: 'string', default: 'bugs,fixed' },
+    variants: { type: 'string', default: 'bugs,random,fixed' },
+    jobs: { type: 'string', default: '1' },
     store: { type: 'string' },
   },
 });
 const seeds = parseSeeds(flags.seeds, 1, 1);
 const selected = VARIANTS.filter(
-  ({ test, violates }) =>
+  ({ test, kind }) =>
     (flags.only?.split(',').includes(basename(test)) ?? true) &&
-    flags.variants.split(',').includes(violates === undefined ? 'fixed' : 'bugs'),
+    flags.variants.split(',').includes(kind),
 );
 if (selected.length === 0) throw new Error('--only and --variants select no test');
 
 /** Resolves with undefined if the run ended without a verdict. */
 async function run(
   directory: string,
-  { test, fixes }: Variant,
+  { test, fixes, kind }: Variant,
   seed: number,
 ): Promise<Results | undefined> {
   const store = resolve(flags.store ?? join(directory, 'histories'));
-  const argv = [LAUNCHER, 'fuzz', `${test}.hermes.ts`, '--seed', `${seed}`, '--store', store];
   const env = Object.fromEntries(ALL_FIXES.map((name) => [name, fixes.includes(name) ? '1' : '']));
-  const options = { cwd: directory, env, reject: false };
-  const { stdout, stderr } = await execa(process.execPath, [...argv, '--json'], options);
+  const start = (argv: readonly string[]) =>
+    execa(process.execPath, [LAUNCHER, ...argv, '--store', store, '--json'], {
+      cwd: directory,
+      env,
+      reject: false,
+    });
+  const argv = ['fuzz', `${test}.hermes.ts`, '--seed', `${seed}`];
+  const running =
+    kind === 'random'
+      ? start(['replay', saveWithoutSteps((await start([...argv, '--print-plan'])).stdout)])
+      : start(argv);
+  // A replay would continue to its end.
+  if (kind === 'random')
+    running.stderr.on(
+      'data',
+      (text) => String(text).includes('invalid since') && running.kill('SIGINT'),
+    );
+  const { stdout, stderr } = await running;
   const results = JSON.parse(stdout || '{}') as Partial<Results>;
   if (results.valid !== undefined) return results as Results;
   console.error(stdout, stderr);
   return undefined;
 }
 
-/** An `eventually` assertion is violated only at the end of the run, when the system has had time to settle. */
-function measureSeconds({ seen, durationMs, files }: Results): number {
-  const { events } = parseHistory(readFileSync(files['history'] as string, 'utf8')).history;
-  const firstNs = events.find(({ process }) => typeof process === 'number')?.time ?? 0;
-  return ((seen?.atMs ?? durationMs) - firstNs / 1e6) / 1000;
+/** No flag omits the first phase, so the plan is changed and saved as a run. Returns its directory. */
+function saveWithoutSteps(json: string): string {
+  const { steps: _, ...plan } = JSON.parse(json) as Plan;
+  const directory = mkdtempSync(join(root, 'plan-'));
+  writeFileSync(join(directory, 'plan.json'), JSON.stringify(plan));
+  writeFileSync(join(directory, 'history.jsonl'), '');
+  return directory;
 }
 
-function classify(results: Results | undefined, { violates }: Variant): string {
-  if (results === undefined) return 'error';
-  if (results.valid === 'unknown') return `unknown (${results.reason})`;
-  if (results.valid) return 'valid';
-  const isFound = violates !== undefined && results.anomalies.some(({ form }) => form === violates);
-  return isFound ? 'found' : 'invalid';
+/** In the random phase, an `eventually` assertion is violated only once the system has had time to settle. */
+function measureSeconds({ steps, seen, durationMs, files }: Results): number {
+  const { events } = parseHistory(readFileSync(files['history'] as string, 'utf8')).history;
+  const firstNs = events.find(({ process }) => typeof process === 'number')?.time ?? 0;
+  return ((steps?.reportedNs ?? 1e6 * (seen?.atMs ?? durationMs)) - firstNs) / 1e9;
+}
+
+function classify(results: Results | undefined, { violates }: Variant): Outcome {
+  if (results === undefined) return { name: 'error' };
+  if (results.valid === 'unknown') return { name: `unknown (${results.reason})` };
+  if (results.valid) return { name: 'valid' };
+  const anomaly = results.anomalies.find(({ form }) => violates !== undefined && form === violates);
+  if (anomaly === undefined) return { name: 'invalid' };
+  const { schedule, replays } = findTrace(anomaly) ?? {};
+  const name = `found by ${schedule ? 'a schedule' : 'the random phase'}`;
+  return { name, seconds: measureSeconds(results), replays };
 }
 
 /** Prints each run and a summary, and returns whether the variant met its aim. */
 async function measure(directory: string, variant: Variant): Promise<boolean> {
-  const name = [basename(variant.test), ...variant.fixes.map((fix) => `${fix}=1`)].join(' ');
-  const outcomes: string[] = [];
-  const seconds: number[] = [];
-  for (const seed of seeds) {
-    const results = await run(directory, variant, seed);
-    const outcome = classify(results, variant);
-    const elapsed = outcome === 'found' ? measureSeconds(results as Results) : undefined;
-    outcomes.push(outcome);
-    if (elapsed !== undefined) seconds.push(elapsed);
-    const after = elapsed === undefined ? '' : ` after ${elapsed.toFixed(1)} s`;
-    console.log(`  ${name}, seed ${seed}: ${outcome}${after}`);
-  }
+  const { test, fixes, kind } = variant;
+  const title = `${[basename(test), ...fixes.map((fix) => `${fix}=1`)].join(' ')} (${kind})`;
+  const perform = async (seed: number): Promise<Outcome> => {
+    const outcome = classify(await run(directory, variant, seed), variant);
+    const after = outcome.seconds === undefined ? '' : ` after ${outcome.seconds.toFixed(1)} s`;
+    console.log(`  ${title}, seed ${seed}: ${outcome.name}${after}`);
+    return outcome;
+  };
+  const outcomes = await Array.fromAsync(mapConcurrently(seeds, Number(flags.jobs), perform));
   const counts = Array.from(
-    Map.groupBy(outcomes, String),
-    ([outcome, { length }]) => `${length} of ${seeds.length} ${outcome}`,
+    Map.groupBy(outcomes, ({ name }) => name),
+    ([name, { length }]) => `${length} of ${seeds.length} ${name}`,
   );
-  console.log(`${name}: ${[...counts, ...formatSeconds(seconds)].join(', ')}`);
-  if (variant.violates === undefined) return outcomes.every((outcome) => outcome === 'valid');
-  return seconds.length >= 0.9 * seeds.length;
+  const seconds = outcomes.flatMap((outcome) => outcome.seconds ?? []);
+  const summary = [...counts, ...formatSeconds(seconds), ...formatReplays(outcomes)];
+  console.log(`${title}: ${summary.join(', ')}`);
+  if (kind === 'fixed') return outcomes.every(({ name }) => name === 'valid');
+  return kind === 'random' || seconds.length >= 0.9 * seeds.length;
+}
+
+function formatReplays(outcomes: readonly Outcome[]): string[] {
+  const sum = (field: 'runs' | 'failures'): number =>
+    outcomes.reduce((total, { replays }) => total + (replays?.[field] ?? 0), 0);
+  return sum('runs') === 0 ? [] : [`replayed ${sum('failures')} of ${sum('runs')} times`];
 }
 
 function formatSeconds(seconds: readonly number[]): string[] {
