@@ -157,7 +157,9 @@ async function measure(directory: string, variant: Variant): Promise<boolean> {
     console.log(`  ${title}, seed ${seed}: ${outcome.name}${after}`);
     return outcome;
   };
-  const outcomes = await Array.fromAsync(mapConcurrently(seeds, Number(flags.jobs), perform));
+  const outcomes: Outcome[] = [];
+  for await (const outcome of mapConcurrently(seeds, Number(flags.jobs), perform))
+    outcomes.push(outcome);
   const counts = Array.from(
     Map.groupBy(outcomes, ({ name }) => name),
     ([name, { length }]) => `${length} of ${seeds.length} ${name}`,

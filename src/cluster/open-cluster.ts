@@ -215,7 +215,11 @@ async function open(
     onPhase(`${plural(count, noun)} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
-    await Promise.race([options.beforeStart?.(client), stop]);
+    const announced = options.beforeStart?.({
+      listNodes: async () => (await client.call('describe', {})).nodes,
+      spawn: (node, argv, group) => client.call('spawn', { node, argv, group }),
+    });
+    await Promise.race([announced, stop]);
     const programs = layout === undefined || layout.processes ? buildPrograms(target, all) : {};
     const upgrades = buildUpgrades(options, programs, infos);
     // A process may need the earlier ones, and two instances must not migrate their database at once.

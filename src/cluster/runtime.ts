@@ -4,9 +4,9 @@
  */
 import type { NodeName } from '../base/operation.ts';
 import type { Regions } from './regions/regions.ts';
-import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 import type { Capabilities, System } from './system.ts';
 import type { Target } from './target.ts';
+import type { NodeInfo } from './target/node-info.ts';
 
 export interface Runtime {
   /** The name that plans record. Code that depends on a property of the runtime tests that property instead. */
@@ -49,9 +49,7 @@ export interface RuntimeOptions {
   /** The seed of the random numbers that the programs of a test suite draw. */
   readonly seed?: number | undefined;
   /** Called once the nodes have their addresses, and before their programs are chosen. */
-  readonly beforeStart?:
-    | ((supervisor: Pick<SupervisorClient, 'call'>) => Promise<void>)
-    | undefined;
+  readonly beforeStart?: ((cluster: PreparedCluster) => Promise<void>) | undefined;
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
@@ -72,4 +70,15 @@ export interface Upgrade extends Build {
   /** The nodes to upgrade and their current image, if the user's deployment defines them. */
   readonly nodes?: readonly NodeName[];
   readonly from?: string;
+}
+
+/** A cluster whose network exists, and whose nodes have not started. */
+export interface PreparedCluster {
+  listNodes(): Promise<readonly PreparedNode[]>;
+  /** Starts a program in a container's network, and returns the path of a socket that leads to its standard streams. */
+  spawn(node: NodeName, argv: readonly string[], group: number): Promise<string>;
+}
+
+export interface PreparedNode extends NodeInfo {
+  readonly addresses: readonly string[];
 }

@@ -37,7 +37,8 @@ export function listFamilies(
   const families = [undefined, ...actions].flatMap((earlier) =>
     Array.from({ length: DRAWS }, (_, turn) =>
       actions.map((action): Family => {
-        const [before, first] = [earlier === undefined ? [] : [draw(earlier)], draw(action)];
+        const before = earlier === undefined ? [] : [draw(earlier)];
+        const first = draw(action);
         const others = actions.filter((other) => other !== action).map(draw);
         return { before, first, seconds: [turn % 2 === 0 ? first : draw(action), ...others] };
       }),

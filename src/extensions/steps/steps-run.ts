@@ -7,6 +7,7 @@ import { redact } from '../../base/secrets.ts';
 import { sleep } from '../../base/timers.ts';
 import type { Coverage, Trace } from '../../checkers/steps/step-events.ts';
 import { formatTrace } from '../../checkers/steps/trace-text.ts';
+import type { PreparedCluster } from '../../cluster/runtime.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -79,9 +80,9 @@ export class StepsRun implements RunExtension {
     return this.#relay.wrapTarget?.(target) ?? target;
   }
 
-  async beforeStart(supervisor: Parameters<Relay['open']>[0]): Promise<void> {
+  async beforeStart(cluster: PreparedCluster): Promise<void> {
     try {
-      this.#hasRoutes = await this.#relay.open(supervisor);
+      this.#hasRoutes = await this.#relay.open(cluster);
       const advice = this.#plan.services?.processes
         ? 'no "env" names a dependency on this machine'
         : 'the project has no dependency';

@@ -23,7 +23,8 @@ export function stepsFigure(anomaly: Anomaly): Html | undefined {
   const drawRow = (line: TraceLine | number): Html | Html[] => {
     if (typeof line === 'number') return html`<li class="omitted">… ${plural(line, 'step')}</li>`;
     return listArrows(line).map(({ from, to, text, kind }) => {
-      const [start, end] = [locate(from), locate(to)];
+      const start = locate(from);
+      const end = locate(to);
       const direction = start === end ? '' : start < end ? 'right' : 'left';
       const width = start === end ? 100 - start : Math.abs(end - start);
       const label = shorten(text, trace.name, MAX_LABEL_LENGTH);

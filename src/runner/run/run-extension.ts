@@ -116,8 +116,8 @@ export async function openRun(
   try {
     system = await open(
       extensions.reduce((inner, each) => each.wrapTarget?.(inner) ?? inner, target),
-      async (supervisor) => {
-        for (const extension of extensions) await extension.beforeStart?.(supervisor);
+      async (cluster) => {
+        for (const extension of extensions) await extension.beforeStart?.(cluster);
       },
     );
     for (const extension of extensions) await extension.prepare?.(system);

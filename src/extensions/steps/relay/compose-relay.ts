@@ -4,8 +4,7 @@ import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { INSIDE } from '../../../cluster/docker/inside-paths.ts';
-import type { SupervisorClient } from '../../../cluster/supervisor/supervisor-client.ts';
-import type { MemberDescription } from '../../../cluster/supervisor/supervisor-config.ts';
+import type { PreparedCluster, PreparedNode } from '../../../cluster/runtime.ts';
 import { AGENT_GROUP, type AgentMessage, HEADER, SESSION_OPTIONS } from './agent-protocol.ts';
 import type { Relay, RelayOptions } from './relay.ts';
 
@@ -20,8 +19,8 @@ export class ComposeRelay implements Relay {
     this.#options = options;
   }
 
-  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean> {
-    const { nodes } = await supervisor.call('describe', {});
+  async open(cluster: PreparedCluster): Promise<boolean> {
+    const nodes = await cluster.listNodes();
     // Services that share a network stack cannot be told apart, so the first one stands for all.
     const stacks = Map.groupBy(nodes, ({ addresses }) => addresses.join());
     if (stacks.size < 2) return false;
@@ -29,7 +28,7 @@ export class ComposeRelay implements Relay {
       (stack) => stack.find(({ name }) => this.#options.services.includes(name)) ?? [],
     );
     const results = await Promise.allSettled(
-      relayed.map((node) => this.#startAgent(supervisor, node, nodes)),
+      relayed.map((node) => this.#startAgent(cluster, node, nodes)),
     );
     const failure = results.find((result) => result.status === 'rejected');
     if (failure === undefined) return true;
@@ -44,17 +43,15 @@ export class ComposeRelay implements Relay {
   }
 
   async #startAgent(
-    supervisor: Pick<SupervisorClient, 'call'>,
-    { name: from, addresses: own }: MemberDescription,
-    all: readonly MemberDescription[],
+    cluster: PreparedCluster,
+    { name: from, addresses: own }: PreparedNode,
+    all: readonly PreparedNode[],
   ): Promise<void> {
     const peers = new Map(
       all.flatMap(({ name, addresses }) => addresses.map((each) => [each, name])),
     );
     const argv = [INSIDE.node, AGENT, ...[...peers.keys()].filter((each) => !own.includes(each))];
-    const socket = connect(
-      await supervisor.call('spawn', { node: from, argv, group: AGENT_GROUP }),
-    );
+    const socket = connect(await cluster.spawn(from, argv, AGENT_GROUP));
     this.#sockets.push(socket);
     await once(socket, 'connect');
     const session = performServerHandshake(
@@ -90,8 +87,14 @@ function withoutResets(stream: ServerHttp2Stream): Duplex {
     read: () => void stream.resume(),
     write: (chunk: Buffer, _, done) =>
       void (stream.writable ? stream.write(chunk, () => done()) : done()),
-    final: (done) => void (stream.end(), done()),
-    destroy: (_, done) => void (stream.end().resume(), done(null)),
+    final(done) {
+      stream.end();
+      done();
+    },
+    destroy(_, done) {
+      stream.end().resume();
+      done(null);
+    },
   });
   stream.on('data', (chunk: Buffer) => {
     if (!duplex.destroyed && !duplex.push(chunk)) stream.pause();

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { LOOPBACK, portOf } from '../../../cluster/ports.ts';
-import type { SupervisorClient } from '../../../cluster/supervisor/supervisor-client.ts';
+import type { PreparedCluster } from '../../../cluster/runtime.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
@@ -40,8 +40,8 @@ export class ProcessRelay implements Relay {
     return withSpec({ ...base, program }, getSpec(base));
   }
 
-  async open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean> {
-    const { nodes } = await supervisor.call('describe', {});
+  async open(cluster: PreparedCluster): Promise<boolean> {
+    const nodes = await cluster.listNodes();
     for (const node of nodes.filter(({ name }) => this.#options.services.includes(name)))
       await this.#openFor(node, nodes);
     return this.#servers.length > 0;
@@ -83,10 +83,8 @@ export class ProcessRelay implements Relay {
       for (const socket of [client, server]) socket.unref();
       this.#options.onConnection(route, client, server);
     };
-    const [ipv4, ipv6] = [
-      createServer(SOCKET_OPTIONS, accept),
-      createServer(SOCKET_OPTIONS, accept),
-    ];
+    const ipv4 = createServer(SOCKET_OPTIONS, accept);
+    const ipv6 = createServer(SOCKET_OPTIONS, accept);
     this.#servers.push(ipv4, ipv6);
     await once(ipv4.listen(0, LOOPBACK).unref(), 'listening');
     // A client may resolve `localhost` to either address, if the machine has both.

@@ -1,13 +1,13 @@
 /** The interface of the mechanisms that lead an application's connections through hermes. */
 import type { Duplex } from 'node:stream';
-import type { SupervisorClient } from '../../../cluster/supervisor/supervisor-client.ts';
+import type { PreparedCluster } from '../../../cluster/runtime.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { Route } from './link.ts';
 
 export interface Relay {
   wrapTarget?(target: Target): Target;
   /** Called before the services start. Returns whether there is anything to relay, or throws why that is impossible. */
-  open(supervisor: Pick<SupervisorClient, 'call'>): Promise<boolean>;
+  open(cluster: PreparedCluster): Promise<boolean>;
   /** Stops accepting connections. */
   close(): void;
 }
