@@ -1,15 +1,29 @@
 /** Finds the ports of this machine in the environment of a process, and replaces them. */
+import { isSecretName } from '../../../base/secrets.ts';
 import { findDefaultPort } from '../../../cluster/target/address.ts';
 
+type Replace = (port: number) => number | undefined;
+
 const LOCAL_HOST = String.raw`(?:localhost|127\.0\.0\.1|\[::1\])`;
-const IS_LOCAL = new RegExp(`^(?:${LOCAL_HOST}|::1)$`);
-const HOST_PORT = new RegExp(String.raw`(?<![\w.-])(${LOCAL_HOST}):(\d+)(?![\w.@])`, 'g');
-const URL_WITHOUT_PORT = new RegExp(
-  String.raw`^((?:jdbc:)?([a-z\d]+)(?:\+\w+)?://(?:[^/]*@)?${LOCAL_HOST})(?=[/?]|$)`,
-);
-/** The connection strings of libpq and of .NET. */
-const PORT_SETTING = new RegExp(
-  String.raw`(?<=\b(?:host|server)=${LOCAL_HOST}[ ;].*)\b(port=)(\d+)\b`,
+const IS_LOCAL = new RegExp(String.raw`^(?:tcp:)?(?:${LOCAL_HOST}|::1)(?:[:,]\d+)?$`, 'i');
+const URL_HOST = new RegExp(String.raw`^(${LOCAL_HOST})(?::(\d+))?$`, 'i');
+const HOST_SUFFIXES = ['HOST', 'HOSTNAME', 'HOSTADDR', 'SERVER', 'ADDR', 'ADDRESS'];
+const ADDRESS_NAME = /(?:UR[LI]|DSN|ADDR(?:ESS)?|HOST|PORT|ENDPOINT)S?$/i;
+
+const SECRET_SETTING = String.raw`(?:passw(?:or)?d|pwd|secret|token)["']?\s*[=:]\s*(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[^\s;&]*)`;
+/** The connection strings of libpq and of .NET have such settings, and in a URL they override its host. */
+const HOST_SETTING = /(?<![\w-])(?:host|hostaddr|server|data source)\s*=\s*['"]?([^\s;&'"]*)/gi;
+/** A URL ends where a list continues with the next one. */
+const URL_CHARACTER = String.raw`(?![,;][\w=+]+://)[^\s"]`;
+/** The parts of a value that may contain a port, or that must be skipped because they may only seem to. */
+const PART = new RegExp(
+  [
+    String.raw`(?<start>(?:jdbc:)?(?<scheme>[a-z][a-z\d]*)(?:\+\w+)?://(?:(?:(?![/?#])${URL_CHARACTER})*@)?)(?<hosts>(?:(?![/?#;'])${URL_CHARACTER})*)(?<rest>(?:${URL_CHARACTER})*)`,
+    SECRET_SETTING,
+    String.raw`[\w.-]+:(?!//)[^\s,;]*@`,
+    String.raw`(?<setting>(?<![\w-])port\s*=\s*['"]?|(?<=(?:server|source)=(?:tcp:)?)${LOCAL_HOST},)(?<settingPort>\d+)(?![\w,])`,
+    String.raw`(?<![\w.:/-])(?<host>${LOCAL_HOST}:)(?<port>\d+)(?![\w.-])`,
+  ].join('|'),
   'gi',
 );
 
@@ -20,25 +34,74 @@ const PORT_SETTING = new RegExp(
 export function rewriteEnv(
   env: Readonly<Record<string, string>>,
   ownPorts: readonly number[],
-  replace: (port: number) => number | undefined,
+  replace: Replace,
 ): Record<string, string> {
-  const swap = (port: string): string => String(replace(Number(port)) ?? port);
+  const variables = new Map(
+    Object.entries(env).map(([name, value]) => [name.toUpperCase(), value]),
+  );
   const rewrite = (name: string, value: string): string => {
-    if (/.PORT$/.test(name) && /^\d+$/.test(value)) {
-      const host = env[name.replace(/PORT$/, 'HOST')];
-      const isLocal = host === undefined ? ownPorts.includes(Number(value)) : IS_LOCAL.test(host);
-      return isLocal ? swap(value) : value;
-    }
-    return value
-      .replaceAll(HOST_PORT, (_, host: string, port: string) => `${host}:${swap(port)}`)
-      .replaceAll(PORT_SETTING, (_, setting: string, port: string) => setting + swap(port))
-      .replace(URL_WITHOUT_PORT, (start: string, _, scheme: string) => {
-        const usual = findDefaultPort(scheme);
-        const port = usual && replace(usual);
-        return port ? `${start}:${port}` : start;
-      });
+    if (isSecretName(name) && !ADDRESS_NAME.test(name)) return value;
+    if (!/.PORT$/i.test(name) || !/^\d+$/.test(value)) return rewriteValue(value, replace);
+    const prefix = name.toUpperCase().slice(0, -'PORT'.length);
+    const hosts = HOST_SUFFIXES.flatMap((suffix) => variables.get(prefix + suffix) ?? []);
+    const isLocal =
+      hosts.length === 0 ? ownPorts.includes(Number(value)) : hosts.every(isLocalHost);
+    return isLocal ? swapPort(value, replace) : value;
   };
   return Object.fromEntries(
     Object.entries(env).map(([name, value]) => [name, rewrite(name, value)]),
   );
+}
+
+function rewriteValue(value: string, replace: Replace): string {
+  const settings = value.replaceAll(new RegExp(SECRET_SETTING, 'gi'), '').matchAll(HOST_SETTING);
+  const named = Array.from(settings, ([, host = '']) => host);
+  if (!named.every(isLocalHost)) return value;
+  return value.replaceAll(PART, (part: string, ...others: unknown[]) => {
+    const groups = others.at(-1) as Record<string, string | undefined>;
+    const {
+      start,
+      scheme = '',
+      hosts = '',
+      rest = '',
+      setting,
+      settingPort = '',
+      host,
+      port = '',
+    } = groups;
+    if (start !== undefined) return start + rewriteUrl(scheme, hosts, rest, replace);
+    if (setting !== undefined && named.length > 0) return setting + swapPort(settingPort, replace);
+    return host === undefined ? part : host + swapPort(port, replace);
+  });
+}
+
+/** Returns the part of a URL that starts with its hosts. A parameter may override their port. */
+function rewriteUrl(scheme: string, list: string, rest: string, replace: Replace): string {
+  const hosts = list.split(',');
+  const parameter = /(?<=[?&]port=)\d+/.exec(rest);
+  if (parameter !== null) {
+    const isLocal = list === '' ? /[?&]host=/.test(rest) : hosts.every(isLocalHost);
+    const port = isLocal ? swapPort(parameter[0], replace) : parameter[0];
+    return (
+      list +
+      rest.slice(0, parameter.index) +
+      port +
+      rest.slice(parameter.index + parameter[0].length)
+    );
+  }
+  const rewritten = hosts.map((each) => {
+    const [, host, given] = URL_HOST.exec(each) ?? [];
+    const port = given === undefined ? findDefaultPort(scheme) : Number(given);
+    const replaced = host === undefined || port === undefined ? undefined : replace(port);
+    return replaced === undefined ? each : `${host}:${replaced}`;
+  });
+  return rewritten.join(',') + rest;
+}
+
+function isLocalHost(host: string): boolean {
+  return IS_LOCAL.test(host);
+}
+
+function swapPort(port: string, replace: Replace): string {
+  return String(replace(Number(port)) ?? port);
 }
