@@ -82,16 +82,22 @@ export class Link {
   #takeReply(chunk: Buffer, listener: LinkListener): void {
     for (const reply of this.#wire.reply(chunk)) {
       const step = this.#unanswered[0] as Step;
+      const request = step.requests[step.replies.length] as Request;
       step.replies.push(reply);
-      this.inTransaction = reply.inTransaction ?? this.inTransaction;
+      if (this.#followTransaction(request, reply)) step.isDurable = true;
       if (--step.unanswered > 0) continue;
       this.#unanswered.shift();
-      const { kind } = step.request;
-      this.#hasWritten ||= kind === 'write' && reply.isError !== true;
-      step.isDurable = this.#hasWritten && !this.inTransaction && kind !== 'rollback';
-      this.#hasWritten &&= this.inTransaction;
-      if (kind !== 'control') listener.onReply(step, chunk);
+      if (step.request.kind !== 'control') listener.onReply(step, chunk);
     }
+  }
+
+  /** Returns whether the request has made a change permanent. */
+  #followTransaction({ kind }: Request, reply: Reply): boolean {
+    const hasSucceeded = reply.isError !== true && kind !== 'rollback';
+    const hasWritten = this.#hasWritten || (kind === 'write' && hasSucceeded);
+    this.inTransaction = reply.inTransaction ?? this.inTransaction;
+    this.#hasWritten = hasWritten && this.inTransaction;
+    return !this.inTransaction && (reply.isDurable ?? (hasWritten && hasSucceeded));
   }
 }
 
@@ -112,7 +118,8 @@ class Direction {
       this.#forward(chunk);
     });
     source.once('end', () => this.#finish('ended')).once('close', () => this.#finish('closed'));
-    sink.on('drain', () => source.resume());
+    // A sink that has closed never drains, and a peer that is blocked in a write would not notice the close.
+    sink.on('drain', () => source.resume()).once('close', () => source.resume());
   }
 
   get isHeld(): boolean {

@@ -13,6 +13,8 @@ export interface Reply {
   readonly text: string;
   readonly isError?: boolean;
   readonly inTransaction?: boolean;
+  /** It is set if the kinds of the requests do not show this, as when a commit is answered with a rollback. */
+  readonly isDurable?: boolean;
 }
 
 /** Each method returns the messages that a chunk completes, and may throw. Every request gets one reply, in order. */

@@ -4,8 +4,11 @@ import { isSecretName, MASK } from '../../../base/secrets.ts';
 /** Tables, columns and keys with these words hold the sessions and tokens that an application generates itself. */
 const SENSITIVE_WORD =
   /(?:^|[^a-z])(?:sess|sessions?|sid|(?:auth)?tokens?|salt|otp|credentials?)(?![a-z])/i;
-const NAMED_VALUE =
-  /(["']?)([\w.-]{1,64})\1(\s{0,4}[:=]\s{0,4})("(?:[^"\\]|\\.)*"?|[^\s&,;'"{}[\]]+)/g;
+/** The quotes of a name are escaped if a string holds JSON in turn, and a form may put a name in brackets. */
+const MEMBER_NAME = /(?<![\w.-])([\w.-]+)(?:\\{0,7}["']|\]|%5D)?\s{0,4}(?:=>|[:=])\s{0,4}/g;
+/** A structured value is taken to extend to the end of the text. */
+const MEMBER_VALUE =
+  /^(?:(\\*["'])[^]*?(?:(?<!\\)\1|$)|[{[][^]*|(?:(?:Basic|Bearer) )?[^\s&,;'"}\]]*)/;
 
 export function isSensitiveName(name: string): boolean {
   return isSecretName(name) || SENSITIVE_WORD.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'));
@@ -13,14 +16,19 @@ export function isSensitiveName(name: string): boolean {
 
 /** Masks the sensitive members of a value that is itself JSON, a query string or a list of settings. */
 export function maskMembers(text: string): string {
-  return text.replaceAll(
-    NAMED_VALUE,
-    (member: string, quote: string, name: string, separator: string, value: string) => {
-      const masked = isSensitiveName(name) ? MASK : undefined;
-      // A string may hold JSON in turn.
-      const inner = value.startsWith('"') ? maskMembers(value.replaceAll('\\"', '"')) : value;
-      if (masked === undefined && !inner.includes(MASK)) return member;
-      return `${quote}${name}${quote}${separator}${masked ?? inner}`;
-    },
-  );
+  let masked = '';
+  let end = 0;
+  for (const { 0: head, 1: name = '', index } of text.matchAll(MEMBER_NAME)) {
+    if (index < end || !isSensitiveName(name)) continue;
+    const start = index + head.length;
+    const [value = ''] = MEMBER_VALUE.exec(text.slice(start)) ?? [];
+    masked += text.slice(end, start) + (value && MASK);
+    end = start + value.length;
+  }
+  return masked + text.slice(end);
+}
+
+/** Masks the words that look generated, such as the id in `session_5f3a9c1e`. */
+export function maskIds(text: string): string {
+  return text.replaceAll(/[a-z\d]{6,}/gi, (word) => (/\d|.{16}/.test(word) ? MASK : word));
 }

@@ -1,6 +1,14 @@
 /** Splits a stream into messages whose header gives their length. */
 
 const MAX_MESSAGE_BYTES = 16 * 2 ** 20;
+const MAX_LINE_BYTES = 65_536;
+
+/** Returns the length of the first line with its terminator, or undefined if it is incomplete. */
+export function measureLine(start: Buffer): number | undefined {
+  const end = start.subarray(0, MAX_LINE_BYTES).indexOf(10);
+  if (end < 0 && start.length >= MAX_LINE_BYTES) throw new RangeError('the line is too long');
+  return end < 0 ? undefined : end + 1;
+}
 
 export class MessageReader {
   #chunks: Buffer[] = [];

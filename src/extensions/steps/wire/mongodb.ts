@@ -13,6 +13,7 @@ import { isSensitiveName, maskMembers } from './masking.ts';
 import { MessageReader } from './message-reader.ts';
 
 const OP_QUERY = 2004;
+const OP_COMPRESSED = 2012;
 const OP_MSG = 2013;
 const HEADER_BYTES = 16;
 const FLAG = { checksum: 1, moreToCome: 2 };
@@ -25,45 +26,41 @@ const KINDS: ReadonlyMap<string, Request['kind']> = new Map([
   ['commitTransaction', 'commit'],
   ['abortTransaction', 'rollback'],
 ]);
-const SHOWN_FIELDS = [
-  'filter',
-  'query',
-  'update',
-  'pipeline',
-  'documents',
-  'updates',
-  'deletes',
-  'ops',
-];
+const SHOWN_FIELDS = ['filter', 'query', 'update', 'pipeline', 'documents', 'updates', 'deletes'];
+const MAX_SHOWN_DOCUMENTS = 20;
 
-export function startsMongodb(chunk: Buffer): boolean {
-  return chunk.length >= HEADER_BYTES && [OP_QUERY, OP_MSG].includes(chunk.readInt32LE(12));
+interface Command {
+  readonly kind: Request['kind'];
+  readonly isShown: boolean;
+  readonly inTransaction: boolean;
+}
+
+/** The first message starts with its length, which is small but exceeds that of the header. */
+export function startsMongodb(start: Buffer): boolean | undefined {
+  if (start.length >= HEADER_BYTES) return [OP_QUERY, OP_MSG].includes(start.readInt32LE(12));
+  const mayBeLength = (start[2] ?? 0) === 0 && (start[3] ?? 0) === 0;
+  return mayBeLength && (start.length < 4 || start.readInt32LE(0) > HEADER_BYTES)
+    ? undefined
+    : false;
 }
 
 export class MongodbDecoder implements Decoder {
   readonly #requests = new MessageReader();
   readonly #replies = new MessageReader();
   /** The unanswered commands by id. A monitor gets a stream of replies, of which only the first has its id. */
-  readonly #unanswered = new Map<number, { isShown: boolean; inTransaction: boolean }>();
+  readonly #unanswered = new Map<number, Command>();
 
   request(chunk: Buffer): Request[] {
     return this.#requests.read(chunk, measureMessage, (message) => {
       const command = readDocument(message);
       if (message.readInt32LE(12) === OP_MSG && message.readInt32LE(HEADER_BYTES) & FLAG.moreToCome)
         return [];
-      const [name = '', collection] = Object.entries(command)[0] ?? [];
-      const kind = KINDS.get(name);
-      const isShown = kind !== undefined && !isSensitiveName(String(collection));
+      const { request, isShown } = labelCommand(command);
+      const { kind } = request;
       const inTransaction =
         command['autocommit'] === false && (kind === 'read' || kind === 'write');
-      this.#unanswered.set(message.readInt32LE(4), { isShown, inTransaction });
-      if (kind === undefined) return [CONTROL];
-      const head = typeof collection === 'string' ? `${name} ${collection}` : name;
-      const fields = SHOWN_FIELDS.flatMap((field) =>
-        field === name ? [] : (command[field] ?? []),
-      );
-      const text = isShown ? [head, ...fields.map(formatDocument)].join(' ') : head;
-      return [{ kind, shape: blankNumbers(head), text }];
+      this.#unanswered.set(message.readInt32LE(4), { kind, isShown, inTransaction });
+      return [request];
     });
   }
 
@@ -71,27 +68,43 @@ export class MongodbDecoder implements Decoder {
     return this.#replies.read(chunk, measureMessage, (message) => {
       const command = this.#unanswered.get(message.readInt32LE(8));
       if (!this.#unanswered.delete(message.readInt32LE(8)) || command === undefined) return [];
-      const { ok, code, writeErrors, cursor, value, n, nModified = n } = readDocument(message);
-      const { inTransaction, isShown } = command;
-      // The message of an error quotes values, such as a duplicate key.
-      if (ok === 0 || writeErrors !== undefined)
-        return [
-          {
-            text: `error ${Number(code ?? writeErrors?.[0]?.code)}`,
-            isError: true,
-            inTransaction,
-          },
-        ];
-      const documents: unknown = cursor?.firstBatch ?? cursor?.nextBatch ?? value;
-      const result = nModified === undefined ? 'ok' : `n: ${Number(nModified)}`;
       return [
-        {
-          text: isShown && documents !== undefined ? formatDocument(documents) : result,
-          inTransaction,
-        },
+        command.kind === 'control' ? { text: '' } : labelReply(readDocument(message), command),
       ];
     });
   }
+}
+
+function labelCommand(command: Document): { request: Request; isShown: boolean } {
+  const [name = '', first] = Object.entries(command)[0] ?? [];
+  const usualKind = KINDS.get(name);
+  if (usualKind === undefined) return { request: CONTROL, isShown: false };
+  const lastStage: Document | undefined = command['pipeline']?.at(-1);
+  const kind = lastStage && ('$out' in lastStage || '$merge' in lastStage) ? 'write' : usualKind;
+  const collection: unknown = name === 'getMore' ? command['collection'] : first;
+  const hasCollection = typeof collection === 'string';
+  const head = (hasCollection ? `${name} ${collection}` : name).slice(0, MAX_TEXT_LENGTH);
+  const isShown = hasCollection && !isSensitiveName(collection);
+  const fields = SHOWN_FIELDS.flatMap((field) => (field === name ? [] : (command[field] ?? [])));
+  const documents = isShown ? fields.slice(0, MAX_SHOWN_DOCUMENTS).map(formatDocument) : [];
+  const text = [head, ...documents].join(' ').slice(0, MAX_TEXT_LENGTH);
+  return { request: { kind, shape: blankNumbers(head), text }, isShown };
+}
+
+function labelReply(reply: Document, { kind, isShown, inTransaction }: Command): Reply {
+  const { ok, code, writeErrors, cursor, value, n, nModified = n } = reply;
+  const isError = ok === 0 || writeErrors !== undefined;
+  // A transaction may use several connections, and a batch that fails may have been applied in part.
+  const isDurable =
+    (kind === 'write' || kind === 'commit') && !inTransaction && (!isError || n > 0);
+  const state = { isError, inTransaction, isDurable };
+  // The message of an error quotes values, such as a duplicate key.
+  if (isError) return { text: `error ${Number(code ?? writeErrors?.[0]?.code)}`, ...state };
+  const documents: unknown = cursor?.firstBatch ?? cursor?.nextBatch ?? value;
+  if (isShown && documents !== undefined) return { text: formatDocument(documents), ...state };
+  // An upsert that inserts modifies no document.
+  const count: unknown = reply['upserted'] === undefined ? nModified : n;
+  return { text: count === undefined ? 'ok' : `n: ${Number(count)}`, ...state };
 }
 
 function measureMessage(start: Buffer): number | undefined {
@@ -102,6 +115,7 @@ function measureMessage(start: Buffer): number | undefined {
 function readDocument(message: Buffer): Document {
   const document: Document = {};
   const sequences: Document = {};
+  if (message.readInt32LE(12) === OP_COMPRESSED) throw new Error('the connection is compressed');
   if (message.readInt32LE(12) !== OP_MSG) return document;
   const end = message.length - (message.readInt32LE(HEADER_BYTES) & FLAG.checksum ? 4 : 0);
   for (let at = HEADER_BYTES + 4; at < end;) {

@@ -5,52 +5,94 @@ import {
   type Decoder,
   describeBytes,
   Encrypted,
+  MAX_TEXT_LENGTH,
   type Reply,
   type Request,
 } from './decoder.ts';
+import { isSensitiveName } from './masking.ts';
 import { MessageReader } from './message-reader.ts';
-import { describeRows, formatValue, labelStatement, type Rows } from './sql.ts';
+import {
+  describeRows,
+  formatValue,
+  labelStatement,
+  MAX_SOURCE_BYTES,
+  type Rows,
+  type Statement,
+} from './sql.ts';
 
-const COMMAND = { quit: 1, query: 3, prepare: 22, execute: 23, longData: 24, close: 25 };
+const COMMAND = {
+  quit: 1,
+  query: 3,
+  changeUser: 17,
+  prepare: 22,
+  execute: 23,
+  longData: 24,
+  close: 25,
+  reset: 31,
+  executeBulk: 250,
+};
 const WITHOUT_REPLY = [COMMAND.quit, COMMAND.longData, COMMAND.close];
-const CAPABILITY = { compress: 1 << 5, tls: 1 << 11, deprecateEof: 1 << 24, attributes: 1 << 27 };
-const PACKET = { ok: 0, null: 251, eof: 254, error: 255 };
-const IN_TRANSACTION = 1;
-const MORE_RESULTS = 8;
+const WITH_RESULTS = [COMMAND.query, COMMAND.execute, COMMAND.executeBulk];
+const CAPABILITY = {
+  zlib: 1 << 5,
+  tls: 1 << 11,
+  deprecateEof: 1 << 24,
+  zstd: 1 << 26,
+  attributes: 1 << 27,
+};
+const PACKET = { ok: 0, null: 251, upload: 251, eof: 254, error: 255 };
+const STATUS = { inTransaction: 1, moreResults: 8, cursor: 64 };
+/** MariaDB reports the progress of a statement in the form of an error. */
+const ERROR = { deadlock: 1213, progress: 0xffff };
 /** The sizes of the integer types in the binary protocol. */
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const TYPE = { float: 4, double: 5 };
 /** MariaDB lets a client execute the statement that it has just prepared without waiting for its id. */
 const LAST_STATEMENT = 0xffff_ffff;
+const MAX_COLUMNS = 4096;
 
-interface Statement {
+interface Prepared {
   readonly source: string;
   readonly parameters: number;
   /** A client sends the types only when they change. */
   types: number[];
+  /** The positions of the values that were sent in advance, and so are missing from the next execution. */
+  readonly longValues: Set<number>;
+}
+
+interface ResultSet extends Rows {
+  readonly types: number[];
+  /** The number of definitions that are still to come. */
+  columnsLeft: number;
+  awaitsEof: boolean;
 }
 
 interface Command {
-  readonly request: Request;
+  readonly request: Statement;
   readonly type: number;
-  readonly source?: string;
-  /** The number of definitions that are still to come, once a result set has begun. */
-  columnsLeft?: number;
-  awaitsEof?: boolean;
-  readonly rows: Rows;
+  readonly source: string;
+  hasBegun?: boolean;
+  resultSet?: ResultSet | undefined;
+  /** The last of several results that had rows or changed some. */
+  text?: string;
 }
 
-export function startsMysql(chunk: Buffer): boolean {
-  return chunk.length > 5 && chunk[3] === 0 && chunk[4] === 10;
+export function startsMysql(start: Buffer): boolean | undefined {
+  if ((start[2] ?? 0) !== 0 || (start[3] ?? 0) !== 0) return false;
+  return start.length < 5 ? undefined : start[4] === 10;
 }
 
 export class MysqlDecoder implements Decoder {
   readonly #requests = new MessageReader();
   readonly #replies = new MessageReader();
-  readonly #statements = new Map<number, Statement>();
+  readonly #statements = new Map<number, Prepared>();
   readonly #commands: Command[] = [];
+  #offered: number | undefined;
+  /** A client may announce capabilities that the server has not offered, which then do not apply. */
   #capabilities: number | undefined;
   #lastSource = '';
+  /** Whether the client is sending a file for LOAD DATA LOCAL, which ends with an empty packet. */
+  #isUploading = false;
 
   request(chunk: Buffer): Request[] {
     return this.#requests.read(chunk, measurePacket, (packet) => this.#takeRequest(packet));
@@ -58,51 +100,70 @@ export class MysqlDecoder implements Decoder {
 
   reply(chunk: Buffer): Reply[] {
     return this.#replies.read(chunk, measurePacket, (packet) => {
+      this.#offered ??= readOfferedCapabilities(packet);
       const [command] = this.#commands;
       // The definitions that follow the reply to a preparation belong to no command.
-      if (command === undefined || (packet[3] !== 1 && command.columnsLeft === undefined))
-        return [];
+      if (command === undefined || (packet[3] !== 1 && command.hasBegun !== true)) return [];
+      command.hasBegun = true;
       const reply = this.#takeReply(command, new Fields(packet));
-      if (reply !== undefined) this.#commands.shift();
-      return reply === undefined ? [] : [reply];
+      if (reply === undefined) return [];
+      this.#commands.shift();
+      return [command.request.kind === 'control' ? { ...reply, text: '' } : reply];
     });
   }
 
   #takeRequest(packet: Buffer): Request[] {
     const fields = new Fields(packet);
     if (this.#capabilities === undefined) {
-      this.#capabilities = fields.integer(4);
+      this.#capabilities = fields.integer(4) & (this.#offered ?? 0);
       if (this.#has('tls')) throw new Encrypted();
-      if (this.#has('compress')) throw new Error('the connection is compressed');
+      if (this.#has('zlib') || this.#has('zstd')) throw new Error('the connection is compressed');
     }
+    const isUploaded = this.#isUploading;
+    this.#isUploading &&= !fields.isOver;
     // Every command has the sequence number 0, which the packets of a login do not.
-    if (packet[3] !== 0) return [];
+    if (packet[3] !== 0 || isUploaded) return [];
     const type = fields.integer(1);
     if (type === COMMAND.close) this.#statements.delete(fields.integer(4));
+    if (type === COMMAND.longData)
+      this.#statements.get(fields.integer(4))?.longValues.add(fields.integer(2));
     if (WITHOUT_REPLY.includes(type)) return [];
     let request = CONTROL;
     if (type === COMMAND.query) request = this.#labelQuery(fields);
-    if (type === COMMAND.execute) request = this.#labelExecution(fields);
+    else if (WITH_RESULTS.includes(type)) request = this.#labelExecution(type, fields);
     if (type === COMMAND.prepare) this.#lastSource = fields.rest();
-    const rows = { columns: [], first: undefined, count: 0 };
-    this.#commands.push({ request, type, source: this.#lastSource, rows });
+    this.#commands.push({ request, type, source: this.#lastSource });
     return [request];
   }
 
-  #labelQuery(fields: Fields): Request {
-    if (this.#has('attributes') && fields.length() + fields.length() > 1)
-      return labelStatement('QUERY', 'mysql');
+  #labelQuery(fields: Fields): Statement {
+    if (this.#has('attributes')) {
+      const count = fields.length();
+      fields.length();
+      if (count > 0) this.#readParameters(fields, count, { types: [], longValues: new Set() });
+    }
     return labelStatement(fields.rest(), 'mysql');
   }
 
-  #labelExecution(fields: Fields): Request {
+  #labelExecution(type: number, fields: Fields): Statement {
     const id = fields.integer(4);
     const statement = this.#statements.get(id);
     if (statement === undefined)
       return labelStatement(id === LAST_STATEMENT ? this.#lastSource : 'EXECUTE', 'mysql');
+    if (statement.parameters === 0 || type === COMMAND.executeBulk)
+      return labelStatement(statement.source, 'mysql');
     fields.take(5);
-    if (statement.parameters === 0) return labelStatement(statement.source, 'mysql');
-    const length = this.#has('attributes') ? fields.length() : statement.parameters;
+    const count = this.#has('attributes') ? fields.length() : statement.parameters;
+    const values = this.#readParameters(fields, count, statement);
+    statement.longValues.clear();
+    return labelStatement(statement.source, 'mysql', values);
+  }
+
+  #readParameters(
+    fields: Fields,
+    length: number,
+    statement: Pick<Prepared, 'types' | 'longValues'>,
+  ): string[] {
     const nulls = fields.take(Math.ceil(length / 8));
     if (fields.integer(1) === 1)
       statement.types = Array.from({ length }, () => {
@@ -110,67 +171,114 @@ export class MysqlDecoder implements Decoder {
         if (this.#has('attributes')) fields.take(fields.length());
         return type;
       });
-    // A long value is sent in earlier packets, and is then missing here.
-    const values = statement.types.map((type, i) =>
-      (nulls[i >> 3] ?? 0) & (1 << (i & 7))
-        ? formatValue(null)
-        : fields.isOver
-          ? '?'
-          : readBinary(fields, type),
-    );
-    return labelStatement(statement.source, 'mysql', values);
+    return statement.types.map((type, i) => {
+      if (statement.longValues.has(i)) return '?';
+      return hasBit(nulls, i) ? formatValue(null) : readBinary(fields, type);
+    });
   }
 
   #takeReply(command: Command, fields: Fields): Reply | undefined {
-    const { request, rows, type, source = '' } = command;
-    if (fields.first === PACKET.error) {
-      // The message of an error quotes values, such as a duplicate entry.
-      const text = fields.packet.toString('utf8', 13).replaceAll(/'[^]*'/g, "'…'");
-      return { text: request.kind === 'control' ? '' : `error: ${text}`, isError: true };
-    }
+    const { type, source, resultSet } = command;
+    if (fields.first === PACKET.error) return describeError(fields.packet);
     if (type === COMMAND.prepare) {
-      const [id, parameters] = [fields.packet.readUInt32LE(5), fields.packet.readUInt16LE(11)];
-      this.#statements.set(id, { source, parameters, types: [] });
+      const id = fields.packet.readUInt32LE(5);
+      const parameters = fields.packet.readUInt16LE(11);
+      this.#statements.set(id, { source, parameters, types: [], longValues: new Set() });
     }
-    if (type !== COMMAND.query && type !== COMMAND.execute) return { text: '' };
-    if (command.columnsLeft === undefined && fields.first !== PACKET.ok) {
-      command.columnsLeft = fields.length();
+    if (type === COMMAND.reset || type === COMMAND.changeUser)
+      return { text: '', inTransaction: false, isDurable: false };
+    if (!WITH_RESULTS.includes(type)) return { text: '' };
+    if (resultSet !== undefined)
+      return takeRows(resultSet, fields, type !== COMMAND.query)
+        ? this.#finish(command, fields)
+        : undefined;
+    if (fields.first === PACKET.ok) return this.#finish(command, fields);
+    if (fields.first === PACKET.upload) this.#isUploading = true;
+    else {
+      const count = fields.length();
       // MariaDB adds a byte that says whether the definitions follow.
-      if (!fields.isOver && fields.integer(1) === 0) command.columnsLeft = 0;
-      command.awaitsEof = !this.#has('deprecateEof');
-    } else if (command.columnsLeft) {
-      rows.columns.push(
-        Array.from({ length: 6 }, () => fields.text())
-          .slice(4)
-          .join(' '),
-      );
-      command.columnsLeft -= 1;
-    } else if (command.awaitsEof) command.awaitsEof = false;
-    else if (command.columnsLeft === undefined || fields.first === PACKET.eof)
-      return this.#finish(command, fields);
-    else if (rows.count++ === 0 && type === COMMAND.query)
-      rows.first = rows.columns.map(() => formatValue(fields.text()));
+      const columnsLeft = !fields.isOver && fields.integer(1) === 0 ? 0 : count;
+      const awaitsEof = !this.#has('deprecateEof');
+      command.resultSet = {
+        columns: [],
+        types: [],
+        first: undefined,
+        count: 0,
+        columnsLeft,
+        awaitsEof,
+      };
+    }
     return undefined;
   }
 
-  /** The further results of a procedure have other sequence numbers, and are skipped. */
-  #finish({ request, rows, columnsLeft }: Command, fields: Fields): Reply {
+  /** A procedure or a list of statements has several results, and the last one shows the state of the transaction. */
+  #finish(command: Command, fields: Fields): Reply | undefined {
+    const { request, resultSet } = command;
     const isEof = fields.integer(1) === PACKET.eof && !this.#has('deprecateEof');
     const changed = isEof ? fields.integer(2) : fields.length();
     if (!isEof) fields.length();
     const status = fields.integer(2);
-    const result =
-      columnsLeft === undefined ? `${plural(changed, 'row')} changed` : describeRows(rows, request);
-    const text = request.kind === 'write' || request.kind === 'read' ? result : 'ok';
-    return {
-      text,
-      ...(!(status & MORE_RESULTS) && { inTransaction: (status & IN_TRANSACTION) > 0 }),
-    };
+    if (resultSet !== undefined) command.text = describeRows(resultSet, request);
+    else if (changed > 0) command.text = `${plural(changed, 'row')} changed`;
+    command.resultSet = undefined;
+    if (status & STATUS.moreResults) return undefined;
+    const text = command.text ?? (request.kind === 'write' ? '0 rows changed' : 'ok');
+    return { text, inTransaction: (status & STATUS.inTransaction) > 0 };
   }
 
   #has(capability: keyof typeof CAPABILITY): boolean {
     return ((this.#capabilities ?? 0) & CAPABILITY[capability]) !== 0;
   }
+}
+
+/** In the server's greeting, the two halves of the flags follow its version at fixed distances. */
+function readOfferedCapabilities(greeting: Buffer): number {
+  const afterVersion = greeting.indexOf(0, 5) + 1;
+  return (
+    greeting.readUInt16LE(afterVersion + 13) | (greeting.readUInt16LE(afterVersion + 18) << 16)
+  );
+}
+
+/** Takes a packet of a result set, and returns whether it is the last. */
+function takeRows(set: ResultSet, fields: Fields, isBinary: boolean): boolean {
+  const { packet } = fields;
+  if (set.columnsLeft > 0) {
+    const [alias = '', name = ''] = Array.from({ length: 6 }, () => fields.text() ?? '').slice(4);
+    if (set.columns.length >= MAX_COLUMNS) throw new RangeError('too many columns');
+    set.columns.push(isSensitiveName(name) ? name : alias);
+    set.types.push(packet.readUInt8(packet.length - 6));
+    set.columnsLeft -= 1;
+  } else if (set.awaitsEof) {
+    set.awaitsEof = false;
+    // The rows of a cursor are fetched by further commands.
+    return (packet.readUInt16LE(7) & STATUS.cursor) > 0;
+  } else if (fields.first === PACKET.eof) return true;
+  else if (set.count++ === 0 && set.types.length > 0)
+    set.first = isBinary
+      ? readBinaryRow(fields, set.types)
+      : set.types.map(() => formatValue(fields.text()));
+  return false;
+}
+
+/** The bitmap of the nulls follows a header byte, and its first two bits are unused. */
+function readBinaryRow(fields: Fields, types: readonly number[]): string[] {
+  const nulls = fields.take(1 + Math.ceil((types.length + 2) / 8));
+  return types.map((type, i) =>
+    hasBit(nulls, 10 + i) ? formatValue(null) : readBinary(fields, type),
+  );
+}
+
+function hasBit(bitmap: Buffer, at: number): boolean {
+  return ((bitmap[at >> 3] ?? 0) & (1 << (at & 7))) !== 0;
+}
+
+/** The message of an error quotes values, such as a duplicate entry. */
+function describeError(packet: Buffer): Reply | undefined {
+  const code = packet.readUInt16LE(5);
+  if (code === ERROR.progress) return undefined;
+  const text = `error: ${packet.toString('utf8', 13, MAX_TEXT_LENGTH).replace(/'.*/s, "'…'")}`;
+  // An error has no status flags, but a deadlock is known to roll back the transaction.
+  return { text, isError: true, ...(code === ERROR.deadlock && { inTransaction: false }) };
 }
 
 function measurePacket(start: Buffer): number | undefined {
@@ -225,6 +333,6 @@ class Fields {
   }
 
   rest(): string {
-    return this.take(this.packet.length - this.#at).toString();
+    return this.take(this.packet.length - this.#at).toString('utf8', 0, MAX_SOURCE_BYTES);
   }
 }

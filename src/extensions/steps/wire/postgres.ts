@@ -5,29 +5,49 @@ import {
   describeBytes,
   Encrypted,
   joinRequests,
+  MAX_TEXT_LENGTH,
   type Reply,
   type Request,
 } from './decoder.ts';
 import { MessageReader } from './message-reader.ts';
-import { describeRows, formatValue, labelStatement, type Rows } from './sql.ts';
+import {
+  describeRows,
+  formatValue,
+  labelStatement,
+  MAX_SOURCE_BYTES,
+  type Rows,
+  type Statement,
+} from './sql.ts';
 
 /** The major version of the requests for TLS, for GSSAPI encryption and for a cancellation. */
 const NEGOTIATION = 1234;
 const MAX_STATEMENTS = 10_000;
 /** The fields of a column that follow its name in a RowDescription. */
 const COLUMN_BYTES = 18;
+/** The object ids of the types `int8`, `int2` and `int4`. */
+const INTEGER_TYPES = [20, 21, 23];
 
-export function startsPostgres(chunk: Buffer): boolean {
-  return chunk.length >= 8 && chunk[0] === 0 && [3, NEGOTIATION].includes(chunk.readUInt16BE(4));
+interface Prepared {
+  readonly source: string;
+  /** A client may leave the types of the parameters to the server. */
+  readonly types: readonly number[];
+}
+
+export function startsPostgres(start: Buffer): boolean | undefined {
+  if (start[0] !== 0) return false;
+  return start.length < 8 ? undefined : [3, NEGOTIATION].includes(start.readUInt16BE(4));
 }
 
 export class PostgresDecoder implements Decoder {
   readonly #requests = new MessageReader();
   readonly #replies = new MessageReader();
-  readonly #statements = new Map<string, string>();
-  readonly #unanswered: Request[] = [];
+  readonly #statements = new Map<string, Prepared>();
+  readonly #unanswered: Statement[] = [];
   #phase: 'start' | 'negotiation' | 'session' = 'start';
-  #bound: Request[] = [];
+  /** The combination of the statements that have been bound since the last Sync. */
+  #bound: Statement | undefined;
+  /** The server ignores the Sync that follows a COPY in the extended protocol, and the client sends another after the data. */
+  #sync: 'none' | 'sent' | 'ignored' = 'none';
   #rows: Rows = { columns: [], first: undefined, count: 0 };
   #reply: Reply = { text: '' };
 
@@ -55,32 +75,67 @@ export class PostgresDecoder implements Decoder {
       return this.#phase === 'session' ? [CONTROL] : [];
     }
     const type = message.toString('latin1', 0, 1);
-    if (type === 'S' || type === 'F') return [joinRequests(this.#bound.splice(0))];
-    if (!'QPB'.includes(type)) return [];
-    const [first, afterFirst] = readString(message, 5);
-    if (type === 'Q') return [labelStatement(first, 'postgres')];
-    const [second, at] = readString(message, afterFirst);
-    if (type === 'P' && this.#statements.size >= MAX_STATEMENTS) this.#statements.clear();
-    if (type === 'P') this.#statements.set(first, second);
-    if (type !== 'B') return [];
-    const parameters = readValues(message, at + 2 + 2 * message.readUInt16BE(at));
-    this.#bound.push(
-      labelStatement(this.#statements.get(second) ?? 'EXECUTE', 'postgres', parameters),
-    );
-    return [];
+    if (type === 'P') this.#takeParse(message);
+    if (type === 'B') this.#takeBind(message);
+    if ((type === 'c' || type === 'f') && this.#sync === 'sent') this.#sync = 'ignored';
+    if (!'QSF'.includes(type)) return [];
+    const isRepeated = type === 'S' && this.#sync === 'ignored' && this.#bound === undefined;
+    if (type === 'Q') this.#bind(labelStatement(readString(message, 5)[0], 'postgres'));
+    const request = this.#bound ?? CONTROL;
+    this.#bound = undefined;
+    this.#sync = type === 'S' && !isRepeated ? 'sent' : 'none';
+    return isRepeated ? [] : [request];
+  }
+
+  #takeParse(message: Buffer): void {
+    const [name, afterName] = readString(message, 5);
+    const [source, at] = readString(message, afterName);
+    const length = message.readUInt16BE(at);
+    const types = Array.from({ length }, (_, i) => message.readUInt32BE(at + 2 + 4 * i));
+    if (this.#statements.size >= MAX_STATEMENTS) this.#statements.clear();
+    this.#statements.set(name, { source, types });
+  }
+
+  #takeBind(message: Buffer): void {
+    const [name, at] = readString(message, readString(message, 5)[1]);
+    const { source, types } = this.#statements.get(name) ?? { source: 'EXECUTE', types: [] };
+    const formats = message.readUInt16BE(at);
+    const isInteger = (i: number): boolean =>
+      formats > 0 &&
+      message.readUInt16BE(at + 2 + (formats === 1 ? 0 : 2 * i)) === 1 &&
+      INTEGER_TYPES.includes(types[i] ?? 0);
+    const parameters = readValues(message, at + 2 + 2 * formats, isInteger);
+    this.#bind(labelStatement(source, 'postgres', parameters));
+  }
+
+  /** The rows of a pipeline are not matched with its statements, so one sensitive statement hides them all. */
+  #bind(statement: Statement): void {
+    const earlier = this.#bound;
+    this.#sync = 'none';
+    this.#bound =
+      earlier === undefined
+        ? statement
+        : {
+            ...joinRequests([earlier, statement]),
+            isPrivate: isSensitive(earlier) || isSensitive(statement),
+          };
   }
 
   #takeReply(message: Buffer): Reply[] {
     const type = message.toString('latin1', 0, 1);
     const rows = this.#rows;
+    // A client that sends Flush gets replies before its Sync.
+    const statement = this.#unanswered[0] ?? this.#bound ?? CONTROL;
     if (type === 'T') rows.columns = readColumns(message);
     if (type === 'D' && rows.count++ === 0) rows.first = readValues(message, 5);
-    if (type === 'E') this.#reply = { text: describeError(message), isError: true };
+    if (type === 'E') this.#reply = { text: describeError(message, statement), isError: true };
     if (type === 'C') {
       const [tag] = readString(message, 5);
-      const text = rows.count > 0 ? describeRows(rows, this.#unanswered[0] ?? CONTROL) : tag;
-      if (tag !== 'COMMIT' || this.#reply.text === '')
-        this.#reply = { text: text === 'SELECT 0' ? 'no rows' : text };
+      const text = rows.count > 0 ? describeRows(rows, statement) : tag;
+      const shown = tag === 'COMMIT' ? this.#reply.text || tag : text;
+      this.#reply = { text: shown === 'SELECT 0' ? 'no rows' : shown };
+      // This is also the reply to the COMMIT of a transaction that has failed.
+      if (tag === 'ROLLBACK') this.#reply = { text, isDurable: false };
       this.#rows = { columns: [], first: undefined, count: 0 };
     }
     if (type !== 'Z') return [];
@@ -100,7 +155,7 @@ function measureMessage(start: Buffer, at: number): number | undefined {
 function readString(message: Buffer, at: number): [string, number] {
   const end = message.indexOf(0, at);
   if (end < 0) throw new RangeError('unterminated string');
-  return [message.toString('utf8', at, end), end + 1];
+  return [message.toString('utf8', at, Math.min(end, at + MAX_SOURCE_BYTES)), end + 1];
 }
 
 function readColumns(message: Buffer): string[] {
@@ -112,23 +167,26 @@ function readColumns(message: Buffer): string[] {
   });
 }
 
-function readValues(message: Buffer, start: number): string[] {
+function readValues(message: Buffer, start: number, isInteger?: (i: number) => boolean): string[] {
   let at = start + 2;
-  return Array.from({ length: message.readUInt16BE(start) }, () => {
+  return Array.from({ length: message.readUInt16BE(start) }, (_, i) => {
     const length = message.readInt32BE(at);
     const bytes = message.subarray(at + 4, (at += 4 + Math.max(length, 0)));
     if (length < 0) return formatValue(null);
     // A small integer in the binary format starts with a zero byte, which no text does.
-    const isInteger = bytes[0] === 0 && length <= 8;
-    return formatValue(
-      isInteger ? String(BigInt(`0x${bytes.toString('hex')}`)) : describeBytes(bytes),
-    );
+    if (length <= 8 && (bytes[0] === 0 || isInteger?.(i) === true))
+      return String(BigInt.asIntN(8 * length, BigInt(`0x${bytes.toString('hex')}`)));
+    return formatValue(describeBytes(bytes));
   });
 }
 
-/** The detail of an error is left out, and so is a value at the end of its message, because they may quote a secret. */
-function describeError(message: Buffer): string {
-  const fields = message.toString('utf8', 5).split('\0');
+function isSensitive({ isPrivate = false, sensitiveNames = [] }: Statement): boolean {
+  return isPrivate || sensitiveNames.length > 0;
+}
+
+/** The detail of an error is left out, and so is a value in its message, because they may quote a secret. */
+function describeError(message: Buffer, statement: Statement): string {
+  const fields = message.toString('utf8', 5, MAX_TEXT_LENGTH).split('\0');
   const text = fields.find((field) => field.startsWith('M'))?.slice(1) ?? '';
-  return `error: ${text.replace(/: ".*$/s, '')}`;
+  return `error: ${isSensitive(statement) ? text.replace(/".*/s, '"…"') : text.replace(/: ".*/s, '')}`;
 }

@@ -1,76 +1,115 @@
 /** Decodes the commands and replies of Redis. */
 import { createHash } from 'node:crypto';
 import { MASK } from '../../../base/secrets.ts';
-import { type Reply as Value, ReplyParser } from '../../../cluster/wire/resp.ts';
 import {
   blankNumbers,
   CONTROL,
   type Decoder,
   describeBytes,
+  MAX_TEXT_LENGTH,
   type Reply,
   type Request,
 } from './decoder.ts';
-import { isSensitiveName, maskMembers } from './masking.ts';
+import { isSensitiveName, maskIds, maskMembers } from './masking.ts';
+import { type RespMessage, RespReader, type RespValue } from './resp-reader.ts';
 
 const CONTROLS =
-  /^(?:HELLO|AUTH|ACL|CONFIG|MIGRATE|INFO|CLIENT|SELECT|PING|QUIT|RESET|SENTINEL|CLUSTER|COMMAND|SCRIPT|FUNCTION|TIME|MULTI)$/;
+  /^(?:HELLO|AUTH|ACL|CONFIG|MIGRATE|INFO|CLIENT|SELECT|PING|QUIT|RESET|SENTINEL|CLUSTER|COMMAND|SCRIPT|FUNCTION|TIME|MULTI|READONLY|ASKING|ROLE|[PS]?(?:UN)?SUBSCRIBE)$/;
 const READS =
-  /^(?:[HM]?GET|HMGET|HGETALL|H?EXISTS|H?KEYS|HVALS|P?TTL|TYPE|[HLX]LEN|STRLEN|LINDEX|LPOS|[LXZ](?:REV)?RANGE\w*|SM?ISMEMBER|SMEMBERS|[SZ]CARD|ZSCORE|ZCOUNT|ZRANK|[HSZ]?SCAN|XREAD|(?:UN)?WATCH|WAIT|\w+_RO)$/;
-const SUBSCRIPTION = /^(?:[PS]?SUBSCRIBE|MONITOR)$/;
-const MAX_WORDS = 40;
+  /^(?:[HM]?GET|HMGET|HGETALL|H?EXISTS|H?KEYS|HVALS|P?TTL|TYPE|[HLX]LEN|STRLEN|LINDEX|LPOS|[LXZ](?:REV)?RANGE\w*|SM?ISMEMBER|SMEMBERS|[SZ]CARD|ZM?SCORE|ZCOUNT|Z(?:REV)?RANK|GETRANGE|DBSIZE|XPENDING|XINFO|[HSZ]?SCAN|XREAD|(?:UN)?WATCH|WAIT|\w+_RO)$/;
+const CONFIRMATION = /^[ps]?(?:un)?subscribe$/;
+/** After these commands, the replies no longer correspond to the requests. */
+const UNPAIRED = /^(?:MONITOR|P?SYNC|CLIENT REPLY)\b/i;
 const MAX_KEYS = 2;
 const MAX_SCRIPTS = 1000;
 
 /** The first line of each script's leading comment, by its SHA-1. A script is sent only once, on any connection. */
 const scriptTitles = new Map<string, string>();
 
+interface Command {
+  readonly name: string;
+  readonly isControl: boolean;
+  /** Whether its reply may contain a secret. */
+  readonly isPrivate: boolean;
+  readonly inTransaction: boolean;
+}
+
+export function startsRedis(start: Buffer): boolean | undefined {
+  const text = start.toString('latin1', 0, 12);
+  return /^\*\d{0,9}\r?$/.test(text) ? undefined : /^\*\d+\r\n/.test(text);
+}
+
 export class RedisDecoder implements Decoder {
-  readonly #requests = new ReplyParser();
-  readonly #replies = new ReplyParser();
-  /** For each unanswered command, whether its reply may be shown. */
-  readonly #unanswered: boolean[] = [];
-  #inTransaction = false;
-  /** The messages of a subscriber answer no command. */
-  #isSubscribed = false;
+  readonly #requests = new RespReader();
+  readonly #replies = new RespReader();
+  readonly #unanswered: Command[] = [];
+  /** The reply to EXEC contains those of all queued commands. */
+  #transaction: { isPrivate: boolean } | undefined;
+  /** The number of subscriptions, once there has been one in RESP2. */
+  #subscriptions: number | undefined;
 
   request(chunk: Buffer): Request[] {
-    if (this.#isSubscribed) return [];
-    return readAll(this.#requests, chunk).flatMap((command) => {
-      if (command.type !== 'array') throw new Error('not a command');
-      const [first = '', ...words] = command.items.slice(0, MAX_WORDS).map(formatValue);
+    return this.#requests.read(chunk).map(({ type, values }) => {
+      const [first, ...words] = values.map(formatValue);
+      if (type !== '*' || first === undefined || UNPAIRED.test(`${first} ${words[0]}`))
+        throw new Error('the command has no single reply');
       const name = first.toUpperCase();
-      this.#isSubscribed ||= SUBSCRIPTION.test(name);
-      if (this.#isSubscribed) return [];
-      if (name === 'MULTI') this.#inTransaction = true;
-      if (name === 'EXEC' || name === 'DISCARD') this.#inTransaction = false;
-      const request = CONTROLS.test(name) ? CONTROL : labelCommand(name, words, command.items[1]);
-      this.#unanswered.push(request.kind !== 'control' && !words.some(isSensitiveKey));
-      return [request];
+      // A client may load a script in advance, and from then on send only its hash.
+      if (name === 'SCRIPT' && /^load$/i.test(words[0] ?? '')) nameScript('EVAL', values[2]);
+      const isControl = CONTROLS.test(name);
+      this.#enqueue(name, isControl, isControl || words.some(isSensitiveKey));
+      return isControl ? CONTROL : labelCommand(name, words, values[1]);
     });
   }
 
   reply(chunk: Buffer): Reply[] {
-    if (this.#isSubscribed && this.#unanswered.length === 0) return [];
-    const replies = readAll(this.#replies, chunk).filter(({ type }) => type !== 'push');
-    return replies.slice(0, this.#unanswered.length).map((reply) => ({
-      text:
-        this.#unanswered.shift() || reply.type === 'integer' || reply.type === 'null'
-          ? formatReply(reply)
-          : MASK,
-      isError: reply.type === 'error',
-      inTransaction: this.#inTransaction,
-    }));
+    return this.#replies.read(chunk).flatMap((message) => {
+      const command = this.#isUnsolicited(message) ? undefined : this.#unanswered.shift();
+      if (command === undefined) return [];
+      const { name, isControl, isPrivate, inTransaction } = command;
+      if (name === 'RESET') this.#subscriptions = undefined;
+      // EXEC returns a null if a watched key has changed.
+      const isAborted = name === 'RESET' || (name === 'EXEC' && message.type === '_');
+      return {
+        text: isControl ? '' : formatReply(message, isPrivate),
+        isError: '-!'.includes(message.type),
+        inTransaction,
+        ...(isAborted && { isDurable: false }),
+      };
+    });
+  }
+
+  #enqueue(name: string, isControl: boolean, isPrivate: boolean): void {
+    const transaction = this.#transaction;
+    if (transaction !== undefined) transaction.isPrivate ||= isPrivate;
+    if (name === 'MULTI') this.#transaction ??= { isPrivate: false };
+    if (['EXEC', 'DISCARD', 'RESET'].includes(name)) this.#transaction = undefined;
+    this.#unanswered.push({
+      name,
+      isControl,
+      isPrivate: transaction?.isPrivate ?? isPrivate,
+      inTransaction: this.#transaction !== undefined,
+    });
+  }
+
+  /** A subscription is confirmed once for each channel, and the first confirmation counts as its reply. */
+  #isUnsolicited({ type, values }: RespMessage): boolean {
+    if (type !== '*' && type !== '>') return false;
+    const word = values[0]?.bytes.toString('latin1', 0, 16) ?? '';
+    if (!CONFIRMATION.test(word) || values[2]?.type !== ':')
+      return type === '>' || ((this.#subscriptions ?? 0) > 0 && /^[ps]?message$/.test(word));
+    const isReply = this.#unanswered[0]?.name === word.toUpperCase();
+    if (type === '*' && (isReply || this.#subscriptions !== undefined))
+      this.#subscriptions = Number(values[2].bytes.toString());
+    return !isReply && (type === '>' || this.#subscriptions !== undefined);
   }
 }
 
-function readAll(parser: ReplyParser, chunk: Buffer): Value[] {
-  parser.push(chunk);
-  const values: Value[] = [];
-  for (let value = parser.next(); value !== undefined; value = parser.next()) values.push(value);
-  return values;
-}
-
-function labelCommand(name: string, words: readonly string[], script: Value | undefined): Request {
+function labelCommand(
+  name: string,
+  words: readonly string[],
+  script: RespValue | undefined,
+): Request {
   const kind =
     name === 'EXEC'
       ? 'commit'
@@ -82,19 +121,19 @@ function labelCommand(name: string, words: readonly string[], script: Value | un
   if (!name.startsWith('EVAL')) {
     const masked = maskWords(words);
     const shape = blankNumbers([name, ...masked.slice(0, 1)].join(' '));
-    return { kind, shape, text: [name, ...masked].join(' ') };
+    return { kind, shape, text: joinWords([name, ...masked]) };
   }
   const [, count = '0', ...rest] = words;
   const masked = maskWords(rest);
   const keys = masked.splice(0, Number(count));
   const shown = keys.length > MAX_KEYS ? [...keys.slice(0, 1), '…'] : keys;
   const head = `EVAL <${nameScript(name, script)}>`;
-  return { kind, shape: head, text: [head, ...shown, ...masked].join(' ') };
+  return { kind, shape: head, text: joinWords([head, ...shown, ...masked]) };
 }
 
 /** EVAL and EVALSHA of one script get the same name, because a client alternates between them. */
-function nameScript(command: string, script: Value | undefined): string {
-  const bytes = Buffer.from(script?.type === 'bulk' ? script.value : []);
+function nameScript(command: string, script: RespValue | undefined): string {
+  const bytes = script?.bytes ?? Buffer.alloc(0);
   const isSource = !command.startsWith('EVALSHA');
   const sha = isSource
     ? createHash('sha1').update(bytes).digest('hex')
@@ -118,21 +157,28 @@ function maskWords(words: readonly string[]): string[] {
     if (!isSensitiveKey(word)) return maskMembers(word);
     isMasking = true;
     const parts = word.split(':');
-    const kept = parts.slice(0, parts.findIndex(isSensitiveName) + 1);
-    return [...kept, ...(kept.length < parts.length ? [MASK] : [])].join(':');
+    const at = parts.findIndex(isSensitiveName);
+    const name = maskIds(maskMembers(parts[at] as string));
+    return [...parts.slice(0, at), name, ...(at + 1 < parts.length ? [MASK] : [])].join(':');
   });
 }
 
-function formatReply(reply: Value): string {
-  const items =
-    reply.type === 'map' ? reply.entries.flat() : 'items' in reply ? reply.items : undefined;
-  if (items === undefined) return maskMembers(formatValue(reply));
-  return `[${maskWords(items.slice(0, MAX_WORDS).map(formatReply)).join(' ')}]`;
+function joinWords(words: readonly string[]): string {
+  return words.join(' ').slice(0, MAX_TEXT_LENGTH);
 }
 
-function formatValue(value: Value): string {
-  if (value.type === 'bulk') return describeBytes(value.value);
-  if (value.type === 'simple') return value.text;
-  if (value.type === 'error') return `error: ${value.code} ${value.message}`;
-  return 'value' in value ? String(value.value) : 'nil';
+function formatReply({ isAggregate, values }: RespMessage, isPrivate: boolean): string {
+  const words = values.map(isPrivate ? formatPrivateValue : formatValue);
+  return isAggregate ? `[${joinWords(maskWords(words))}]` : maskMembers(words.join());
+}
+
+/** The message of an error may quote the arguments, so only its code is shown. */
+function formatPrivateValue(value: RespValue): string {
+  if ('-!'.includes(value.type)) return formatValue(value).split(' ', 2).join(' ');
+  return '+:_#'.includes(value.type) ? formatValue(value) : MASK;
+}
+
+function formatValue({ type, bytes }: RespValue): string {
+  if (type === '_') return 'nil';
+  return '-!'.includes(type) ? `error: ${describeBytes(bytes)}` : describeBytes(bytes);
 }

@@ -1,8 +1,9 @@
 /** Labels SQL statements and their rows, for PostgreSQL and MySQL. */
 import { plural } from '../../../base/format.ts';
 import { MASK } from '../../../base/secrets.ts';
-import { blankNumbers, CONTROL, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
+import { blankNumbers, CONTROL, joinRequests, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
 import { isSensitiveName, maskMembers } from './masking.ts';
+import { ValueMasker } from './value-masker.ts';
 
 export type Dialect = 'postgres' | 'mysql';
 
@@ -13,6 +14,16 @@ export interface Rows {
   first: string[] | undefined;
   count: number;
 }
+
+export interface Statement extends Request {
+  /** Whether it concerns an account or a sensitive table, so that none of its values may be shown. */
+  readonly isPrivate?: boolean;
+  /** The sensitive names that it mentions. */
+  readonly sensitiveNames?: readonly string[];
+}
+
+/** The decoders keep no more of a statement than this. */
+export const MAX_SOURCE_BYTES = 65_536;
 
 const COMMENT = String.raw`/\*[^]*?(?:\*/|$)|--[^\n]*`;
 const STANDARD_STRING = String.raw`'(?:[^']|'')*'?`;
@@ -29,32 +40,41 @@ const TOKENS = {
 };
 
 const SESSION_CONTROL =
-  /^(?:(?:begin|start transaction|set|show|use|deallocate|discard|reset|listen|unlisten|savepoint|release)\b[^;]*;? ?)*$|^select (?:\?|version\(\)|@@\w+);?$|^;$/i;
-const ACCOUNT_CHANGE = /^(?:create|alter|grant) .*\b(?:password|identified)\b/i;
-const WRITING_READ = /\b(?:insert|update|delete|merge|into|nextval|get_lock|\w*advisory\w*)\b/i;
-const TABLE_KEYWORD = /^(?:from|into|update|join)$/i;
-const CLAUSE_KEYWORD = /^(?:and|or|where|from|returning|limit|order|values|on|set)$/i;
+  /^(?:(?:begin(?! not atomic)|start transaction|set(?! statement)|show|use|deallocate|discard|reset|listen|unlisten|savepoint|release)\b.*|select (?:\?|version\(\)|@@\w+)|)$/is;
+/** This is searched for in the source, because the statement may be in a string, as in a DO block. */
+const ACCOUNT_CHANGE =
+  /\b(?:identified\s+(?:by|with|via)|(?:create|alter)\s+(?:user|role|server|subscription))\b/i;
+const WRITING_READ =
+  /\b(?:insert|update|delete|merge|into|nextval|setval|get_lock|pg_notify|pg_\w{0,4}advisory\w*)\b/i;
+/** A query that only calls a function of the application, such as `add_job`, usually does so for its side effects. */
+const FUNCTION_CALL =
+  /^select (?:\* from )?(?!(?:exists|now|coalesce|database|last_insert_id|set_config|(?:pg|current|generate)_\w+)\()[\w."]+\((?!.*\bfrom\b)/i;
 
 /** `parameters` are the formatted values of the placeholders. */
 export function labelStatement(
   source: string,
   dialect: Dialect,
   parameters: readonly string[] = [],
-): Request {
+): Statement {
   const masker = new ValueMasker();
-  let [text, shape, next] = ['', '', 0];
-  for (const match of source.slice(0, MAX_TEXT_LENGTH).matchAll(TOKENS[dialect])) {
+  const tokens = Array.from(source.slice(0, MAX_TEXT_LENGTH).matchAll(TOKENS[dialect]), (match) => {
     const { space, value, name } = match.groups as Record<string, string | undefined>;
-    const token = space === undefined ? match[0] : ' ';
-    shape += value === undefined ? token : '?';
-    if (value === undefined) masker.take(name?.replaceAll(/["`]/g, '') ?? token);
-    const at = value === '?' ? next++ : Number(/^\$(\d+)$/.exec(token)?.[1]) - 1;
-    text += value === undefined ? token : masker.mask(parameters[at] ?? value);
-  }
-  shape = blankNumbers(shape.trim()).replaceAll(/\?(?:, ?\?)+/g, '?');
-  if (SESSION_CONTROL.test(shape)) return CONTROL;
-  const isPrivate = masker.hasSensitiveTable || ACCOUNT_CHANGE.test(shape);
-  return { text: isPrivate ? shape : text.trim(), shape, kind: classify(shape) };
+    const text = space === undefined ? match[0] : ' ';
+    if (value === undefined) masker.take(name?.replaceAll(/["`]/g, '') ?? text);
+    return { text, isSecret: value === undefined ? undefined : masker.takeValue() };
+  });
+  const blanked = tokens.map(({ text, isSecret }) => (isSecret ? '?' : text)).join('');
+  let shape = blankNumbers(blanked.trim()).replaceAll(/\?(?:, ?\?)+/g, '?');
+  const statements = shape.split(';').map((each) => each.trim());
+  const steps = statements.filter((each) => !SESSION_CONTROL.test(each));
+  if (steps.length === 0) return CONTROL;
+  const isAccountChange = ACCOUNT_CHANGE.test(source);
+  if (isAccountChange) shape = shape.replace(/\b(password|identified)\b.*/is, '$1 ?');
+  const isPrivate = masker.hasSensitiveTable || isAccountChange;
+  const rest = source.slice(MAX_TEXT_LENGTH);
+  const { kind } = joinRequests(steps.map((each) => ({ ...CONTROL, kind: classify(each, rest) })));
+  const text = isPrivate ? shape : formatTokens(tokens, dialect, parameters);
+  return { text, shape, kind, isPrivate, sensitiveNames: masker.sensitiveNames };
 }
 
 export function formatValue(text: string | null): string {
@@ -63,83 +83,67 @@ export function formatValue(text: string | null): string {
 }
 
 /** The values are shown only if the names of their columns are known, and if the statement shows its own. */
-export function describeRows({ columns, first, count }: Rows, statement: Request): string {
-  const showsValues = columns.length === first?.length && !readsSensitiveTable(statement.shape);
-  if (!showsValues) return plural(count, 'row');
+export function describeRows({ columns, first, count }: Rows, statement: Statement): string {
+  // A sensitive column may be hidden behind an alias or an expression.
+  const secrets = columns.filter(isSensitiveName).map((name) => name.toLowerCase());
+  const isTraceable = (statement.sensitiveNames ?? []).every((name) =>
+    secrets.some((column) => column.includes(name.toLowerCase())),
+  );
+  if (columns.length !== first?.length || statement.isPrivate === true || !isTraceable)
+    return plural(count, 'row');
   const values = first.map((value, i) =>
     isSensitiveName(columns[i] ?? '') ? MASK : maskMembers(value),
   );
-  const row = values.length === 1 ? values.join() : `(${values.join(', ')})`;
+  const list = values.join(', ').slice(0, MAX_TEXT_LENGTH);
+  const row = values.length === 1 ? list : `(${list})`;
   return count === 1 ? row : `${row} and ${plural(count - 1, 'more row')}`;
 }
 
-function readsSensitiveTable(shape: string): boolean {
-  const tables = shape.matchAll(/\b(?:from|into|update|join) ([\w."`]+)/gi);
-  return [...tables].some(([, table = '']) => isSensitiveName(table.replaceAll(/["`]/g, '')));
+/** `isSecret` is set for the values and the placeholders. */
+function formatTokens(
+  tokens: readonly { text: string; isSecret: (() => boolean) | undefined }[],
+  dialect: Dialect,
+  parameters: readonly string[],
+): string {
+  // A numbered placeholder may occur several times.
+  const secrets = new Set(tokens.flatMap(({ text, isSecret }) => (isSecret?.() ? text : [])));
+  let formatted = '';
+  let next = 0;
+  for (const { text, isSecret } of tokens) {
+    const isNumbered = /^\$\d+$/.test(text);
+    if (formatted.length > MAX_TEXT_LENGTH) break;
+    if (isSecret === undefined) formatted += text;
+    else {
+      const at = isNumbered ? Number(text.slice(1)) - 1 : text === '?' ? next++ : -1;
+      const isMasked = isNumbered ? secrets.has(text) : isSecret();
+      formatted += isMasked ? MASK : maskMembers(parameters[at] ?? unescapeLiteral(text, dialect));
+    }
+  }
+  return formatted.trim().slice(0, MAX_TEXT_LENGTH);
 }
 
-function classify(shape: string): Request['kind'] {
-  if (/^(?:commit|end)\b[^;]*;?$/i.test(shape)) return 'commit';
-  if (/^(?:rollback|abort)\b[^;]*;?$/i.test(shape)) return 'rollback';
-  const unlocked = shape.replaceAll(/\bfor (?:no key )?update\b/gi, '');
-  return /^\(*(?:select|with)\b/i.test(shape) && !WRITING_READ.test(unlocked) ? 'read' : 'write';
+/** Neither a known secret nor a member of JSON would be recognized with its quotes escaped. */
+function unescapeLiteral(literal: string, dialect: Dialect): string {
+  const hasBackslashes = dialect === 'mysql' || /^e'/i.test(literal);
+  const escape = hasBackslashes ? /\\(['"\\])|'(')/g : /'(')/g;
+  return literal.replace(
+    /^(e?['"])(.*)(.)$/is,
+    (_, open: string, body: string, close: string) =>
+      open + body.replaceAll(escape, (pair) => pair.slice(1)) + close,
+  );
+}
+
+/** `rest` is the part of the source that was too long to be examined further. */
+function classify(shape: string, rest: string): Request['kind'] {
+  if (/^(?:commit|end)\b/i.test(shape)) return 'commit';
+  if (/^(?:rollback|abort)\b/i.test(shape)) return 'rollback';
+  const unlocked = (shape + rest).replaceAll(/\bfor (?:no key )?update\b/gi, '');
+  const isQuery = /^\(*(?:select|with|fetch|copy .* to stdout)\b/i.test(shape);
+  return isQuery && !WRITING_READ.test(unlocked) && !FUNCTION_CALL.test(shape) ? 'read' : 'write';
 }
 
 function compileTokens(dialect: Dialect): RegExp {
-  const groups = `(?<space>(?:\\s|${COMMENT})+)|(?<value>${VALUES[dialect]})|(?<name>${NAME})`;
+  const comment = dialect === 'mysql' ? `${COMMENT}|#.*` : COMMENT;
+  const groups = `(?<space>(?:\\s|${comment})+)|(?<value>${VALUES[dialect]})|(?<name>${NAME})`;
   return new RegExp(`${groups}|[^]`, 'g');
-}
-
-/** Follows the tokens of a statement, and knows the column to which the next value belongs. */
-class ValueMasker {
-  hasSensitiveTable = false;
-  #depth = 0;
-  #previous = '';
-  #isTableName = false;
-  /** The depth of the last sensitive name, for as long as the values belong to it, as in `password = crypt($1, $2)`. */
-  #sensitiveDepth: number | undefined;
-  /** The part of an INSERT statement, and the position in its current list. */
-  #insert: { part: 'columns' | 'values'; readonly depth: number; position: number } | undefined;
-  #sensitivePositions = new Set<number>();
-
-  take(token: string): void {
-    if (token === ' ') return;
-    const isName = /^\w/.test(token);
-    const isSensitive = isName && isSensitiveName(token);
-    this.#isTableName =
-      TABLE_KEYWORD.test(this.#previous) ||
-      (this.#isTableName && (token === '.' || this.#previous === '.'));
-    this.hasSensitiveTable ||= this.#isTableName && isSensitive;
-    this.#previous = token;
-    if (token === '(') this.#depth += 1;
-    if (token === ')') this.#depth -= 1;
-    const endsValue = token === ',' && this.#depth <= (this.#sensitiveDepth ?? 0);
-    if (endsValue || CLAUSE_KEYWORD.test(token)) this.#sensitiveDepth = undefined;
-    if (isSensitive) this.#sensitiveDepth = this.#depth;
-    this.#followInsert(token, isSensitive);
-  }
-
-  mask(value: string): string {
-    const insert = this.#insert;
-    const isInSensitiveColumn =
-      insert !== undefined && this.#sensitivePositions.has(insert.position);
-    return isInSensitiveColumn || this.#sensitiveDepth !== undefined ? MASK : maskMembers(value);
-  }
-
-  #followInsert(token: string, isSensitive: boolean): void {
-    if (/^(?:insert|replace)$/i.test(token) && this.#insert === undefined) {
-      this.#insert = { part: 'columns', depth: this.#depth, position: 0 };
-      this.#sensitivePositions = new Set();
-    }
-    const insert = this.#insert;
-    if (insert === undefined) return;
-    const level = this.#depth - insert.depth;
-    if (token === '(' && level === 1) insert.position = 0;
-    if (token === ',' && level === 1) insert.position += 1;
-    if (isSensitive && insert.part === 'columns') this.#sensitivePositions.add(insert.position);
-    if (/^values?$/i.test(token) && level === 0) insert.part = 'values';
-    // The values of a query need not be in the order of the columns.
-    if (/^select$/i.test(token)) this.hasSensitiveTable ||= this.#sensitivePositions.size > 0;
-    if (level <= 0 && /^(?:on|returning|;)$/i.test(token)) this.#insert = undefined;
-  }
 }

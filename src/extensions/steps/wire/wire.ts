@@ -5,14 +5,34 @@ import { HttpDecoder, startsHttp } from './http.ts';
 import { MongodbDecoder, startsMongodb } from './mongodb.ts';
 import { MysqlDecoder, startsMysql } from './mysql.ts';
 import { PostgresDecoder, startsPostgres } from './postgres.ts';
-import { RedisDecoder } from './redis.ts';
+import { RedisDecoder, startsRedis } from './redis.ts';
 
 /** The commands of text protocols such as those of memcached, NATS, beanstalkd and SMTP. No other bytes are shown. */
 const VERB =
   /^(?:gets?|set|add|cas|incr|decr|delete|put|reserve|PUB|HPUB|SUB|PING|PONG|MAIL|RCPT|DATA)\b/;
+/** A client that is never answered, such as one that sends logs, gets no further labels. */
+const MAX_UNANSWERED = 10_000;
+const NO_BYTES: Buffer = Buffer.alloc(0);
+
+type Protocol = Decoder | 'opaque' | 'encrypted';
+/** The test for the first bytes of a protocol returns undefined if it needs more of them. */
+type Signature = readonly [(start: Buffer) => boolean | undefined, () => Protocol];
+
+const SIGNATURES: Readonly<Record<'client' | 'server', readonly Signature[]>> = {
+  client: [
+    [startsTls, () => 'encrypted'],
+    [startsPostgres, () => new PostgresDecoder()],
+    [startsRedis, () => new RedisDecoder()],
+    [startsHttp, () => new HttpDecoder()],
+    [startsMongodb, () => new MongodbDecoder()],
+  ],
+  server: [[startsMysql, () => new MysqlDecoder()]],
+};
 
 export class Wire {
-  #decoder: Decoder | 'opaque' | 'encrypted' | undefined;
+  #decoder: Protocol | undefined;
+  /** The first bytes of the connection, for as long as they are too few to identify its protocol. */
+  readonly #start = { client: NO_BYTES, server: NO_BYTES };
   #unanswered = 0;
 
   get isEncrypted(): boolean {
@@ -20,25 +40,43 @@ export class Wire {
   }
 
   request(chunk: Buffer): Request[] {
-    this.#decoder ??= recognizeClient(chunk);
+    const bytes = this.#recognize('client', chunk);
+    if (bytes === undefined) return [];
     // A protocol such as SMTP may switch to TLS at any time.
-    if (this.#decoder === 'opaque' && startsTls(chunk)) this.#decoder = 'encrypted';
-    const requests = this.#decode((decoder) => decoder.request(chunk)) ?? [labelOpaque(chunk)];
+    if (this.#decoder === 'opaque' && startsTls(bytes) === true) this.#decoder = 'encrypted';
+    if (this.#unanswered >= MAX_UNANSWERED && this.#decoder === 'opaque') return [];
+    const requests = this.#decode((decoder) => decoder.request(bytes)) ?? [labelOpaque(bytes)];
     this.#unanswered += requests.length;
+    if (this.#unanswered > MAX_UNANSWERED && !this.isEncrypted) this.#decoder = 'opaque';
     return requests;
   }
 
   /** Without a decoder, the server's next bytes answer every request. */
   reply(chunk: Buffer): Reply[] {
-    this.#decoder ??= startsMysql(chunk) ? new MysqlDecoder() : 'opaque';
+    const bytes = this.#recognize('server', chunk);
+    if (bytes === undefined) return [];
     const replies =
-      this.#decode((decoder) => decoder.reply(chunk))?.slice(0, this.#unanswered) ??
+      this.#decode((decoder) => decoder.reply(bytes))?.slice(0, this.#unanswered) ??
       Array.from({ length: this.#unanswered }, () => ({
-        text: plural(chunk.length, 'byte'),
+        text: plural(bytes.length, 'byte'),
         inTransaction: false,
       }));
     this.#unanswered -= replies.length;
     return replies;
+  }
+
+  /** Returns the bytes that have not been labelled yet, or undefined while the protocol is unknown. */
+  #recognize(side: 'client' | 'server', chunk: Buffer): Buffer | undefined {
+    if (this.#decoder !== undefined) return chunk;
+    const start = Buffer.concat([this.#start[side], chunk]);
+    const isSecond = this.#start[side === 'client' ? 'server' : 'client'].length > 0;
+    const candidates = isSecond ? [] : SIGNATURES[side];
+    const results = candidates.map(([starts]) => starts(start));
+    const [, create] = candidates[results.indexOf(true)] ?? [];
+    this.#decoder = create?.() ?? (results.includes(undefined) ? undefined : 'opaque');
+    if (this.#decoder !== undefined) return start;
+    this.#start[side] = start;
+    return undefined;
   }
 
   #decode<T>(decode: (decoder: Decoder) => T[]): T[] | undefined {
@@ -51,16 +89,10 @@ export class Wire {
   }
 }
 
-function recognizeClient(chunk: Buffer): Decoder | 'opaque' {
-  if (startsPostgres(chunk)) return new PostgresDecoder();
-  if (startsMongodb(chunk)) return new MongodbDecoder();
-  if (/^\*\d+\r\n/.test(chunk.toString('latin1', 0, 12))) return new RedisDecoder();
-  return startsHttp(chunk) ? new HttpDecoder() : 'opaque';
-}
-
 /** The record of a ClientHello. */
-function startsTls(chunk: Buffer): boolean {
-  return chunk[0] === 22 && chunk[1] === 3 && chunk[5] === 1;
+function startsTls(start: Buffer): boolean | undefined {
+  if (start[0] !== 22) return false;
+  return start.length < 6 ? undefined : start[1] === 3 && start[5] === 1;
 }
 
 function labelOpaque(chunk: Buffer): Request {
