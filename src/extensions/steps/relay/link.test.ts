@@ -98,7 +98,7 @@ test.each(['half-closes', 'aborts'])(
   },
 );
 
-test('holds the request that the listener is told about, and the end of the stream behind it', async () => {
+test('holds the request that is reported to the listener, and the end of the stream behind it', async () => {
   const { link, client, server, inner, closed } = await openLink(() => link.requests.hold());
   client.socket.end('incr k\r\n');
   await once(inner[0], 'end');

@@ -87,6 +87,11 @@ test.each([
   expect(offered).not.toContain(5432);
 });
 
+test('takes linear time for a long value', () => {
+  const env = { CERTIFICATE: 'A'.repeat(300_000) };
+  expect(rewrite(env)).toEqual(env);
+});
+
 test('keeps a secret, but not the address of a store for secrets', () => {
   const address = 'localhost:5432';
   expect(rewrite({ DB_PASSWORD: address, SECRETS_URL: address })).toEqual({

@@ -18,9 +18,9 @@ const URL_CHARACTER = String.raw`(?![,;][\w=+]+://)[^\s"]`;
 /** The parts of a value that may contain a port, or that must be skipped because they may only seem to. */
 const PART = new RegExp(
   [
-    String.raw`(?<start>(?:jdbc:)?(?<scheme>[a-z][a-z\d]*)(?:\+\w+)?://(?:(?:(?![/?#])${URL_CHARACTER})*@)?)(?<hosts>(?:(?![/?#;'])${URL_CHARACTER})*)(?<rest>(?:${URL_CHARACTER})*)`,
+    String.raw`(?<![a-z\d])(?<start>(?:jdbc:)?(?<scheme>[a-z][a-z\d]*)(?:\+\w+)?://(?:(?:(?![/?#])${URL_CHARACTER})*@)?)(?<hosts>(?:(?![/?#;'])${URL_CHARACTER})*)(?<rest>(?:${URL_CHARACTER})*)`,
     SECRET_SETTING,
-    String.raw`[\w.-]+:(?!//)[^\s,;]*@`,
+    String.raw`(?<![\w.-])[\w.-]+:(?!//)[^\s,;]{0,256}@`,
     String.raw`(?<setting>(?<![\w-])port\s*=\s*['"]?|(?<=(?:server|source)=(?:tcp:)?)${LOCAL_HOST},)(?<settingPort>\d+)(?![\w,])`,
     String.raw`(?<![\w.:/-])(?<host>${LOCAL_HOST}:)(?<port>\d+)(?![\w.-])`,
   ].join('|'),

@@ -71,8 +71,9 @@ export function labelStatement(
   const isAccountChange = ACCOUNT_CHANGE.test(source);
   if (isAccountChange) shape = shape.replace(/\b(password|identified)\b.*/is, '$1 ?');
   const isPrivate = masker.hasSensitiveTable || isAccountChange;
-  const rest = source.slice(MAX_TEXT_LENGTH);
-  const { kind } = joinRequests(steps.map((each) => ({ ...CONTROL, kind: classify(each, rest) })));
+  const joined = joinRequests(steps.map((each) => ({ ...CONTROL, kind: classify(each) })));
+  // A long query may write only in the part that has not been examined.
+  const kind = mayWrite(source.slice(MAX_TEXT_LENGTH)) ? 'write' : joined.kind;
   const text = isPrivate ? shape : formatTokens(tokens, dialect, parameters);
   return { text, shape, kind, isPrivate, sensitiveNames: masker.sensitiveNames };
 }
@@ -133,13 +134,15 @@ function unescapeLiteral(literal: string, dialect: Dialect): string {
   );
 }
 
-/** `rest` is the part of the source that was too long to be examined further. */
-function classify(shape: string, rest: string): Request['kind'] {
+function classify(shape: string): Request['kind'] {
   if (/^(?:commit|end)\b/i.test(shape)) return 'commit';
   if (/^(?:rollback|abort)\b/i.test(shape)) return 'rollback';
-  const unlocked = (shape + rest).replaceAll(/\bfor (?:no key )?update\b/gi, '');
   const isQuery = /^\(*(?:select|with|fetch|copy .* to stdout)\b/i.test(shape);
-  return isQuery && !WRITING_READ.test(unlocked) && !FUNCTION_CALL.test(shape) ? 'read' : 'write';
+  return isQuery && !mayWrite(shape) && !FUNCTION_CALL.test(shape) ? 'read' : 'write';
+}
+
+function mayWrite(query: string): boolean {
+  return WRITING_READ.test(query.replaceAll(/\bfor (?:no key )?update\b/gi, ''));
 }
 
 function compileTokens(dialect: Dialect): RegExp {
