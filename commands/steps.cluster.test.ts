@@ -154,10 +154,7 @@ describe.concurrent('the schedules', () => {
       'hang',
       `${COUNTED}, always: { fine: ({ state }) => state === 0 }, timeout: '2s', faults: []`,
     );
-    const { code, summary } = await run(directory, [
-      'fuzz',
-      '--nemesis',
-      'steps']);
+    const { code, summary } = await run(directory, ['fuzz', '--nemesis', 'steps']);
     expect([code, summary]).toEqual([2, expect.stringMatching(/steps 0 of \d+ races/)]);
   });
 

@@ -18,7 +18,7 @@ const root = testDirectory();
 afterAll(() => state.remove());
 
 describe.skipIf(problem !== undefined).each([
-  ['applications', ['shop', 'lock', 'jobs', 'etcd'], 13],
+  ['applications', ['narrow', 'shop', 'lock', 'jobs', 'etcd'], 15],
   ['libraries', ['pg-boss', 'graphile-worker', 'bullmq'], 3],
 ])(
   `the README of the %s${problem ? ` (skipped: ${problem})` : ''}`,

@@ -541,6 +541,10 @@ stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability
 
+step, steps, suspect
+A step is one request of an application to a dependency, with its reply. A test file's run first disturbs each step in turn: it holds the call there while another runs, resets the connection, or kills the instance. A suspect is a key that has stopped changing while an eventually assertion is false, and becomes a violation if that lasts for the settling time.
+hermes fuzz orders.hermes.ts --nemesis steps
+
 strict-serializable, strong-serializable, serializable
 A consistency model in which transactions appear to execute one at a time, in an order that respects real time. Plain serializability does not require the order to respect real time. The prefix strong adds real-time order to other models, and strong-session adds the order of each client's transactions.
 hermes check txns.edn --expect serializable
