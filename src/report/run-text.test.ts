@@ -12,6 +12,7 @@ const RESULTS = {
   finalReads: 50,
   outcomes: { ok: 1733, mismatch: 0, fail: 1, info: 9 },
   operations: { read: { ok: 1733, mismatch: 0, fail: 1, info: 9, p50Ms: 0.21, p99Ms: 1.9 } },
+  anomalies: [],
   errors: [],
   durationMs: 15_700,
   interrupted: false,

@@ -21,7 +21,7 @@ export class ComposeRelay implements Relay {
 
   async open(cluster: PreparedCluster): Promise<boolean> {
     const nodes = await cluster.listNodes();
-    // Services that share a network stack cannot be told apart, so the first one stands for all.
+    // Services that share a network stack are indistinguishable, so their steps are attributed to the first.
     const stacks = Map.groupBy(nodes, ({ addresses }) => addresses.join());
     if (stacks.size < 2) return false;
     const relayed = [...stacks.values()].flatMap(

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
+import type { TraceLine } from './step-events.ts';
+import { selectLines, shorten } from './trace-text.ts';
+
+test('a long trace keeps its fault and the steps around it, and counts the others', () => {
+  for (let seed = 0; seed < cases(200); seed++) {
+    const source = random(seed);
+    const createStep = (_: unknown, timeNs: number): TraceLine => ({
+      type: 'step',
+      call: source.pick(['A', 'B']),
+      service: 'api',
+      timeNs,
+      step: { to: 'db', text: '', shape: '', ...(source.chance(1, 2) && { isWrite: true }) },
+    });
+    const steps = Array.from({ length: source.between(1, 100) }, createStep);
+    const at = source.below(steps.length);
+    const fault: TraceLine = { type: 'fault', call: 'A', service: 'api', timeNs: at, text: '' };
+    const lines = steps.toSpliced(at, 0, fault);
+    const selected = selectLines(lines);
+    const kept = selected.filter((line) => typeof line !== 'number');
+    const own = lines.filter(({ call }) => call === 'A');
+    const index = own.indexOf(fault);
+    expect(kept).toEqual(lines.filter((line) => kept.includes(line)));
+    expect(kept.length).toBe(1 + Math.min(18, steps.length));
+    for (const near of own.slice(Math.max(0, index - 2), index + 3)) expect(kept).toContain(near);
+    const counts = selected.map((line) => (typeof line === 'number' ? line : 1));
+    expect(counts.reduce((a, b) => a + b)).toBe(lines.length);
+  }
+});
+
+test('only the key itself is abbreviated, and not a longer one', () => {
+  expect(shorten('MSET run-1 a run-12 b', 'run-1')).toBe('MSET KEY a run-12 b');
+});
