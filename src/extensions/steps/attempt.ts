@@ -61,7 +61,7 @@ export class Attempt {
     this.#stage = stage;
     this.schedule = schedule;
     this.key = stage.takeKey();
-    this.#attribution = new Attribution(this.key, stage.tracer);
+    this.#attribution = new Attribution(this.key, stage.tracer, stage.nameGroup);
   }
 
   get isCovered(): boolean {

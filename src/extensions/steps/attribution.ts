@@ -31,12 +31,13 @@ export class Attribution {
   readonly calls: Call[] = [];
   /** The step at which the trap has sprung. */
   trapped: Step | undefined;
-  /** While this is set, the reads are those of an observation. */
+  /** While this is set, the reads are those of an observation, and so are most writes of the service that responds to it. */
   isObserving = false;
   /** Called after every step and reply of a call. */
   onChange: () => void = () => {};
   readonly #key: number;
   readonly #tracer: Tracer;
+  readonly #nameGroup: (service: string) => string;
   readonly #owners = new Map<Step, Call>();
   readonly #transactions = new Map<Link, Call>();
   /** The lines of the requests that have not been forwarded yet. */
@@ -44,7 +45,8 @@ export class Attribution {
   #trap: (Pick<Schedule, 'point' | 'side'> & { readonly call: Call }) | undefined;
   #held: Link | undefined;
 
-  constructor(key: number, tracer: Tracer) {
+  constructor(key: number, tracer: Tracer, nameGroup: (service: string) => string) {
+    this.#nameGroup = nameGroup;
     this.#key = key;
     this.#tracer = tracer;
   }
@@ -99,10 +101,13 @@ export class Attribution {
     if (this.isObserving && request.kind === 'read') return undefined;
     if (link.inTransaction && this.#transactions.has(link)) return this.#transactions.get(link);
     const mentioned = this.calls.findLast(({ id }) => content.includes(String(id)));
+    const { from } = link.route;
+    // An observation may write too, as when it renews a session, and its replies may contain the ids of the calls.
+    if (this.isObserving && this.#isServer(from) && (side === 'reply' || mentioned === undefined))
+      return undefined;
     const isNamed = mentioned !== undefined || keys.includes(this.#key);
     if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
     const free = this.calls.filter((call) => this.#held === undefined || call !== this.#trap?.call);
-    const { from } = link.route;
     const inFlight = free.filter(
       ({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from,
     );
@@ -114,6 +119,15 @@ export class Attribution {
       mentioned ??
       free.findLast(({ steps }) => steps.at(-1)?.step.link.route.from === from) ??
       free.at(-1)
+    );
+  }
+
+  /** Returns whether the service is an instance of the one that received the calls, as opposed to a worker. */
+  #isServer(service: string): boolean {
+    return this.calls.some(
+      ({ steps: [first] }) =>
+        first?.isLate === false &&
+        this.#nameGroup(first.step.link.route.from) === this.#nameGroup(service),
     );
   }
 
