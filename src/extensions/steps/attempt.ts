@@ -224,6 +224,9 @@ export class Attempt {
       await sleep(10 * POLL_MS);
     await this.#until(() => this.#isOver(call));
     const known = this.#getTail(call);
+    // Late reads that no write follows, such as those of a search indexer, are not worth a wait after every call.
+    call.steps.length =
+      call.steps.findLastIndex(({ isLate, step }) => !isLate || step.isDurable) + 1;
     const late = call.steps.filter(({ isLate }) => isLate);
     if (known !== undefined && late.length === 0) return;
     // The first call is often slow, so the expected pause falls by up to half with each further one.
