@@ -95,8 +95,10 @@ export class Catalog {
     const path = writes.map(({ point }) => point);
     const earliest = ({ isPolled }: LearnedStep): Schedule['side'] =>
       isPolled ? 'reply' : 'request';
+    // A call may take a hundred reads, and one that is held at a write has made the most decisions that can become stale.
+    const writesFirst = new Set([...writes, ...steps]);
     for (const second of seconds)
-      for (const step of steps) add('race', step, earliest(step), second);
+      for (const step of writesFirst) add('race', step, earliest(step), second);
     const later = rankLaterWrites(writes);
     for (const step of later) add('kill', step, earliest(step));
     for (const step of writes)
