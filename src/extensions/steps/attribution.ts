@@ -16,16 +16,20 @@ export interface TakenStep {
   readonly isLate: boolean;
   /** The time since the call's previous step, reply or return. */
   readonly gapMs: number;
+  readonly timeMs: number;
 }
 
 export interface Call {
   readonly letter: string;
   readonly id: number;
-  readonly steps: TakenStep[];
+  steps: TakenStep[];
   /** When the call last began, took a step, got a reply or returned. */
   activeMs: number;
   outcome?: Outcome;
 }
+
+/** A late step that names no call is a heartbeat or a poll if it occurs a third time, this long after the first. */
+const PERIODIC_MS = 1000;
 
 export class Attribution {
   readonly calls: Call[] = [];
@@ -96,7 +100,8 @@ export class Attribution {
     return true;
   }
 
-  #findCall({ step, side, content, keys, isBackground }: Sighting): Call | undefined {
+  #findCall(sighting: Sighting): Call | undefined {
+    const { step, side, content, keys, isBackground } = sighting;
     const { link, request } = step;
     if (this.isObserving && request.kind === 'read') return undefined;
     if (link.inTransaction && this.#transactions.has(link)) return this.#transactions.get(link);
@@ -107,6 +112,7 @@ export class Attribution {
       return undefined;
     const isNamed = mentioned !== undefined || keys.includes(this.#key);
     if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
+    if (!isNamed && this.#forgetPeriodic(sighting)) return undefined;
     const free = this.calls.filter((call) => this.#held === undefined || call !== this.#trap?.call);
     const inFlight = free.filter(
       ({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from,
@@ -120,6 +126,21 @@ export class Attribution {
       free.findLast(({ steps }) => steps.at(-1)?.step.link.route.from === from) ??
       free.at(-1)
     );
+  }
+
+  /** Returns whether the step is periodic, in which case a call that kept taking it would never be over. */
+  #forgetPeriodic({ step, signature }: Sighting): boolean {
+    const isSame = (each: TakenStep): boolean => each.isLate && each.signature === signature;
+    const call = this.calls.find(({ steps }) => {
+      const [first, second] = steps.filter(isSame);
+      return first && second && performance.now() - first.timeMs > PERIODIC_MS;
+    });
+    if (call === undefined) return false;
+    // After a disturbance, the step may instead be part of a retry.
+    if (this.trapped !== undefined) return true;
+    this.#tracer.addBackground(step);
+    call.steps = call.steps.filter((each) => !isSame(each));
+    return true;
   }
 
   /** Returns whether the service is an instance of the one that received the calls, as opposed to a worker. */
@@ -140,6 +161,7 @@ export class Attribution {
       signature,
       point,
       gapMs,
+      timeMs: performance.now(),
       isPolled: side === 'reply',
       isLate: call.outcome !== undefined,
     });

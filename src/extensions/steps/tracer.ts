@@ -77,6 +77,11 @@ export class Tracer implements LinkListener {
     return described;
   }
 
+  /** Notes that the application also takes this step while no call is in flight. */
+  addBackground(step: Step): void {
+    this.#classify(step, true);
+  }
+
   listLinks(matches: (route: Route) => boolean): Link[] {
     return [...this.links].filter(({ route }) => matches(route));
   }
@@ -123,14 +128,17 @@ export class Tracer implements LinkListener {
   }
 
   /** A client may send a heartbeat together with a call's request, which must not change that request's signature. */
-  #classify({ link: { route }, requests }: Step): Pick<Sighting, 'signature' | 'isBackground'> {
+  #classify(
+    { link: { route }, requests }: Step,
+    isIdle = this.phase === 'idle',
+  ): Pick<Sighting, 'signature' | 'isBackground'> {
     const { nameGroup, isWorker } = this.#options;
     const start = `${nameGroup(route.from)} → ${nameGroup(route.to)} `;
     const shapes = requests
       .filter(({ kind }) => kind !== 'control')
       .map(({ shape }) => limit(shape));
     // A worker's blocking poll may outlast the idle time, whereas a server's start-up may resemble its calls.
-    if (this.phase === 'idle' || (this.phase === 'starting' && isWorker(route.from)))
+    if (isIdle || (this.phase === 'starting' && isWorker(route.from)))
       for (const shape of shapes) this.#background.add(start + shape);
     const own = shapes.filter((shape) => !this.#background.has(start + shape));
     return {
