@@ -96,6 +96,7 @@ export class Attempt {
   async #runAlone(planned: PlannedCall, slot: number): Promise<Call> {
     const call = this.#begin(planned, slot);
     await this.#finish(call);
+    call.isFinished = true;
     this.isNormal &&= call.outcome?.type !== 'info' && hasResponse(call);
     return call;
   }

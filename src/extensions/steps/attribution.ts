@@ -26,6 +26,8 @@ export interface Call {
   /** When the call last began, took a step, got a reply or returned. */
   activeMs: number;
   outcome?: Outcome;
+  /** Whether it has run alone to its end, so that it takes no further step unless that mentions its id. */
+  isFinished?: boolean;
 }
 
 /** A late step that names no call is a heartbeat or a poll if it occurs a third time, this long after the first. */
@@ -113,7 +115,9 @@ export class Attribution {
     const isNamed = mentioned !== undefined || keys.includes(this.#key);
     if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
     if (!isNamed && this.#forgetPeriodic(sighting)) return undefined;
-    const free = this.calls.filter((call) => this.#held === undefined || call !== this.#trap?.call);
+    const free = this.calls.filter(
+      (call) => !call.isFinished && (this.#held === undefined || call !== this.#trap?.call),
+    );
     const inFlight = free.filter(
       ({ outcome, steps }) => !outcome && (steps[0]?.step.link.route.from ?? from) === from,
     );
