@@ -16,6 +16,8 @@ const minio = findProgram({
   folders: ['/opt/minio-server/bin'],
 });
 const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
+const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
+const celery = findProgram({ program: 'celery', package: 'celery' });
 /** The etcd script needs root to mount a loop device. */
 const canRunEtcd =
   process.getuid?.() === 0 &&
@@ -109,5 +111,19 @@ test.skipIf(server === undefined)('an expired pg-boss handler writes twice', asy
   expect(await runScript('pg-boss-late-write.sh')).toEqual([
     'the handler expires between two statements: one job has inserted 1',
     'the handler expires during a statement: one job has inserted 2',
+  ]);
+});
+
+test.skipIf(celery === undefined)('a Celery worker loses the task that it fetches', async () => {
+  expect(await runScript('celery-lost-task.sh', celery)).toEqual([
+    'killed while it runs the task: completed 1, queued 0, unacknowledged 0',
+    'killed while it fetches the task: completed 0, queued 0, unacknowledged 0',
+  ]);
+});
+
+test.skipIf(redis === undefined)('Bee-Queue saves no job after Redis has restarted', async () => {
+  expect(await runScript('bee-queue-restart.sh', redis)).toEqual([
+    'after a lost connection: saved',
+    'after a restart of Redis: NOSCRIPT No matching script. Please use EVAL.',
   ]);
 });
