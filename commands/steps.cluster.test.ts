@@ -31,13 +31,22 @@ const APPLICATION = `
       if (await redis.incr(key + ':entered') > 1) await new Promise(() => {});
     },
     local: () => {},
+    async repair(key, id) {
+      await redis.multi().sadd(key + ':a', id).sadd('keys', key).exec();
+      await redis.sadd(key + ':b', id);
+    },
     count: async (key) => Number(await redis.get(key)),
     pair: async (key) => [await redis.scard(key + ':a'), await redis.scard(key + ':b')],
   };
-  require('node:http').createServer(async ({ url }, response) => {
+  // Only the start after next completes the work that a crash has left.
+  const completeEarlierWork = async () => {
+    for (const key of await redis.smembers('earlier')) await redis.sunionstore(key + ':b', key + ':a');
+    await redis.sunionstore('earlier', 'keys');
+  };
+  completeEarlierWork().then(() => require('node:http').createServer(async ({ url }, response) => {
     const [, route, ...rest] = url.split('/');
     response.end(JSON.stringify((await routes[route](...rest)) ?? null));
-  }).listen(PORT);`;
+  }).listen(PORT));`;
 
 const COUNTED = `
   observe: ({ http, key }) => http.get('/count/' + key),
@@ -132,6 +141,15 @@ describe.concurrent('the schedules', () => {
     expect([code, summary]).toEqual([1, expect.stringContaining('api1 is killed before')]);
   });
 
+  test('replay a suspect that a later restart has repaired', async () => {
+    const directory = save(
+      'repair',
+      `${PAIRED}, eventually: ${IS_PAIRED}, faults: ['kill'], settle: '1s'`,
+    );
+    const { code, summary } = await run(directory, ['fuzz', '--nemesis', 'steps']);
+    expect([code, summary]).toEqual([1, expect.stringContaining('replayed 1 of 1 time')]);
+  });
+
   test.each([
     [`faults: [pause('api*', '10ms')]`, ['race', 'stall']],
     [`faults: ['kill'], spare: ['api*'], nemesis: 'steps'`, undefined],
@@ -155,7 +173,7 @@ describe.concurrent('the schedules', () => {
       `${COUNTED}, always: { fine: ({ state }) => state === 0 }, timeout: '2s', faults: []`,
     );
     const { code, summary } = await run(directory, ['fuzz', '--nemesis', 'steps']);
-    expect([code, summary]).toEqual([2, expect.stringMatching(/steps 0 of \d+ races/)]);
+    expect([code, summary]).toEqual([2, expect.stringMatching(/steps 0 of 1 race,/)]);
   });
 
   test('cannot pass if the action takes no step', async () => {
@@ -167,10 +185,19 @@ describe.concurrent('the schedules', () => {
     ]);
   });
 
-  test('explain a failure in a hunt, which then needs no recipe', async () => {
-    const { code, summary } = await run(save('race', COUNTED), ['hunt', '--for', '8s']);
+  test('explain a failure in a hunt', async () => {
+    const directory = save('race', COUNTED);
+    const { child, ended } = start([
+      'hunt',
+      join(directory, 'app.hermes.ts'),
+      '--store',
+      directory,
+    ]);
+    child.stderr.on('data', (text: string) => text.includes('✘ new') && child.kill('SIGINT'));
+    const { code, stdout } = await ended;
+    const summary = flatten(stdout);
     expect([code, summary]).toEqual([1, expect.stringContaining('! A is held before')]);
-    expect(summary).not.toContain('recipe');
+    expect(summary).toMatch(/steps \d+ of \d+ races/);
   });
 });
 
@@ -181,5 +208,5 @@ test('a violation in the random phase is shown with the steps on its key', async
   );
   const { code, summary } = await run(directory, ['fuzz', '--time-limit', '3']);
   expect(code, summary).toBe(1);
-  expect(summary).toMatch(/These steps concerned the key: [\d.]+ s api[12] → redis INCR KEY/);
+  expect(summary).toMatch(/These steps concerned the key: [\d.]+ s api[12] → redis .*INCR KEY/);
 });

@@ -30,13 +30,17 @@ export function selectLines(lines: readonly TraceLine[]): (TraceLine | number)[]
   const own = lines.filter(
     (line) => line === fault || (line.type === 'step' && line.call === fault?.call),
   );
+  const startIndex = lines.findIndex(({ call }) => fault !== undefined && call === fault.call);
   const rank = (line: TraceLine): number => {
     const isNear =
       fault &&
       own.includes(line) &&
       Math.abs(own.indexOf(line) - own.indexOf(fault)) <= CONTEXT_STEPS;
-    const isEarlier = (line.call ?? 'Z') < (fault?.call ?? 'A');
-    return isNear ? 0 : (isEarlier ? 3 : 1) + Number(line.type === 'step' && !line.step.isWrite);
+    const isRead = line.type === 'step' && !line.step.isWrite;
+    if (isNear) return 0;
+    if (!isRead && own.includes(line)) return 1;
+    const isEarlier = lines.indexOf(line) < startIndex;
+    return (isEarlier ? 4 : 2) + Number(isRead);
   };
   // Without a fault, the latest steps are the nearest to the violation.
   const ordered = (fault ? steps : steps.toReversed()).toSorted((a, b) => rank(a) - rank(b));

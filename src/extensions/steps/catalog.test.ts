@@ -35,10 +35,10 @@ test('kills fall between writes, first between those to different dependencies',
   expect(drain(create(), 'kill')).toEqual(['push request', 'update request', 'push reply']);
 });
 
-test('every step is raced and reset, and the reply to every write is lost', () => {
+test('every step is raced, the writes first, and reset, and the reply to every write is lost', () => {
   const catalog = create();
   const requests = STEPS.map(({ point }) => `${point} request`);
-  expect(drain(catalog, 'race')).toEqual(requests);
+  expect(drain(catalog, 'race')).toEqual([...requests.slice(1), 'select request']);
   expect(drain(catalog, 'reset').toSorted()).toEqual(
     [...requests, 'insert reply', 'update reply', 'push reply', 'db idle', 'redis idle'].toSorted(),
   );

@@ -1,6 +1,6 @@
 /** Learns the steps of each scenario and runs its schedules, until the time is up or a failure is confirmed. */
 import { duration, joinList, plural } from '../../base/format.ts';
-import { waitUntil } from '../../base/timers.ts';
+import { sleep, waitUntil } from '../../base/timers.ts';
 import type {
   Coverage,
   Scenario,
@@ -53,7 +53,9 @@ export class Explorer {
   readonly #dependencies = new Set<string>();
   /** For each action, whether one of its calls has taken a step. */
   readonly #hasSteps = new Map<string, boolean>();
-  readonly #suspected = new Set<string>();
+  readonly #announced = new Set<string>();
+  /** The suspects that a later kill may have repaired, with their assertions. */
+  readonly #interrupted = new Map<Attempt, string>();
   readonly #seenPoints = new Set<string>();
   readonly #learnedPoints = new Set<string>();
   #unlearned = 0;
@@ -79,6 +81,8 @@ export class Explorer {
     const gaps = [
       varying > 0 && `${plural(varying, 'step')} that only some calls took`,
       stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
+      this.#interrupted.size > 0 &&
+        `${plural(this.#interrupted.size, 'suspect')} that settled after a later kill`,
       this.#families.length > 0 && `${plural(this.#families.length, 'more sequence')} of calls`,
       this.#unlearned > 0 &&
         `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
@@ -93,7 +97,7 @@ export class Explorer {
     if (schedule === undefined || !(await this.#repeat(schedule)))
       while (performance.now() < endMs && !this.#isOver() && (await this.#advance()))
         await this.#review();
-    await this.#conclude();
+    await this.#conclude(endMs);
     await stage.services.revive(true);
   }
 
@@ -106,15 +110,21 @@ export class Explorer {
     const getSpentMs = (kind: ScheduleKind): number => this.#spentMs.get(kind) ?? 0;
     // The steps of a scenario are learned in the time of the races, which need them first.
     const kinds: ScheduleKind[] = this.#families.length > 0 ? ['race'] : [];
-    const [kind] = [...kinds, ...this.#catalog.kinds].toSorted(
-      (a, b) => getSpentMs(a) - getSpentMs(b),
-    );
-    if (kind === undefined) return false;
+    kinds.push(...this.#catalog.kinds);
+    const [kind] = kinds
+      .filter((each) => each !== 'kill' || !this.#hasUndecidedKey())
+      .toSorted((a, b) => getSpentMs(a) - getSpentMs(b));
+    if (kind === undefined) return sleep(POLL_MS).then(() => kinds.length > 0);
+    if (kind === 'kill')
+      for (const suspect of this.#listSuspects()) this.#interrupted.set(...suspect);
+    const isFirst = this.attempts.size === 0;
     const startMs = performance.now();
     const schedule = this.#catalog.take(kind);
     if (schedule !== undefined)
       this.#catalog.conclude(schedule, (await this.#attempt(schedule, schedule)).isCovered);
     else await this.#learn(this.#families.shift() as Family);
+    // Every kind needs the steps of the first scenario.
+    if (isFirst) return true;
     this.#spentMs.set(
       kind,
       getSpentMs(kind) + (performance.now() - startMs) / (kind === 'kill' ? KILL_SHARE : 1),
@@ -203,8 +213,15 @@ export class Explorer {
     const { watchList, onFinding } = this.#options;
     await watchList.review();
     for (const [attempt, assertion] of this.#listSuspects())
-      if (this.#suspected.size < this.#suspected.add(assertion).size)
+      if (this.#announced.size < this.#announced.add(assertion).size)
         onFinding(attempt.key, assertion, true);
+  }
+
+  /** A restart may repair a key, so kills wait until each unsettled key has either settled or become a suspect. */
+  #hasUndecidedKey(): boolean {
+    const { watchList } = this.#options;
+    const pending = watchList.attempts.filter(({ key }) => watchList.getStatus(key).pending);
+    return pending.length > this.#listSuspects().length;
   }
 
   #listSuspects(): [Attempt, string][] {
@@ -223,7 +240,7 @@ export class Explorer {
   }
 
   /** Confirms a violation or a suspect. The keys that are merely open are left to the observations of the later phases. */
-  async #conclude(): Promise<void> {
+  async #conclude(endMs: number): Promise<void> {
     const { watchList } = this.#options;
     const mayFail = (): boolean => !this.#isOver() && this.#listSuspects().length === 0;
     await this.#wait(
@@ -231,44 +248,62 @@ export class Explorer {
       () => mayFail() && watchList.attempts.some((each) => watchList.isOpen(each)),
     );
     const violation = this.#findViolation();
-    if (violation !== undefined) return this.#confirm(violation, 'violated');
-    const [suspect] = this.#listSuspects()[0] ?? [];
-    if (suspect === undefined || this.#isOver()) return;
-    await this.#confirm(suspect, 'pending');
+    if (violation !== undefined) return this.#confirmViolation(violation);
+    const [current] = this.#listSuspects();
+    const suspects = new Map([...(current ? [current] : []), ...this.#interrupted]);
+    for (const [attempt, assertion] of suspects) {
+      if (this.#isOver()) return;
+      await this.#confirmSuspect(attempt, assertion);
+      this.#interrupted.delete(attempt);
+      if (this.quietSinceNs !== undefined) return this.#interrupted.clear();
+      if (performance.now() > endMs) return;
+    }
   }
 
-  async #confirm(original: Attempt, failure: 'violated' | 'pending'): Promise<void> {
-    const { watchList, settleMs, isStopped } = this.#options;
-    const { schedule, key } = original;
-    const assertion = watchList.getStatus(key)[failure];
-    const fails = (attempt: Attempt): boolean =>
-      watchList.getStatus(attempt.key)[failure] === assertion;
+  async #confirmViolation(original: Attempt): Promise<void> {
+    const { watchList, onFinding } = this.#options;
+    const assertion = watchList.getStatus(original.key).violated;
+    const fails = ({ key }: Attempt): boolean => watchList.getStatus(key).violated === assertion;
+    onFinding(original.key, assertion ?? '', false);
+    const replays = await this.#replay(original, REPLAYS, fails);
+    await this.#wait(RECOVERY_MS, () =>
+      replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail),
+    );
+    this.#countReplays(original, replays, fails);
+  }
+
+  /** A suspect that has settled in the meantime is replayed only once, because the next replay would repair it again. */
+  async #confirmSuspect(original: Attempt, assertion: string): Promise<void> {
+    const { watchList, settleMs, isStopped, stage } = this.#options;
+    const fails = ({ key }: Attempt): boolean => watchList.getStatus(key).pending === assertion;
+    const replays = await this.#replay(original, fails(original) ? REPLAYS : 1, fails);
+    const findStuck = (): Attempt | undefined =>
+      this.#findViolation() === undefined ? [original, ...replays].find(fails) : undefined;
+    this.activity = `waiting up to ${duration(settleMs)} for key ${findStuck()?.key} to settle`;
+    const quietSinceNs = stage.tracer.nowNs();
+    await this.#wait(settleMs, () => findStuck() !== undefined);
+    const stuck = findStuck();
+    if (stuck !== undefined && !isStopped()) this.quietSinceNs = quietSinceNs;
+    this.#countReplays(stuck ?? original, replays, fails);
+  }
+
+  /** Returns the runs of an attempt's schedule that were covered or failed. */
+  async #replay(
+    { schedule, key }: Attempt,
+    times: number,
+    fails: (attempt: Attempt) => boolean,
+  ): Promise<Attempt[]> {
     const replays: Attempt[] = [];
-    if (failure === 'violated') this.#options.onFinding(key, assertion ?? '', false);
     this.activity = `replaying the schedule of key ${key}`;
-    for (
-      let tries = 0;
-      schedule &&
-      replays.length < REPLAYS &&
-      tries < 2 * REPLAYS &&
-      !isStopped() &&
-      !this.#isGivenUp;
-      tries++
-    ) {
+    for (let tries = 0; tries < 2 * times && replays.length < times; tries++) {
+      if (schedule === undefined || this.#options.isStopped() || this.#isGivenUp) break;
       const attempt = await this.#attempt(schedule, schedule);
       if (attempt.isCovered || fails(attempt)) replays.push(attempt);
     }
-    if (failure === 'pending') {
-      this.activity = `waiting up to ${duration(settleMs)} for key ${key} to settle`;
-      const quietSinceNs = this.#options.stage.tracer.nowNs();
-      const isStuck = (): boolean =>
-        this.#findViolation() === undefined && [original, ...replays].some(fails);
-      await this.#wait(settleMs, isStuck);
-      if (isStuck() && !isStopped()) this.quietSinceNs = quietSinceNs;
-    } else
-      await this.#wait(RECOVERY_MS, () =>
-        replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail),
-      );
+    return replays;
+  }
+
+  #countReplays({ key }: Attempt, replays: Attempt[], fails: (attempt: Attempt) => boolean): void {
     if (replays.length > 0)
       this.replays.set(key, { runs: replays.length, failures: replays.filter(fails).length });
   }
