@@ -57,7 +57,7 @@ interface Entry extends Finding {
   readonly example: FailedTrial;
 }
 
-/** A symptom may have hundreds of failures that do not reproduce, so the search tries at most this many of them. */
+/** A signature may have hundreds of failures that do not reproduce, so the search tries at most this many of them. */
 const MAX_FAILURES_TRIED = 4;
 
 export class Diagnosis {
@@ -184,15 +184,22 @@ export class Diagnosis {
     this.#writes = this.#writes.then(() => this.#attempts.try(`writing ${dir}`, write));
   }
 
-  #chooseFailure(symptom: string): Failure | undefined {
+  /** Each signature has its own limit, and they take turns, so that a frequent one cannot exclude a rare one. */
+  #chooseFailure(
+    symptom: string,
+    failures: readonly Failure[] = this.#listUnexplained(),
+  ): Failure | undefined {
     const { tries } = this.#options;
-    const hasSymptom = ({ recipe }: Failure): boolean => recipe.symptom === symptom;
-    const open = this.#listUnexplained().filter(hasSymptom);
-    if (open.reduce((sum, { attempts }) => sum + attempts, 0) >= MAX_FAILURES_TRIED * tries)
-      return undefined;
-    return open
-      .filter(({ attempts }) => attempts < tries)
-      .toSorted((a, b) => a.attempts - b.attempts)[0];
+    const open = failures.filter(({ recipe }) => recipe.symptom === symptom);
+    const countAttempts = (same: readonly Failure[]): number =>
+      same.reduce((sum, { attempts }) => sum + attempts, 0);
+    const getTurns = ([first]: readonly Failure[]): number =>
+      countAttempts(this.#failures.filter((each) => each.signatures[0] === first?.signatures[0]));
+    return [...Map.groupBy(open, ({ signatures }) => signatures[0]).values()]
+      .filter((same) => countAttempts(same) < MAX_FAILURES_TRIED * tries)
+      .toSorted((a, b) => getTurns(a) - getTurns(b))
+      .flatMap((same) => same.toSorted((a, b) => a.attempts - b.attempts))
+      .find(({ attempts }) => attempts < tries);
   }
 
   /** Returns the failures that no recipe matches, with the fewest kinds of faults first. */
@@ -210,7 +217,7 @@ export class Diagnosis {
       signature,
       count: failures.length,
       faults: recipe.steps.map(nameStep),
-      exhausted: this.#chooseFailure(recipe.symptom) === undefined,
+      exhausted: this.#chooseFailure(recipe.symptom, failures) === undefined,
       ...given({ dir: failures.find(({ dir }) => dir !== undefined)?.dir }),
     };
   }

@@ -1,6 +1,7 @@
-/** Holds trials in the order of their arrival until a job is free. */
+/** Holds trials until a job is free, and shares the jobs equally among the symptoms that the trials look for. */
 import type { TrialResult } from './classify-trial.ts';
 import type { JobLimit } from './job-limit.ts';
+import type { SoughtFailure } from './symptom.ts';
 
 export interface QueuedTrial<T> {
   readonly candidate: T;
@@ -8,9 +9,11 @@ export interface QueuedTrial<T> {
   run(): Promise<void>;
 }
 
-export class TrialQueue<T> {
+export class TrialQueue<T extends SoughtFailure> {
   readonly #waiting = new Set<QueuedTrial<T>>();
   readonly #onAdded: () => void;
+  /** The number of trials that have started for each symptom. */
+  readonly #started = new Map<string, number>();
 
   constructor(onAdded: () => void) {
     this.#onAdded = onAdded;
@@ -34,16 +37,22 @@ export class TrialQueue<T> {
     return promise;
   }
 
-  /** Removes the trial that has waited longest. */
+  /** Removes the trial that has waited longest, among those of the symptoms that have had the fewest. */
   take(): QueuedTrial<T> | undefined {
-    const [trial] = this.#waiting;
-    if (trial !== undefined) this.#waiting.delete(trial);
+    const countStarted = ({ candidate }: QueuedTrial<T>): number =>
+      this.#started.get(candidate.symptom) ?? 0;
+    const [trial] = [...this.#waiting].toSorted((a, b) => countStarted(a) - countStarted(b));
+    if (trial === undefined) return undefined;
+    this.#waiting.delete(trial);
+    this.#started.set(trial.candidate.symptom, countStarted(trial) + 1);
     return trial;
   }
 }
 
 /** Returns a queue that starts its own trials, as many at once as `jobs` allows. */
-export function createDrainingQueue<T>(jobs: Pick<JobLimit, 'limit' | 'record'>): TrialQueue<T> {
+export function createDrainingQueue<T extends SoughtFailure>(
+  jobs: Pick<JobLimit, 'limit' | 'record'>,
+): TrialQueue<T> {
   const createdAtMs = performance.now();
   const queue = new TrialQueue<T>(admit);
   let running = 0;
