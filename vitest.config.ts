@@ -72,6 +72,7 @@ const CONFORMANCE =
   'src/kv/protocols/*/{abd,craq,epaxos,gryff,hermes,paxos,raft,solo,wpaxos,zab}.test.ts';
 /** CI runs only some of the seeds or variants of these files. */
 const REDUCED = [
+  'commands/disk-steps.cluster',
   'examples/compose/compose.cluster',
   'src/extensions/sql/sql.cluster',
   'src/kv/protocols/epaxos/recovery',

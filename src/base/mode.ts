@@ -30,7 +30,8 @@ export interface Mode {
   readonly workloadCaveats?: Readonly<Record<string, string>>;
   /**
    * Caveats that apply only under a fault, keyed by kind (`power`) or by shape (`kill:all`). `hermes hunt` avoids every
-   * mode, workload and fault that has a caveat.
+   * mode, workload and fault that has a caveat. The key `kill+power` applies to `--nemesis steps` with both kinds, and
+   * suits a system that promises to keep only acknowledged writes.
    */
   readonly faultCaveats?: Readonly<Record<string, string>>;
 }

@@ -541,8 +541,9 @@ stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability
 
-step, steps, suspect
-A step is one request of an application to a dependency, with its reply. A test file's run first disturbs each step in turn: it holds the call there while another runs, resets the connection, or kills the instance. A suspect is a key that has stopped changing while an eventually assertion is false, and becomes a violation if that lasts for the settling time.
+step, steps, disk step, suspect
+A point at which --nemesis steps injects a fault. A database's step is a write, sync, rename or other change in a node's data directory, and the node is crashed exactly before it, also during recovery. An application's step is one request to a dependency, with its reply. A test file's run first disturbs each of those in turn: it holds the call there while another runs, resets the connection, or kills the instance. A suspect is a key that has stopped changing while an eventually assertion is false, and becomes a violation if that lasts for the settling time.
+hermes fuzz --target etcd --nemesis steps
 hermes fuzz orders.hermes.ts --nemesis steps
 
 strict-serializable, strong-serializable, serializable

@@ -3,7 +3,8 @@
  * supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setLongTimeout, withTimeout } from '../base/timers.ts';
+import { raceAbort } from '../base/aborted.ts';
+import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
@@ -24,6 +25,7 @@ import { untilListens, untilResponds, untilSettled } from './until-ready.ts';
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
+const MAINTENANCE_TIMEOUT_MS = 10_000;
 /** How long a killed node may take to respond again after its restart. */
 const RESTART_TIMEOUT_MS = 30_000;
 /** How long running pods may take to be ready again after a fault has been healed. */
@@ -54,6 +56,8 @@ export class ClusterSystem implements System {
   readonly leader?: NonNullable<System['leader']>;
   readonly exec?: NonNullable<System['exec']>;
   readonly erase?: NonNullable<System['erase']>;
+  readonly disks?: NonNullable<System['disks']>;
+  readonly maintain?: NonNullable<System['maintain']>;
   readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
@@ -83,6 +87,13 @@ export class ClusterSystem implements System {
     if (client.name !== '') {
       this.exec = (node, argv) => client.call('execInside', { node, argv });
       this.erase = (node) => client.call('erase', { node });
+    }
+    if (client.name !== '' && !this.#outlivesRun) {
+      this.disks = {
+        request: (node, request) => client.call('disk', { node, request }),
+        serves: (node) => client.call('serves', { node }),
+      };
+      this.maintain = this.#maintain;
     }
     if (target.leader !== undefined && target.status === undefined)
       this.leader = async () =>
@@ -291,6 +302,19 @@ export class ClusterSystem implements System {
       (copy) => done({ ts: null, state: '', value: null, ...copy }),
       (error: unknown) => done({ error: describeError(error) }),
     );
+  };
+
+  readonly #maintain: NonNullable<System['maintain']> = async (node, operation) => {
+    // Once the nodes have exited, any process may be listening on their addresses.
+    if (this.#supervisorExited || this.#stopped !== undefined)
+      throw new Error('the cluster is down');
+    const { name, maintenance } = this.#options.target;
+    const perform = maintenance?.[operation];
+    if (perform === undefined) throw new Error(`${name} has no such operation`);
+    const signal = AbortSignal.any([abortAfter(MAINTENANCE_TIMEOUT_MS), this.#stopping.signal]);
+    // A service behind a proxy can be reached only through it.
+    const info = this.infos.find((each) => each.name === node) ?? (this.infos[0] as NodeInfo);
+    await raceAbort(perform(info, signal), signal);
   };
 
   readonly #settled: NonNullable<System['settled']> = (ms, done) => {

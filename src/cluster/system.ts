@@ -3,6 +3,7 @@
  * instead of returning promises, which keeps the simulator deterministic and fast.
  */
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
+import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
 import type { Fault, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
 import type { FaultSupport } from '../nemesis/support.ts';
 import type { Peek } from './target.ts';
@@ -16,6 +17,9 @@ export interface System {
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */
   readonly erase?: (node: NodeName) => Promise<void>;
+  /** The nodes' disks, and the target's maintenance operations. They are present only if hermes started the nodes. */
+  readonly disks?: SystemDisks;
+  readonly maintain?: (node: NodeName, operation: string) => Promise<void>;
   readonly capabilities: Capabilities;
   /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
   nowNs(): number;
@@ -61,6 +65,12 @@ export interface System {
   keep?(): Promise<void>;
   /** Stops the system. `left` lists whatever could not be removed. It is safe to call this more than once. */
   stop(): Promise<{ readonly left: readonly string[] }>;
+}
+
+export interface SystemDisks {
+  request(node: NodeName, request: DiskRequest): Promise<DiskResult>;
+  /** Resolves with whether the node has recovered from its disk and serves. */
+  serves(node: NodeName): Promise<boolean>;
 }
 
 /** A client's connection to one node. */

@@ -130,6 +130,13 @@ export interface Target<V = Value> {
    * rare code runs, such as snapshots or elections, but never what the system promises.
    */
   knobs?(version: string | undefined): Knobs;
+  /**
+   * Operations that must not affect the data, such as a checkpoint, by name. `--nemesis steps` and `hermes hunt` call them
+   * under load and interrupt them with faults, but never on nodes that hermes did not start. Errors are only reported.
+   */
+  readonly maintenance?: Readonly<
+    Record<string, (node: NodeInfo, signal: AbortSignal) => Promise<unknown>>
+  >;
 }
 
 /** The values of each knob other than the system's default, with the most extreme one first. */

@@ -5,7 +5,7 @@ import store from './target.ts';
 
 const subject = store.createSubject({});
 
-const PLAN = { protocol: 'hermes', bugs: [], faults: [], nodes: ['n1', 'n2', 'n3'] };
+const PLAN = { protocol: 'hermes', bugs: [], nemesis: [], faults: [], nodes: ['n1', 'n2', 'n3'] };
 
 function warnings(runtime: string, ...bugs: string[]): string[] {
   return listWarnings({ ...PLAN, runtime, bugs } as unknown as Plan, subject);
@@ -19,6 +19,16 @@ test('warns of an injected bug that real replicas cannot expose', () => {
   ]);
   expect(warnings('sim', 'epoch-not-checked')).toEqual([]);
   expect(warnings('netns', 'read-while-invalid')).toEqual([]);
+});
+
+test('does not warn of the unsynced log with steps, which can expose it', () => {
+  const plan = { ...PLAN, protocol: 'abd', runtime: 'netns', bugs: ['unsynced-log'] };
+  const countWarnings = (word: string): number =>
+    listWarnings(
+      { ...plan, nemesis: [word] } as unknown as Plan,
+      store.createSubject({ protocol: 'abd' }),
+    ).length;
+  expect([countWarnings('kill'), countWarnings('steps')]).toEqual([1, 0]);
 });
 
 test('warns of a schedule that kills every in-memory replica', () => {

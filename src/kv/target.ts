@@ -116,6 +116,7 @@ function hiddenBugWarnings(plan: Plan, protocol: Protocol): string[] {
   if (isSimulated(plan)) return [];
   return protocol.bugs.flatMap(({ name, id, run, explore }) => {
     if (!plan.bugs.includes(name) || run?.cannot === undefined) return [];
+    if (plan.nemesis.some((word) => word === run.unless)) return [];
     const hint =
       typeof explore === 'string'
         ? `. To see it, run hermes explore --config ${explore} --bug ${id}`

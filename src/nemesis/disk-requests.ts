@@ -1,14 +1,13 @@
 /** Defines the requests through which faults act on a node's data directories. */
+import type { Trap } from './disk-steps.ts';
 
 /** The failures of a disk. An empty object describes a healthy one. */
 export interface DiskFailures {
   /** The error with which writes fail. */
   readonly write?: 'ENOSPC' | 'EIO';
-  /** With `EIO`, fsync fails. With `stall`, it waits until the failures change or its caller is killed. */
-  readonly sync?: 'EIO' | 'stall';
+  /** The error with which fsyncs fail. */
+  readonly sync?: 'EIO';
   readonly syncDelayMs?: number;
-  /** Announces that the node is about to be killed, so that a signal aborts a waiting fsync instead of completing it. */
-  readonly killPending?: true;
 }
 
 /**
@@ -22,11 +21,15 @@ export type Damage = 'bitflip' | 'truncate' | 'stale';
 export type DiskRequest =
   /** Makes everything durable, because `sync(2)` and `syncfs(2)` do not reach a FUSE server. */
   | { readonly op: 'flush' }
-  /**
-   * Replaces the failures. It returns `writesFailed`, `syncsFailed`, `syncsDelayed` and `syncsStalled` since the
-   * previous `fail` request.
-   */
+  /** Replaces the failures. It returns `writesFailed`, `syncsFailed` and `syncsDelayed` since the previous `fail` request. */
   | { readonly op: 'fail'; readonly failures: DiskFailures }
+  /**
+   * Replaces or removes the trap. The requests that it holds are performed, unless the node was killed. It returns how often
+   * each step has occurred since the previous `trap` request.
+   */
+  | { readonly op: 'trap'; readonly trap?: Trap; readonly wasKilled?: true }
+  /** Waits until the trap has tripped, and returns the step as `detail`. A trap that does not trip in time is removed. */
+  | { readonly op: 'await-trap'; readonly timeoutMs: number }
   /**
    * Cuts the power after the node's processes were killed. It returns `bytesDropped` and `entriesDropped`, and
    * `bytesWritten` since the previous cut or flush.

@@ -1,17 +1,21 @@
 /** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
 import type { NodeName } from '../base/operation.ts';
+import { formatStepTrigger } from './disk-steps.ts';
 import { parseDistribution } from './distribution.ts';
 import type { Fault, Schedule } from './fault.ts';
 import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
 export function formatFault(
-  fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes'>,
+  fault: Pick<
+    Fault,
+    'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes' | 'atStep' | 'maintenance'
+  >,
   nodes: readonly NodeName[],
 ): string {
   const types = fault.messageTypes === undefined ? '' : `of ${fault.messageTypes.join(', ')}`;
   const name = [fault.kind === 'custom' ? '' : fault.kind, fault.shape].join(' ').trim();
-  return [name, formatParams(fault.params), types, formatScope(fault, nodes)]
+  return [name, formatParams(fault.params), types, formatScope(fault, nodes), formatMoment(fault)]
     .filter((part) => part !== '')
     .join(' ');
 }
@@ -26,7 +30,18 @@ export function formatSchedule(schedule: Schedule, nodes: readonly NodeName[]): 
   return [...lines, ...schedule.skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`)];
 }
 
-function formatTrigger({ after, onMessage }: Fault): string {
+/** Formats what a fault interrupts, such as `before the sync of log during checkpoint`. */
+export function formatMoment({
+  atStep,
+  maintenance,
+}: Pick<Fault, 'atStep' | 'maintenance'>): string {
+  return [atStep && formatStepTrigger(atStep), maintenance && `during ${maintenance}`]
+    .filter(Boolean)
+    .join(' ');
+}
+
+function formatTrigger({ after, onMessage, atStep }: Fault): string {
+  if (atStep !== undefined) return atStep.inRecovery ? ', in the recovery' : '';
   if (onMessage !== undefined)
     return `, moved to the ${onMessage.target} of the next ${onMessage.type}`;
   return after === undefined ? '' : `, after the next ${after}`;
@@ -49,6 +64,7 @@ function formatParams(params: Fault['params']): string {
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,
     periodMs: (x) => `every ${x} ms`,
     ratePpm: (x) => `${x > 0 ? '+' : ''}${x} ppm`,
+    torn: (x) => (x === 1 ? 'with torn writes' : ''),
     onSync: (x) => (x === 1 ? 'on fsync' : 'on write'),
   };
   return Object.entries(params)

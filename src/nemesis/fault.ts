@@ -1,6 +1,7 @@
 /** Defines faults as plain data. `engine.ts` injects them. */
 import type { NodeName, OpName } from '../base/operation.ts';
 import type { Random } from '../base/random.ts';
+import type { StepTrigger } from './disk-steps.ts';
 import type { FaultKind } from './kinds.ts';
 import type { Link, FaultFields } from './selection.ts';
 
@@ -20,6 +21,10 @@ export interface Fault extends FaultFields {
   readonly awaitsServices?: boolean;
   /** If set, the fault is injected only when such a message is delivered at or after `atNs`. */
   readonly onMessage?: MessageTrigger;
+  /** If set, a kill or a power loss is injected exactly before a disk step of its first node, at or after `atNs`. */
+  readonly atStep?: StepTrigger;
+  /** The target's maintenance operation that the fault's first node repeats until the fault is injected. */
+  readonly maintenance?: string;
   /** How long the fault waits for its trigger before it is injected anyway. The default is `forNs`. */
   readonly waitNs?: number;
   /**
@@ -51,6 +56,10 @@ export interface Fault extends FaultFields {
 /** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */
 export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string {
   return kind === 'custom' ? shape : kind;
+}
+
+export function hasStepTriggers(faults: readonly Pick<Fault, 'atStep'>[]): boolean {
+  return faults.some(({ atStep }) => atStep !== undefined);
 }
 
 /** Numbers the faults in their given order. Until then, a generated fault has the id 0. */

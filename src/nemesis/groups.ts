@@ -57,6 +57,12 @@ export function listNodes({ groups, spared }: NodeGroups): NodeName[] {
   return [...groups.flat(), ...spared];
 }
 
+/** Returns the aimed nodes that store data, or all aimed nodes if none is known to. */
+export function listDataNodes({ aimed, data }: NodeGroups): readonly NodeName[] {
+  const nodes = aimed.filter((node) => data?.includes(node));
+  return nodes.length > 0 ? nodes : aimed;
+}
+
 /** Returns the nodes that a partition separates from all others. */
 export function listIsolated({ kind, shape, nodes }: Fault): readonly NodeName[] {
   const isolates = kind === 'partition' && (SPLITS.has(shape) || shape === 'leader');

@@ -95,6 +95,9 @@ export function onLink(
   return KINDS[fault.kind].onLink?.(fault, from, to);
 }
 
+/** The key in `faultCaveats` for a power loss that discards what a node has recovered from its page cache after a kill. */
+export const KILL_THEN_POWER = 'kill+power';
+
 /** Returns the mode's caveat for a shape of a fault, or else the one for its whole kind. */
 export function findFaultCaveat(
   { faultCaveats = {} }: Mode,

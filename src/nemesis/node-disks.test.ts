@@ -60,12 +60,16 @@ test.each([
 
 test('a torn write crashes the node while its fsync is stalled', () => {
   const lab = new Lab();
-  lab.respond = () => ({ counters: { syncsStalled: lab.log.length === 2 ? 1 : 0 } });
+  lab.respond = ({ op }) => ({
+    counters: {},
+    ...(op === 'await-trap' && { detail: 'sync of log' }),
+  });
   // A stalled fsync alone does not prove that any data was lost.
-  expect(run(lab, { kind: 'disk', shape: 'torn' }).bitten).toBe(false);
-  const announce = 'fail {"sync":"stall","killPending":true}';
-  const stall = 'fail {"sync":"stall"}';
-  expect(lab.log.join()).toBe(`${stall},${stall},${announce},kill n1,cut n1,fail {},heal,start n1`);
+  expect(run(lab, { kind: 'disk', shape: 'torn' })).toMatchObject({
+    bitten: false,
+    counters: { syncsStalled: 1 },
+  });
+  expect(lab.log.join()).toBe('trap n1,await-trap n1,kill n1,cut n1,trap n1,heal,start n1');
 });
 
 test('a cluster without disks rejects a power loss and kills nothing', () => {

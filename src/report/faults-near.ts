@@ -52,8 +52,10 @@ function describeSpan(
   { kind, value, fromNs, toNs }: FaultInterval,
   allNodes: readonly NodeName[],
 ): string {
-  const { nodes, links, shape = '', params = {} } = value;
-  const fault = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
+  const { nodes, links, shape = '', params = {}, atStep, maintenance } = value;
+  const fault = { kind, shape, params, nodes, links, atStep, maintenance } as Parameters<
+    typeof formatFault
+  >[0];
   const endText = toNs === null ? 'on' : `to ${formatMs(toNs)}`;
   return `${formatFault(fault, allNodes)} from ${formatMs(fromNs)} ${endText}`;
 }

@@ -9,6 +9,7 @@ import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
+import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
@@ -63,6 +64,8 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
       'faults',
       hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
     ),
+    ...listStepLines(results.diskSteps, verbose),
+    ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],

@@ -112,9 +112,9 @@ let runs = 0;
 
 /**
  * Returns a unique name for a run's cluster. It is short because it becomes part of a socket path, whose length is
- * limited.
+ * limited. The leading zero makes the names of disk steps treat the process id as a number, even if it has only letters.
  */
 export function runName(): string {
   runs += 1;
-  return `fuzz-${process.pid.toString(36)}-${runs}`;
+  return `fuzz-0${process.pid.toString(36)}-${runs}`;
 }

@@ -11,7 +11,7 @@ import type { Results } from './run/results.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 import type { StopSignals } from './run/stop-signals.ts';
 
-export interface FuzzRunOptions extends StopSignals {
+export interface FuzzRunOptions extends StopSignals, Pick<RunnerOptions, 'earlierSteps'> {
   readonly store: string;
   /** The directory to record into. By default, a new one is created in the store. */
   readonly directory?: RunDirectory | undefined;

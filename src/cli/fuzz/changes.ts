@@ -1,7 +1,7 @@
 /** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
 import type { Progress } from '../../runner/run/run-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { formatFaultRecord } from './plain-view.ts';
+import { formatFaultRecord } from '../../runner/run/nemesis-run.ts';
 
 /** Returns a function that is polled with the current progress and returns the changes since its last call. */
 export function trackChanges(plan: Plan): (progress: Progress) => string[] {
@@ -9,7 +9,7 @@ export function trackChanges(plan: Plan): (progress: Progress) => string[] {
   return (progress) => {
     const faults = progress.faults.flatMap((record) => {
       const { startNs, endNs, fault } = record;
-      const text = formatFaultRecord(record, plan);
+      const text = formatFaultRecord(record, plan.nodes);
       return [
         ...(startNs === undefined
           ? []

@@ -8,6 +8,7 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
+import { formatFaultRecord } from '../../runner/run/nemesis-run.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
@@ -20,7 +21,6 @@ import {
   formatOnlineCheck,
   formatOpening,
   PHASES,
-  formatFaultRecord,
   runLeftMs,
   type View,
   violationText,
@@ -224,7 +224,7 @@ function latencyText(latency: { percentile(p: number): number; readonly max: num
 function faultsText(plan: Plan, progress: Progress, healedFaults: number): string {
   const activeTexts = activeFaults(progress).map((record) => {
     const leftS = Math.max(0, ((record.startNs ?? 0) + record.fault.forNs - progress.timeNs) / 1e9);
-    return `${formatFaultRecord(record, plan)} ${leftS.toFixed(1)} s left`;
+    return `${formatFaultRecord(record, plan.nodes)} ${leftS.toFixed(1)} s left`;
   });
   return [
     ...(activeTexts.length === 0 ? ['none'] : activeTexts),

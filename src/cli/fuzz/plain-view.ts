@@ -6,10 +6,9 @@ import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../nemesis/fault.ts';
-import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
-import type { FaultRecord } from '../../runner/run/nemesis-run.ts';
+import { formatFaultRecord } from '../../runner/run/nemesis-run.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
@@ -84,7 +83,7 @@ export function progressLine(plan: Plan, progress: Progress): string {
   const { tally, opening } = progress;
   if (opening !== undefined)
     return `  ${formatSeconds(progress.timeNs, 1)}  ${formatOpening(opening)}`;
-  const faultTexts = activeFaults(progress).map((record) => formatFaultRecord(record, plan));
+  const faultTexts = activeFaults(progress).map((record) => formatFaultRecord(record, plan.nodes));
   const phase = progress.phase === 'working' ? faultTexts : [PHASES[progress.phase]];
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress));
@@ -156,11 +155,6 @@ export function formatOnlineCheck({ followed, violation }: Progress): string | u
   const { checked: checkedEvents, waiting, left } = followed;
   const pendingText = waiting === 0 ? '' : `, ${count(waiting)} pending`;
   return `checked ${count(checkedEvents)} events${pendingText}${left === 0 ? '' : `, ${plural(left, 'key')} deferred`}`;
-}
-
-/** Describes a fault with the nodes and links that it actually affected. */
-export function formatFaultRecord({ fault, nodes, links }: FaultRecord, plan: Plan): string {
-  return formatFault({ ...fault, nodes, links }, plan.nodes);
 }
 
 /** The phases of a run after its last operation. */

@@ -79,6 +79,9 @@ const SCHEDULES = {
   fitted: 'overlapping faults that the system promises to tolerate, timed by its failover',
   sweep: 'the shapes of fitted in turn, without overlap',
   combined: 'consecutive faults on one node, during its recovery or right after an election',
+  steps:
+    "faults at each step: a database's writes, syncs and renames, or an application's requests",
+  maintenance: "lets the other faults interrupt the target's maintenance operations",
 };
 
 async function describeWorkload(name: string): Promise<NameRow> {

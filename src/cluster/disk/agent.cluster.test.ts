@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
+import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { AGENT_ENTRY, connectDisk } from './agent-client.ts';
 import type { DiskFailures, DiskResult, PowerLoss } from '../../nemesis/disk-requests.ts';
+import type { Trap } from '../../nemesis/disk-steps.ts';
 import type { NodeDisk } from './node-disk.ts';
 
 const supported = process.getuid?.() === 0 && fs.existsSync('/dev/fuse');
@@ -173,8 +175,15 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
     disk.request({ op: 'cut', loss, seed: 1 });
   const fail = async (failures: DiskFailures): Promise<DiskResult['counters']> =>
     (await disk.request({ op: 'fail', failures })).counters;
-  const awaitStall = (): Promise<void> =>
-    expect.poll(async () => (await fail({ sync: 'stall' }))['syncsStalled'], PATIENCE).toBe(1);
+  const setTrap = async (trap?: Trap, wasKilled?: true): Promise<DiskResult['counters']> =>
+    (await disk.request({ op: 'trap', ...given({ trap, wasKilled }) })).counters;
+  const awaitTrap = async (timeoutMs = PATIENCE.timeout): Promise<string | undefined> =>
+    (await disk.request({ op: 'await-trap', timeoutMs })).detail;
+  const kill = async (child: Child): Promise<void> => {
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+    await setTrap(undefined, true);
+  };
 
   beforeAll(async () => {
     namespace = await Namespace.create();
@@ -190,6 +199,7 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
   });
   afterEach(async () => {
     await fail({});
+    await setTrap();
     await disk.request({ op: 'flush' });
   });
   afterAll(() => disk.close());
@@ -258,35 +268,86 @@ print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.list
     expect(['failed', 'unsynced', 'delayed'].map(read)).toEqual(['', '', 'data']);
   });
 
-  test('holds a stalled fsync across signals until the disk heals or the caller is killed', async () => {
+  test('holds a step across signals until the trap is removed or the caller is killed', async () => {
     const stall = async (name: string): Promise<Child> => {
-      await fail({ sync: 'stall' });
+      await setTrap({ step: 'sync' });
       // Python's own fsync would retry after EINTR.
       const child = namespace.python(`
 signal.signal(signal.SIGUSR1, lambda *_: None)
 fd = os.open('${name}', os.O_CREAT | os.O_WRONLY); os.write(fd, b'data'); print(ctypes.CDLL(None).fsync(fd))`);
-      await awaitStall();
+      expect(await awaitTrap()).toBe(`first sync of ${name}`);
       child.kill('SIGUSR1');
-      write('other', name);
-      expect(read('other')).toBe(name);
-      await awaitStall();
+      expect(read(name)).toBe('data');
       return child;
     };
-    const killed = await stall('killed');
-    killed.kill('SIGKILL');
-    await once(killed, 'exit');
-    const healed = output(await stall('healed'));
-    await fail({});
-    expect(await healed).toBe('0');
+    await kill(await stall('killed'));
+    const released = output(await stall('released'));
+    await setTrap();
+    expect(await released).toBe('0');
     await cut();
-    expect(['killed', 'healed'].map(read)).toEqual(['', 'data']);
+    expect(['killed', 'released'].map(read)).toEqual(['', 'data']);
+  });
+
+  test('stops a program exactly before each of its steps', async () => {
+    const program = (name: string): Child =>
+      namespace.python(`
+os.mkdir('${name}'); fd = os.open('${name}/17.tmp', os.O_CREAT | os.O_WRONLY)
+os.write(fd, b'a'); os.write(fd, b'b'); os.fsync(fd)
+os.rename('${name}/17.tmp', '${name}/log'); os.fsync(os.open('${name}', os.O_RDONLY))
+os.ftruncate(fd, 1); os.unlink('${name}/log')`);
+    // Each step is listed with the files that exist before it.
+    const steps = {
+      'creation of */*.tmp': [],
+      'first write to */*.tmp': ['17.tmp='],
+      'write to */*.tmp': ['17.tmp=a'],
+      'first sync of */*.tmp': ['17.tmp=ab'],
+      'rename of */*.tmp': ['17.tmp=ab'],
+      'directory sync of */ after a rename': ['log=ab'],
+      'truncation of */log': ['log=ab'],
+      'removal of */log': ['log=a'],
+    };
+    await setTrap();
+    expect(await output(program('run0'))).toBe('');
+    expect(Object.keys(await setTrap())).toEqual(['creation of *', ...Object.keys(steps)]);
+    for (const [i, [step, files]] of Object.entries(steps).entries()) {
+      const name = `run${i + 1}`;
+      await setTrap({ step });
+      const child = program(name);
+      expect(await awaitTrap()).toBe(step);
+      await kill(child);
+      const contents = fs
+        .readdirSync(namespace.path(name))
+        .map((file) => `${file}=${read(`${name}/${file}`)}`);
+      expect(contents, step).toEqual(files);
+    }
+  });
+
+  test('skips delayed steps and other files, and removes a trap that does not trip', async () => {
+    const syncAll = (): Child =>
+      namespace.python(`
+for name in 'file1', 'file2', 'other':
+    fd = os.open(name, os.O_CREAT | os.O_WRONLY | os.O_APPEND); os.write(fd, b'x'); os.fsync(fd)`);
+    const crash = async (trap: Trap): Promise<string | undefined> => {
+      await setTrap(trap);
+      const child = syncAll();
+      const step = await awaitTrap();
+      await kill(child);
+      return step;
+    };
+    const delaysMs = { 'first sync of file*': 1e9 };
+    expect(await crash({ step: 'sync', delaysMs })).toBe('first sync of other');
+    expect(await crash({ step: 'sync', sameFile: true })).toBe('first sync of other');
+    await setTrap({});
+    expect(await awaitTrap(1)).toBeUndefined();
+    expect(await output(syncAll())).toBe('');
   });
 
   test('damages files durably, even while it is failing', async () => {
     write('victim', 'first', { flush: true });
     await disk.request({ op: 'copy', files: ['victim'] });
     write('victim', 'second', { flush: true });
-    await fail({ write: 'EIO', sync: 'stall' });
+    await fail({ write: 'EIO', sync: 'EIO' });
+    await setTrap({});
     await disk.request({ op: 'damage', damage: 'stale', files: ['victim'], seed: 1 });
     await cut();
     expect(read('victim')).toBe('first');

@@ -16,7 +16,8 @@ export async function serveDisk(opening: Promise<NodeDisk>): Promise<void> {
     ready: async () => void (await opening),
     request: (request) => {
       const result = previous.then(async () => (await opening).request(request));
-      previous = result.catch(() => {});
+      // A wait for a trap changes nothing, and a later request may be the one that ends it.
+      if (request.op !== 'await-trap') previous = result.catch(() => {});
       return result;
     },
   });

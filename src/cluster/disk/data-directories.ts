@@ -33,7 +33,10 @@ export async function openDirectories(paths: readonly string[], mode: DiskMode):
       return damageFile(request.damage, files, copies, random(request.seed));
     }
     if (mode === 'plain') throw new Error(`the disk request "${request.op}" needs a mounted disk`);
-    return mergeResults(await Promise.all(mounts.map((mount) => mount.request(request))));
+    const results = mounts.map((mount) => mount.request(request));
+    // Each directory has its own trap, and the first that trips stops the node.
+    if (request.op === 'await-trap') return Promise.race(results);
+    return mergeResults(await Promise.all(results));
   };
   return { request, close };
 }

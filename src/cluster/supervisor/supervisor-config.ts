@@ -1,5 +1,6 @@
 /** Defines a supervisor's configuration, its description of the cluster and the calls on its control socket. */
 import type { NodeName } from '../../base/operation.ts';
+import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities } from '../system.ts';
 import type { NodeInfo } from '../target/node-info.ts';
@@ -90,6 +91,9 @@ export interface ControlCalls {
   };
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
+  disk: { args: { node: NodeName; request: DiskRequest }; result: DiskResult };
+  /** Returns whether a member serves, even if no client connects to it. */
+  serves: { args: { node: NodeName }; result: boolean };
   keep: { args: Record<never, never>; result: void };
   /** Runs a command in a member's network namespace, and returns its stdout. */
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };

@@ -7,6 +7,9 @@ import { createServer, type Server } from 'node:net';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { FaultEngine } from '../../nemesis/engine.ts';
+import type { FaultSite } from '../../nemesis/fault-site.ts';
+import { requireDisks } from '../../nemesis/node-disks.ts';
+import { toPromise } from '../../nemesis/work.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
@@ -33,6 +36,7 @@ export class Supervisor {
   readonly #stopping = new AbortController();
   readonly #cluster: Cluster;
   readonly #programFaults: ProgramFaults;
+  readonly #site: FaultSite;
   readonly #faults: ActiveFaults;
   #programs = 0;
   #server: Server | undefined;
@@ -52,9 +56,8 @@ export class Supervisor {
       keptDown: (node) => engine.keepsDown(node),
       restart: (node) => cluster.restart(node),
     });
-    const engine = new FaultEngine(
-      createClusterFaultSite({ cluster, programs, config, target, signal }),
-    );
+    this.#site = createClusterFaultSite({ cluster, programs, config, target, signal });
+    const engine = new FaultEngine(this.#site);
     cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
     this.#config = config;
     this.#cluster = cluster;
@@ -138,6 +141,8 @@ export class Supervisor {
             nodes?.includes(name) !== false && cluster.start(name, programs[name], upgrades[name]),
         ),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
+      disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
+      serves: ({ node }) => toPromise(this.#site.serves(node)),
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),

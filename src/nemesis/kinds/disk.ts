@@ -4,17 +4,17 @@
  */
 import type { Random } from '../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
-import type { DiskFailures } from '../disk-requests.ts';
+import type { DiskFailures, DiskRequest, DiskResult } from '../disk-requests.ts';
+import { ANY_SYNC } from '../disk-steps.ts';
 import { nodeSelection, onRandomNodes } from '../draw.ts';
 import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
 import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
-import { cutPower, killNodes, requestDisks } from '../node-disks.ts';
+import { cutPower, killNodes, requestDisks, requireDisks } from '../node-disks.ts';
 import type { Selector, Params } from '../selection.ts';
-import type { Work } from '../work.ts';
+import { all, type Work } from '../work.ts';
 
-/** How long a crash waits for the node's next fsync, and how often it checks. */
-const SYNC_WAIT_US = 500_000;
-const POLL_INTERVAL_MS = 20;
+/** How long a crash waits for the node's next fsync. */
+const SYNC_TIMEOUT_MS = 500;
 
 export const disk: FaultKindSpec = {
   needs: 'faultPoints',
@@ -107,17 +107,8 @@ function* throughFileSystem(
   const { fault, counters } = active;
   const fail = (failures: DiskFailures): Work<void> =>
     requestDisks(active, site, () => ({ op: 'fail', failures }));
-  if (fault.shape === 'lose-unsynced' || fault.shape === 'torn') {
-    // A node has the most to lose while it waits for an fsync.
-    const endUs = site.nowUs() + SYNC_WAIT_US;
-    while (!counters['syncsStalled'] && site.nowUs() < endUs) {
-      yield* fail({ sync: 'stall' });
-      yield* site.sleep(POLL_INTERVAL_MS);
-    }
-    yield* fail({ sync: 'stall', killPending: true });
-    yield* cutPower(active, site, coordinator, fault.shape === 'torn' ? 'torn' : 'unsynced');
-    return yield* fail({});
-  }
+  if (fault.shape === 'lose-unsynced' || fault.shape === 'torn')
+    return yield* cutPowerBeforeSync(active, site, coordinator);
   yield* fail(listFailures(fault.shape, fault.params));
   active.undo = function* () {
     yield* fail({});
@@ -126,6 +117,21 @@ function* throughFileSystem(
     yield* killNodes(active, site, coordinator);
     yield* active.undo();
   };
+}
+
+/** A node has the most to lose while it waits for an fsync. */
+function* cutPowerBeforeSync(
+  active: ActiveFault,
+  site: FaultSite,
+  coordinator: FaultCoordinator,
+): Work<void> {
+  const send = (request: DiskRequest): Work<readonly DiskResult[]> =>
+    all(active.nodes.map((node) => requireDisks(site).request(node, request)));
+  yield* send({ op: 'trap', trap: { step: ANY_SYNC } });
+  const results = yield* send({ op: 'await-trap', timeoutMs: SYNC_TIMEOUT_MS });
+  active.counters['syncsStalled'] = results.filter(({ detail }) => detail !== undefined).length;
+  yield* cutPower(active, site, coordinator, active.fault.shape === 'torn' ? 'torn' : 'unsynced');
+  yield* send({ op: 'trap', wasKilled: true });
 }
 
 function listFailures(shape: string, { onSync, delayMs = 100 }: Params): DiskFailures {

@@ -17,8 +17,11 @@ export const power: FaultKindSpec = {
   costs: () => 'memory',
   // A durable system may have nothing to lose, but then it must at least have written to the disk.
   proof: { bytesDropped: 1, entriesDropped: 1, bytesWritten: 1 },
-  begin: (active, site, coordinator) =>
-    cutPower(active, site, coordinator, active.fault.shape === 'entries' ? 'entries' : 'unsynced'),
+  begin(active, site, coordinator) {
+    const { shape, params } = active.fault;
+    const dataLoss = params['torn'] === 1 ? 'torn' : 'unsynced';
+    return cutPower(active, site, coordinator, shape === 'entries' ? 'entries' : dataLoss);
+  },
   shapes: {
     one: { draw: GROUPS.one },
     minority: { draw: GROUPS.minority },

@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import { killsNodes, REJOIN_NS } from '../constraints.ts';
 import type { Fault, FaultKind } from '../fault.ts';
 import { type FittedOptions, WAIT_FAILOVERS } from './fitted-schedule.ts';
-import type { NodeGroups } from '../groups.ts';
+import { listDataNodes, type NodeGroups } from '../groups.ts';
 import { getSelector } from '../kinds.ts';
 import { allowsShape, type FaultChoice, formatChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
@@ -54,8 +54,7 @@ export function buildCombinedSchedule(
 ): Fault[] {
   const { durationNs, services, durable } = options;
   const nodes = services?.groups.flat() ?? members;
-  const dataNodes = services?.aimed.filter((node) => services.data?.includes(node)) ?? [];
-  const candidates = dataNodes.length > 0 ? dataNodes : (services?.aimed ?? nodes);
+  const candidates = services === undefined ? nodes : listDataNodes(services);
   const usable = allowed.flatMap((choice) => restrictToOneNode(choice, nodes));
   if (usable.length === 0) return [];
   // A slow disk prolongs recovery and the time for which data is unsynced. Other disk faults would overwrite its setting.

@@ -6,6 +6,7 @@ import type { FaultChoice } from '../nemesis.ts';
 import { buildCombinedSchedule, type CombinedOptions } from './combined-schedule.ts';
 import { buildDefaultSchedule } from './default-schedule.ts';
 import { buildFittedSchedule, buildSweepSchedule } from './fitted-schedule.ts';
+import { buildStepSchedule } from './step-schedule.ts';
 
 export interface GeneratorOptions extends Omit<CombinedOptions, 'durationNs' | 'failoverNs'> {
   /** By default, each generator chooses its own duration. */
@@ -31,6 +32,7 @@ const MIN_FAILOVERS = 8;
 
 /** If `--nemesis` names several generators, the first one in this table applies. */
 export const GENERATORS = {
+  steps: drawSteps,
   combined: inFailovers(buildCombinedSchedule),
   sweep: inFailovers(buildSweepSchedule),
   fitted: inFailovers(buildFittedSchedule),
@@ -38,6 +40,14 @@ export const GENERATORS = {
 };
 
 export type GeneratorName = keyof typeof GENERATORS;
+
+function drawSteps(...[random, choices, nodes, options]: Parameters<Generator>): Schedule {
+  const failoverNs = options.fittedFailoverNs;
+  return {
+    faults: buildStepSchedule(random, choices, nodes, { ...options, failoverNs }),
+    skipped: [],
+  };
+}
 
 function inFailovers(build: Generator<CombinedOptions, Schedule['faults']>): Generator {
   return (random, choices, nodes, options) => {

@@ -21,6 +21,8 @@ export interface ScheduleSpec extends GeneratorOptions, SelectedFaults {
   /** The operation that every fault waits for. */
   readonly after: OpName | undefined;
   readonly upgrade: UpgradeOptions | undefined;
+  /** The maintenance operations that faults may interrupt. */
+  readonly maintenance: readonly string[];
 }
 
 /** `endpoints` are the nodes that clients connect to. */
@@ -33,9 +35,10 @@ export function drawSchedule(
   const nodes = services === undefined ? endpoints : placeholderNodes(services);
   const generated = GENERATORS[generator](random.split('faults'), spec.usable, nodes, spec);
   let { faults } = generated;
-  // Combined faults must stay on the one node that their generator has chosen.
-  if (services !== undefined && generator !== 'combined')
+  // Consecutive faults must stay on the one node that their generator has chosen.
+  if (services !== undefined && generator !== 'combined' && generator !== 'steps')
     faults = aimAtGroups(random.split('groups'), faults, services, endpoints);
+  faults = addMaintenance(random.split('maintenance'), faults, spec.maintenance);
   faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), nodes, spec)];
   if (spec.adaptive)
     faults = makeAdaptive(
@@ -54,6 +57,21 @@ function damageOneMinority(faults: readonly Fault[]): Fault[] {
   return faults.map((fault) => (fault.kind === 'corrupt' ? { ...fault, nodes } : fault));
 }
 
+/** Lets half of the faults interrupt a maintenance operation, which a node cannot perform while it recovers. */
+function addMaintenance(
+  random: Random,
+  faults: readonly Fault[],
+  names: readonly string[],
+): Fault[] {
+  return faults.map((fault) => {
+    const { atStep } = fault;
+    const isSuitable = names.length > 0 && !atStep?.inRecovery && atStep?.step === undefined;
+    return isSuitable && random.chance(1, 2)
+      ? { ...fault, maintenance: random.pick(names) }
+      : fault;
+  });
+}
+
 function drawCustom(random: Random, nodes: readonly NodeName[], spec: ScheduleSpec): Fault[] {
   const { nemeses, services, durationNs = DEFAULT_SCHEDULE_NS, intervalNs } = spec;
   return nemeses.flatMap((nemesis) => {
@@ -65,7 +83,7 @@ function drawCustom(random: Random, nodes: readonly NodeName[], spec: ScheduleSp
 }
 
 function withTrigger(fault: Fault, { after, adaptive }: ScheduleSpec): Fault {
-  if (after === undefined) return fault;
+  if (after === undefined || fault.atStep !== undefined) return fault;
   // By default a fault waits only for its own length, which an adaptive schedule has no need to keep.
   return { ...(adaptive && given({ waitNs: fault.recoveryNs })), ...fault, after };
 }

@@ -141,6 +141,7 @@ function describeFault(
   const { shape, params } = value as { shape?: unknown; params?: Record<string, number> };
   return formatFault(
     {
+      ...value,
       kind: kind as Parameters<typeof formatFault>[0]['kind'],
       shape: typeof shape === 'string' ? shape : '',
       nodes: value.nodes,

@@ -10,6 +10,7 @@ import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
+import { listMaintenanceLines, listStepLines } from '../disk-steps.ts';
 import {
   leadersText,
   logRows,
@@ -175,6 +176,8 @@ function runFacts(results: Results): Line[] {
     ],
     ['updates', describeUpdates(results)],
     ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
+    ...listStepLines(results.diskSteps, true),
+    ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],

@@ -1,6 +1,7 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
 import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
+import { listStepLines } from '../disk-steps.ts';
 import { describeRaces } from '../run-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';
@@ -60,6 +61,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
         : undefined,
     ],
     featureLine('', 'fault'),
+    ...listStepLines(result.coverage.diskSteps, verbose),
     ...(verbose ? [featureLine('triggered by', 'trigger')] : []),
     [
       'leaders',

@@ -424,7 +424,7 @@ export const PLAN_OPTIONS = {
     flag: 'nemesis',
     type: WORDS,
     group: 'FAULT',
-    help: 'faults to inject, such as partition,kill:one, or none; also accepts all, swarm, fitted, sweep, combined, steps, or a file such as ./faults.ts',
+    help: 'faults to inject, such as partition,kill:one, or none; also accepts all, swarm, fitted, sweep, combined, steps, maintenance, or a file such as ./faults.ts',
     keyAlias: 'faults',
     path: 'or name',
     inCompose: true,

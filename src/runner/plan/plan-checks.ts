@@ -1,6 +1,6 @@
 /** Plans what a run is checked for, and notes where that is more than the system promises. */
 import { given } from '../../base/given.ts';
-import { findFaultCaveat } from '../../nemesis/kinds.ts';
+import { findFaultCaveat, KILL_THEN_POWER } from '../../nemesis/kinds.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
@@ -86,12 +86,14 @@ export function planCaveat(
     request.checkers?.includes('linearizable') === true &&
     !promises.includes('linearizable') &&
     `--checker asks for linearizable, which ${context.system} does not promise in ${mode.name} mode.`;
+  const crashKinds = new Set(faults.filter(({ atStep }) => atStep).map(({ kind }) => kind));
   const sentences = new Set([
     expectCaveat,
     checkerCaveat,
     mode.caveat,
     mode.workloadCaveats?.[context.workload.name],
     ...faults.map((fault) => findFaultCaveat(mode, fault)),
+    crashKinds.size > 1 && mode.faultCaveats?.[KILL_THEN_POWER],
   ]);
   return [...sentences].filter(Boolean).join(' ') || undefined;
 }

@@ -1,5 +1,5 @@
 /** Plans the faults of a run, from an extension or the flags, and whether the load waits for them. */
-import { numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import { hasStepTriggers, numberFaults, type Schedule } from '../../nemesis/fault.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
@@ -25,8 +25,9 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
-  const untilHealed =
-    (hasPods || extensions.some((each) => each.endsWithFaults)) && drawn.length > 0 && !hasLimit;
+  const hasUnknownLength =
+    hasPods || hasStepTriggers(drawn) || extensions.some((each) => each.endsWithFaults);
+  const untilHealed = hasUnknownLength && drawn.length > 0 && !hasLimit;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
   const faults = untilHealed && hasPods && !isTimed ? numberFaults(separateFaults(drawn)) : drawn;

@@ -19,10 +19,14 @@ import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts'
 import { requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
-import { isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
+import { selectStepFaults } from './step-faults.ts';
+import { holdsUserData, isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
 
 /** The word in `--nemesis` with which the leader may be upgraded before its followers. */
 const RANDOM_UPGRADE = 'upgrade:random';
+
+/** The word in `--nemesis` with which faults interrupt maintenance operations. `steps` implies it. */
+export const MAINTENANCE = 'maintenance';
 
 /** The estimated operations per second of one client between faults, on a moderately busy machine. */
 const OPS_PER_CLIENT_SECOND = 50;
@@ -65,7 +69,9 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     generator === 'default' || kinds === undefined
       ? selectDefaultFaults(kinds, nodes, planning, options)
       : {
-          ...selectFittedFaults(parseNemesis(kinds), request, nodes, context),
+          ...(generator === 'steps'
+            ? selectStepFaults(parseNemesis(kinds), request, nodes, context, random)
+            : selectFittedFaults(parseNemesis(kinds), request, nodes, context)),
           words: [generator, ...kinds],
         };
   const schedule = drawSchedule(random, planning.nodes, {
@@ -76,12 +82,13 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     adaptive: request.adaptive === true,
     after: planTrigger(request, context),
     upgrade,
+    maintenance: planMaintenance(others.includes(MAINTENANCE), generator, context),
   });
   const hasOnlyOthers = others.length > 0 && words[0] === 'none';
   return { words: [...(hasOnlyOthers ? [] : words), ...others], schedule };
 }
 
-/** Separates the generator, its kinds of faults, and the other words: the user's nemeses and the order of an upgrade. */
+/** Separates the generator, its kinds of faults, and the other words: the user's nemeses and the modifiers of a schedule. */
 function classifyWords(
   texts: PlanRequest['nemesis'],
   { nemeses }: PlanContext,
@@ -89,13 +96,16 @@ function classifyWords(
   if (texts === undefined) return { generator: 'default', kinds: undefined, others: [] };
   const words = texts.flatMap((text) => (nemeses.has(text) ? [text] : splitNemesis(text)));
   const others = words.filter((word) => nemeses.has(word));
-  if (words.includes(RANDOM_UPGRADE)) others.push(RANDOM_UPGRADE);
+  others.push(...[RANDOM_UPGRADE, MAINTENANCE].filter((word) => words.includes(word)));
   const named = (Object.keys(GENERATORS) as GeneratorName[]).filter(
     (name) => name !== 'default' && words.includes(name),
   );
   const kinds = words.filter((word) => ![...others, ...named].includes(word));
   // The parser rejects `none` only if it also sees another word.
   if (named.length > 0 && kinds.includes('none')) parseNemesis([...kinds, ...named]);
+  // Alone, this word modifies the default faults.
+  if (words.every((word) => word === MAINTENANCE) && words.length > 0)
+    return { generator: 'default', kinds: undefined, others };
   return { generator: named[0] ?? 'default', kinds, others };
 }
 
@@ -151,6 +161,25 @@ function planTrigger(
   throw new UserError(
     `--nemesis-after ${after}: the workload ${name} has no such operation.`,
     `Its operations are: ${operations.join(', ')}.`,
+  );
+}
+
+/** Returns the maintenance operations that a run may call. */
+export function listMaintenance(context: PlanContext): string[] {
+  const isAllowed = !holdsUserData(context) && !isSimulated(context);
+  return isAllowed ? Object.keys(context.subject.target.maintenance ?? {}) : [];
+}
+
+function planMaintenance(
+  isNamed: boolean,
+  generator: GeneratorName,
+  context: PlanContext,
+): string[] {
+  const names = isNamed || generator === 'steps' ? listMaintenance(context) : [];
+  if (!isNamed || names.length > 0) return names;
+  throw new UserError(
+    `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,
+    `Remove "${MAINTENANCE}".`,
   );
 }
 

@@ -112,4 +112,6 @@ export interface BugRequirements {
   readonly timeScale?: number;
   /** The reason why `hermes fuzz` cannot expose the bug, if it cannot. */
   readonly cannot?: string;
+  /** The word in `--nemesis` with which `cannot` does not apply. */
+  readonly unless?: string;
 }

@@ -5,12 +5,24 @@
  */
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
-import { type Fault, type FaultReport, type Link, nameKind } from '../../nemesis/fault.ts';
+import { killsNodes } from '../../nemesis/constraints.ts';
+import {
+  type Fault,
+  type FaultReport,
+  hasStepTriggers,
+  type Link,
+  nameKind,
+} from '../../nemesis/fault.ts';
+import type { StepTrigger } from '../../nemesis/disk-steps.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
 import { retarget } from '../../nemesis/retarget.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { System } from '../../cluster/system.ts';
+import type { StepCoverage } from '../../nemesis/step-coverage.ts';
+import { type MaintenanceRecord, repeatMaintenance } from './maintenance.ts';
 import { Reactions } from './reactions.ts';
+import { StepTriggers } from './step-triggers.ts';
 
 /** The outcome of one planned fault. */
 export interface FaultRecord {
@@ -28,6 +40,9 @@ export interface FaultRecord {
   readonly stopNs: number | undefined;
   readonly counters: Readonly<Record<string, number>>;
   readonly details?: readonly string[] | undefined;
+  /** The disk step before which the fault crashed its first node. */
+  readonly step?: string | undefined;
+  readonly maintenance?: MaintenanceRecord;
   /** Whether the fault demonstrably took effect. */
   readonly bitten: boolean;
   readonly error: string | undefined;
@@ -47,18 +62,32 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   cutShort: boolean;
   /** Whether the next fault in the sequence has been scheduled. */
   continued: boolean;
+  /** Whether its trap was set before the previous fault restarted its node. */
+  armed?: boolean;
 };
 
 export interface NemesisRunOptions {
   readonly system: Pick<
     System,
-    'nodes' | 'infos' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader' | 'listLeaders'
+    | 'nodes'
+    | 'infos'
+    | 'nowNs'
+    | 'at'
+    | 'inject'
+    | 'undo'
+    | 'onMessage'
+    | 'leader'
+    | 'listLeaders'
+    | 'disks'
+    | 'maintain'
   >;
   /** These replace the system's methods. */
   readonly inject?: System['inject'];
   readonly undo?: System['undo'];
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
+  /** The disk steps of earlier runs of the same system. */
+  readonly earlierSteps?: StepCoverage | undefined;
   /** Whether ineffective kinds of faults are retried. The default is true. */
   readonly retries?: boolean;
   /** Called when an ineffective kind of fault is retried. */
@@ -76,6 +105,8 @@ const UNDO_TRIES = 5;
 const UNDO_RETRY_NS = 500e6;
 /** The delay before an ineffective kind of fault is retried, which lets the affected nodes recover. */
 const RETRY_DELAY_NS = 3e9;
+/** How long before a fault without a step its maintenance operation starts. */
+const MAINTENANCE_LEAD_NS = 300e6;
 
 function initialState(fault: Fault): FaultState {
   return {
@@ -105,6 +136,26 @@ function delay(fault: Fault, ns: number): Fault {
   };
 }
 
+/** Formats a fault with the nodes, the links and the step that it actually affected. */
+export function formatFaultRecord(record: FaultRecord, allNodes: readonly NodeName[]): string {
+  const { atStep: _, maintenance: __, ...fault } = record.fault;
+  const { nodes, links } = record;
+  return formatFault({ ...fault, ...describeMoment(record), nodes, links }, allNodes);
+}
+
+/** Returns the step and the maintenance operation that a fault has actually interrupted. */
+function describeMoment({
+  fault,
+  step,
+  maintenance,
+}: FaultRecord): Pick<Fault, 'atStep' | 'maintenance'> {
+  const { sameFile: _, ...trigger } = fault.atStep ?? {};
+  return given({
+    atStep: step === undefined ? undefined : { ...trigger, step },
+    maintenance: maintenance?.name,
+  });
+}
+
 function isActive({ state }: FaultState): boolean {
   return state !== 'planned' && state !== 'off';
 }
@@ -113,6 +164,7 @@ export class NemesisRun {
   readonly #options: NemesisRunOptions;
   readonly #entries: FaultState[];
   readonly #reactions: Reactions | undefined;
+  readonly #steps: StepTriggers | undefined;
   /** Whether the nodes are the user's running pods, which must recover from each fault before the next one. */
   readonly #outlivesRun: boolean;
   #startNs = 0;
@@ -133,6 +185,14 @@ export class NemesisRun {
     this.#outlivesRun = options.system.infos?.[0]?.service?.existing === true;
     if (options.faults.some(({ adaptive }) => adaptive))
       this.#reactions = new Reactions(options.system);
+    const { system, faults, earlierSteps } = options;
+    if (system.disks !== undefined && hasStepTriggers(faults))
+      this.#steps = new StepTriggers(system.disks, JSON.stringify(faults), earlierSteps);
+  }
+
+  /** The disk steps of this run, if any fault waits for one. */
+  get diskSteps(): StepCoverage | undefined {
+    return this.#steps?.coverage;
   }
 
   get records(): readonly FaultRecord[] {
@@ -166,6 +226,7 @@ export class NemesisRun {
   start(fromNs = 0): void {
     this.#startNs = this.#options.system.nowNs() - fromNs;
     if (fromNs > 0) for (const entry of this.#entries) entry.fault = delay(entry.fault, fromNs);
+    this.#steps?.start(this.#entries.flatMap(({ nodes }) => nodes));
     const started = new Set<number>();
     for (const entry of this.#entries) {
       const { atNs, sequence } = entry.fault;
@@ -228,6 +289,7 @@ export class NemesisRun {
   abandon(): void {
     this.#stopped = true;
     this.#done = true;
+    this.#steps?.stop();
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
@@ -273,7 +335,10 @@ export class NemesisRun {
    * occur in time.
    */
   #scheduleAt(dueNs: number, entry: FaultState): void {
-    const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
+    const { after, onMessage, atStep, maintenance, forNs, waitNs = forNs } = entry.fault;
+    if (atStep !== undefined) return this.#at(dueNs, () => void this.#beginAtStep(entry, atStep));
+    if (maintenance !== undefined)
+      this.#at(dueNs - MAINTENANCE_LEAD_NS, () => void this.#maintain(entry));
     this.#at(dueNs, () => {
       if (entry.fault.params['leaderLast'] === 1) return void this.#upgradeFollower(entry);
       if (after === undefined && onMessage === undefined) return this.#begin(entry);
@@ -292,6 +357,40 @@ export class NemesisRun {
         this.#beginIfIdle(entry);
       });
     });
+  }
+
+  async #beginAtStep(entry: FaultState, trigger: StepTrigger): Promise<void> {
+    const steps = this.#steps;
+    const [node] = entry.nodes;
+    if (steps === undefined || node === undefined) return this.#begin(entry);
+    if (entry.armed !== true) {
+      await steps.awaitRecoveries();
+      await this.#maintain(entry);
+      await steps.disarm(node);
+      await steps.arm(node, trigger);
+    }
+    const step = await steps.awaitStep(node);
+    const mayBegin = !this.#stopped && entry.state === 'planned' && !this.#mustPostpone();
+    if (mayBegin) entry.step = step;
+    else void steps.disarm(node);
+    if (!this.#stopped) this.#begin(entry);
+  }
+
+  /** Returns the next fault of the sequence if it waits for a step of the recovery from this one. */
+  #findInRecovery({ fault, nodes }: FaultState): FaultState | undefined {
+    const next = this.#findNext(fault);
+    const isSameNode = nodes.some((node) => node === next?.nodes[0]);
+    return next?.fault.atStep?.inRecovery && isSameNode && killsNodes(fault) ? next : undefined;
+  }
+
+  async #maintain(entry: FaultState): Promise<void> {
+    const { maintain, nodes } = this.#options.system;
+    const { maintenance: name } = entry.fault;
+    if (name === undefined || maintain === undefined) return;
+    const node = entry.nodes[0] ?? (nodes[entry.fault.id % nodes.length] as NodeName);
+    const isOver = (): boolean => this.#stopped || entry.state !== 'planned';
+    entry.maintenance = { name, succeeded: 0 };
+    await repeatMaintenance(entry.maintenance, () => maintain(node, name), isOver);
   }
 
   /** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
@@ -347,8 +446,7 @@ export class NemesisRun {
     const startNs = this.#now();
     entry.startNs = startNs;
     this.#record('start', entry);
-    const { system, inject = system.inject.bind(system) } = this.#options;
-    inject(entry.fault, (report) => {
+    this.#inject(entry, (report) => {
       entry.state = 'on';
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
@@ -366,11 +464,37 @@ export class NemesisRun {
     });
   }
 
+  #inject(entry: FaultState, done: (report: FaultReport) => void): void {
+    const { system, inject = system.inject.bind(system) } = this.#options;
+    const { fault, nodes, step } = entry;
+    const steps = this.#steps;
+    if (steps === undefined) return inject(fault, done);
+    // A node that stops at a step of its recovery never responds.
+    const restart = this.#findInRecovery(entry) && { awaitsRestart: false };
+    inject({ ...fault, ...restart }, (report) => {
+      const killed = killsNodes(fault) && report.error === undefined ? report.nodes : [];
+      if (!killed.includes(nodes[0] as NodeName)) entry.step = undefined;
+      const trapped = fault.atStep === undefined ? [] : nodes;
+      const updates = [...new Set([...trapped, ...killed])].map((node, i) =>
+        killed.includes(node)
+          ? steps.onCrash(node, i === 0 ? step : undefined)
+          : steps.disarm(node),
+      );
+      // The traps must be gone before the nodes restart.
+      void Promise.all(updates).then(() => done(report));
+    });
+  }
+
   #end(entry: FaultState): void {
     if (entry.state !== 'on') return;
     entry.state = 'stopping';
     entry.endNs = this.#now();
-    this.#undo(entry, UNDO_TRIES);
+    const next = this.#stopped ? undefined : this.#findInRecovery(entry);
+    if (this.#steps === undefined || next?.fault.atStep === undefined)
+      return this.#undo(entry, UNDO_TRIES);
+    next.armed = true;
+    const arming = this.#steps.arm(next.nodes[0] as NodeName, next.fault.atStep);
+    void arming.then(() => this.#undo(entry, UNDO_TRIES));
   }
 
   /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
@@ -384,6 +508,7 @@ export class NemesisRun {
       entry.state = 'off';
       entry.stopNs = this.#now();
       this.#applyReport(entry, report);
+      for (const node of entry.nodes) this.#steps?.onRestart(node);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
       if (this.#outlivesRun && (report.unrecovered === true || report.left === true)) {
@@ -418,6 +543,7 @@ export class NemesisRun {
       nodes,
       links,
       params,
+      ...describeMoment(entry),
       ...measurements,
     });
   }
@@ -444,6 +570,7 @@ export class NemesisRun {
     if (!allFinished || this.#done) return;
     if (!this.#stopped && !this.#retried && this.#scheduleRetries()) return;
     this.#done = true;
+    this.#steps?.stop();
     this.#options.onDone();
   }
 

@@ -38,7 +38,7 @@ export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
   readonly warnings: readonly string[];
   readonly directory: RunDirectory;
   readonly options: StopSignals &
-    Pick<RunnerOptions, 'stopOnViolation'> & {
+    Pick<RunnerOptions, 'stopOnViolation' | 'earlierSteps'> & {
       readonly shared?: Pick<RunnerOptions, 'createNemesis'>;
     };
   readonly observer: RecordingObserver;
@@ -93,6 +93,7 @@ export async function recordRun(
     warnings: run.warnings,
     independentKeys: setup.context.subject.independentKeys,
     stopOnViolation: options.stopOnViolation,
+    earlierSteps: options.earlierSteps,
     createNemesis: options.shared?.createNemesis,
     sample: (line) => events.push(line),
     onProgress: (look) => {

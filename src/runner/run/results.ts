@@ -6,11 +6,11 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { countRaces } from '../clients/count-races.ts';
 import { type Fault, nameKind } from '../../nemesis/fault.ts';
-import { formatFault } from '../../nemesis/fault-text.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { StepCoverage } from '../../nemesis/step-coverage.ts';
+import { type FaultRecord, formatFaultRecord } from './nemesis-run.ts';
 import { given } from '../../base/given.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -33,7 +33,10 @@ import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 export interface FaultResult
   extends
     Pick<Fault, 'id' | 'kind' | 'shape'>,
-    Pick<FaultRecord, 'nodes' | 'links' | 'bitten' | 'counters' | 'details'> {
+    Pick<
+      FaultRecord,
+      'nodes' | 'links' | 'bitten' | 'counters' | 'details' | 'step' | 'maintenance'
+    > {
   /** A description such as `partition halves {n1 n2 | n3}`. */
   readonly text: string;
   /** The time at which the fault started, relative to the start of the run, or null if it never started. */
@@ -112,6 +115,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly faultKinds: readonly KindAvailability[];
   /** What the schedules of an application's steps have covered. */
   readonly steps?: Coverage;
+  /** With `--nemesis steps`, how often each disk step was seen, and how often a node was crashed before it. */
+  readonly diskSteps?: StepCoverage;
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
   readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
@@ -204,6 +209,7 @@ export function makeResults(parts: ResultParts): Results {
       .sort((a, b) => b.count - a.count),
     faults: runRecord.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
     faultKinds: availabilityByKind(runRecord.faults, service),
+    ...given({ diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
     ...listViewChanges(runRecord),
@@ -282,14 +288,14 @@ function faultResult(
     id: fault.id,
     kind: fault.kind,
     shape: fault.shape,
-    text: formatFault({ ...fault, nodes: record.nodes, links }, nodes),
+    text: formatFaultRecord(record, nodes),
     nodes: record.nodes,
     links,
     startMs: ms(startNs),
     stopMs: ms(stopNs),
     bitten,
     counters,
-    ...given({ details: record.details }),
+    ...given({ details: record.details, step: record.step, maintenance: record.maintenance }),
     gapMs: service[fault.id]?.gapMs ?? null,
     recoveryMs: service[fault.id]?.recoveryMs ?? null,
     ...(error !== undefined && { error }),

@@ -2,6 +2,7 @@
 import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
 import type { FoundViolation } from '../../checkers/online/online-check.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import type { Reaction, SystemEvent } from '../../cluster/system.ts';
 import type { NotRecovered } from './await-serving.ts';
@@ -71,6 +72,7 @@ export interface Progress {
 
 export interface RunRecord {
   readonly faults: readonly FaultRecord[];
+  readonly diskSteps?: StepCoverage | undefined;
   readonly tally: Tally;
   /** It is absent if the guest that performed the run was lost, or if the operations are the commands of a suite. */
   readonly updates?: UpdateCounts;

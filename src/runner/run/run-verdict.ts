@@ -20,6 +20,7 @@ import {
   livelock,
   lostItsPort,
   noResponse,
+  noStepCrashed,
   notApplied,
   notRecovered,
   notReplicated,
@@ -119,7 +120,7 @@ export function decideRunVerdict(
     notReplicated(run) ??
     (options.allowMissingFaults
       ? undefined
-      : (notApplied(run) ?? dataNotFaulted(run, options.services)));
+      : (noStepCrashed(run) ?? notApplied(run) ?? dataNotFaulted(run, options.services)));
   if (reason !== undefined) return { ...common, valid: 'unknown', ...reason };
   return historyVerdict.valid ? qualifyPass(historyVerdict, run, options) : historyVerdict;
 }

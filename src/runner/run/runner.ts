@@ -29,7 +29,7 @@ import type { Injector, RunControls, RunExtension } from './run-extension.ts';
 import type { OnlineViolation, Phase, Progress, RunRecord } from './run-record.ts';
 import type { RunNemesis } from './shared-nemesis.ts';
 
-export interface RunnerOptions {
+export interface RunnerOptions extends Pick<NemesisRunOptions, 'earlierSteps'> {
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
@@ -277,6 +277,7 @@ export class Runner {
     const record: RunRecord = {
       ...this.#monitor.stop(),
       faults: this.#nemesis.records,
+      diskSteps: this.#nemesis.diskSteps,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
       notRecovered,
@@ -321,6 +322,7 @@ export class Runner {
       undo,
       recorder,
       faults: plan.faults,
+      earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
       onChange: (record, phase) => this.#onFault(record, phase),

@@ -1,12 +1,13 @@
 /** Executes one fault schedule for several concurrent runs on a cluster, and records it in the history of each. */
 import type { Fault } from '../../nemesis/fault.ts';
+import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { System } from '../../cluster/system.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 
 /** The nemesis as a runner uses it. */
 export interface RunNemesis extends Pick<
   NemesisRun,
-  'records' | 'explains' | 'damaged' | 'start' | 'observe' | 'stop' | 'abandon'
+  'records' | 'diskSteps' | 'explains' | 'damaged' | 'start' | 'observe' | 'stop' | 'abandon'
 > {
   /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
   ready?(): Promise<void>;
@@ -25,11 +26,12 @@ export class SharedNemesis {
   #done = false;
 
   /** The runs are numbered from 0. Only the operations of the first one trigger and end faults. */
-  constructor(system: System, faults: readonly Fault[], runs: number) {
+  constructor(system: System, faults: readonly Fault[], runs: number, earlierSteps?: StepCoverage) {
     this.#unready = new Set(Array(runs).keys());
     this.#nemesis = new NemesisRun({
       system,
       faults,
+      earlierSteps,
       retries: false,
       recorder: {
         nemesis: (f, value) => this.#runs.forEach((run) => run.recorder.nemesis(f, value)),
@@ -58,6 +60,9 @@ export class SharedNemesis {
     if (this.#done) queueMicrotask(options.onDone);
     return {
       records: nemesis.records,
+      get diskSteps() {
+        return nemesis.diskSteps;
+      },
       isFollower: run > 0,
       explains: (node) => nemesis.explains(node),
       damaged: (node) => nemesis.damaged(node),

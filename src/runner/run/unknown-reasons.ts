@@ -180,6 +180,18 @@ export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
   };
 }
 
+/** Without a step, the crashes were only those that a timer would have caused. */
+export function noStepCrashed({ faults, interrupted }: FaultEvents): UnknownReason | undefined {
+  const triggered = faults.filter(({ fault }) => fault.atStep !== undefined);
+  if (interrupted || triggered.length === 0 || triggered.some(({ step }) => step !== undefined))
+    return undefined;
+  return {
+    reason: 'fault-not-applied',
+    why: 'No node was crashed before a disk step, so the run did not test what it was meant to. Check that the nodes write to their data directories or volumes, or try a longer --time-limit.',
+    detail: { missing: ['steps'] },
+  };
+}
+
 /** Faults on coordinators and routers alone say little about the store. */
 export function dataNotFaulted(
   { faults, interrupted }: FaultEvents,

@@ -21,6 +21,7 @@ import type { Runtime, RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
+import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { observeGroups } from './observe-groups.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -196,6 +197,7 @@ export async function deployOn(
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
 export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
+  if (hasStepTriggers(faults)) return 'mounted';
   const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(isThirdParty(target)));
   return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
 }

@@ -15,6 +15,8 @@ const FAULT_MEMBERS: Members = {
   nodes: 'value?',
   links: 'list?',
   params: 'numbers?',
+  atStep: 'object?',
+  maintenance: 'string?',
 };
 
 export function guardNemesis(nemesis: Nemesis, path: string): Nemesis {

@@ -68,6 +68,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   restartHazard: 'string?',
   survives: 'object?',
   knobs: 'function?',
+  maintenance: 'object?',
 };
 
 export function requireName(

@@ -1,4 +1,5 @@
 /** Proposes the recipes that may reproduce a failure, and makes them more likely to fail. */
+import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { MAX_STEPS } from './ingredients.ts';
 import { matchesRecipe } from './match-recipe.ts';
 import { withSteps } from './plan-trial.ts';
@@ -22,7 +23,8 @@ const MAX_OPS_PER_SECOND = 300;
 
 /**
  * Returns the candidates of an attempt, with the most promising first: single faults, adjacent pairs, no faults and all of
- * them. The second attempt has more load. Later ones also last longer, and add a fault that followed the violation.
+ * them. Crashes at disk steps are tried in their chains instead. The second attempt has more load. Later ones also last
+ * longer, and add a fault that followed the violation.
  */
 export function listCandidates({ recipe, suspects, later }: CutRun, attempt: number): Recipe[] {
   const steps = listRepeated(recipe.steps);
@@ -39,10 +41,13 @@ export function listCandidates({ recipe, suspects, later }: CutRun, attempt: num
   const [nearest = []] = singles;
   const added = attempt < 2 ? [] : selectDistinct(later.map((step) => append(nearest, step)));
   const alternating = singles.flatMap((single, i) => [single, ...pairs.slice(i, i + 1)]);
-  const short = [...alternating, ...pairs.slice(singles.length), ...added];
+  const chains = selectDistinct(positions.map((i) => findChain(steps, i)));
+  const short = hasStepTriggers(steps)
+    ? [...chains, ...added]
+    : [...alternating, ...pairs.slice(singles.length), ...added];
   const lists = [...short, ...(steps.length > 2 || short.length === 0 ? [steps] : [])]
     .map((list) => [...background, ...list])
-    .toSpliced(2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
+    .toSpliced(hasStepTriggers(steps) ? Infinity : 2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
   return lists.map((list) => amplify(withSteps(recipe, list), attempt));
 }
 
@@ -71,6 +76,15 @@ function amplify(recipe: Recipe, level: number): Recipe {
   };
   const loaded = { ...recipe, plan: { ...plan, clients, ops: Math.ceil(plan.ops * factor) } };
   return level === 1 ? loaded : withDuration(loaded, 2 * plan.timeLimitMs);
+}
+
+/** Returns the consecutive crashes of one node that include the fault at this position. */
+function findChain(steps: readonly Step[], position: number): Step[] {
+  // Only the first crash of a chain waits for the cluster to recover.
+  const isFirst = ({ recoveryNs }: Step): boolean => recoveryNs !== undefined;
+  const start = steps.findLastIndex((step, i) => i <= position && isFirst(step));
+  const end = steps.findIndex((step, i) => i > position && isFirst(step));
+  return steps.slice(Math.max(0, start), end < 0 ? undefined : end);
 }
 
 function append(steps: readonly Step[], step: Step): Step[] {

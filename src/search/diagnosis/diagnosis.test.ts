@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { testDirectory } from '../../history/directory.case.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { listCandidates } from './candidates.ts';
 import { cutRun } from './cut-run.ts';
@@ -210,4 +211,42 @@ test('keeps what is known when it is stopped, and claims nothing', async () => {
     expect(listClaims(result)).toEqual([['kill:one', []]]);
     expect(result.recipes[0]?.confirmed).toBe(false);
   }
+});
+
+test('reduces crashes at disk steps to a chain that names the step', async () => {
+  const changes: Partial<Fault>[] = [
+    { recoveryNs: 1, atStep: { step: 'write to log' } },
+    { recoveryNs: 1, atStep: { step: 'rename of snapshot' }, maintenance: 'checkpoint' },
+    { atStep: { step: 'first sync of log', inRecovery: true } },
+    { atStep: { step: 'sync', inRecovery: true, sameFile: true } },
+  ];
+  const faults = parseFaults('power:one n1', 'kill:one n2', 'kill:one n2', 'power:one n2');
+  const cuts = cutRun(createRun(faults.map((fault, i) => ({ ...fault, ...changes[i] }))));
+  const result = await diagnose(cuts, (plan) =>
+    plan.faults.some(
+      ({ atStep }, i) =>
+        atStep?.step === 'first sync of log' &&
+        atStep.inRecovery &&
+        plan.faults[i + 1]?.kind === 'power' &&
+        plan.faults[i + 1]?.atStep?.sameFile,
+    ),
+  );
+  expect(listClaims(result)).toEqual([
+    [
+      'kill:one, then kill:one before the first sync of log, then power:one before the next sync of that file on the same node',
+      [
+        'the disk steps',
+        'power:one before the next sync of that file',
+        'kill:one before the first sync of log',
+      ],
+    ],
+  ]);
+  expect(result.unexplained).toEqual([]);
+});
+
+test('many failures with one signature leave attempts for a rare one of the same symptom', async () => {
+  const frequent = Array.from({ length: 30 }, () => createCut('pause:one n1'));
+  const rare = { ...createCut('partition:one n1', 'kill:one n2'), signatures: ['divergent'] };
+  const result = await diagnose([...frequent, rare], (plan) => has(plan, 'kill'));
+  expect(result.recipes.map(({ title }) => title)).toEqual(['kill:one']);
 });

@@ -1,9 +1,10 @@
-/** Removes or weakens one ingredient of a recipe at a time: a fault, the uncited operations or a knob. */
+/** Removes or weakens one ingredient of a recipe at a time: a fault, its trigger, the uncited operations or a knob. */
 import { joinList } from '../../base/format.ts';
+import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
 import { listRepeated, type Recipe, type Step } from './recipe.ts';
-import { nameStep } from './recipe-text.ts';
+import { nameWithMoment } from './recipe-text.ts';
 
 export interface Variant {
   /** A name that is unique among the variants of a recipe and of those that are derived from it. */
@@ -20,12 +21,14 @@ const GROUP_SHAPES: ReadonlySet<string> = new Set(['minority', 'majority', 'all'
 export function listControls(recipe: Recipe): Variant[] {
   const { steps, knobs } = recipe;
   const faults = steps.toReversed().map((step) => {
-    const same = steps.filter((other) => nameStep(other) === nameStep(step));
+    const same = steps.filter((other) => nameWithMoment(other) === nameWithMoment(step));
     const position = same.length > 1 ? ` (fault ${steps.indexOf(step) + 1})` : '';
-    const others = steps.filter((other) => other !== step);
-    return { name: `${nameStep(step)}${position}`, recipe: { ...recipe, steps: others } };
+    const others = withoutFaults(steps, [step]);
+    return { name: `${nameWithMoment(step)}${position}`, recipe: { ...recipe, steps: others } };
   });
+  const timed = { name: 'the disk steps', recipe: { ...recipe, steps: steps.map(withoutTrigger) } };
   return [
+    ...(hasStepTriggers(steps) ? [timed] : []),
     ...faults,
     ...withoutUncited(recipe),
     ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
@@ -41,7 +44,7 @@ export function listWeakenings(recipe: Recipe): Variant[] {
   const isLong = steps.length > MAX_STEPS;
   const halves = isLong && half > 0 ? [repeated.slice(0, half), repeated.slice(half)] : [];
   const fewer = [...halves, ...steps.map((step) => [step])].flatMap((removed) => {
-    const rest = steps.filter((step) => !removed.includes(step));
+    const rest = withoutFaults(steps, removed);
     // Added faults alone would be a recipe for another failure.
     if (rest.length > 0 && rest.every(({ isAdded }) => isAdded)) return [];
     const name = `faults ${removed.map(({ id }) => id).join()}`;
@@ -63,9 +66,14 @@ export function listWeakenings(recipe: Recipe): Variant[] {
 }
 
 /** A system that must tolerate a fault must also tolerate these. */
-function listMilder(step: Step, { plan }: Recipe): [change: string, step: Step][] {
-  const { kind, shape, nodes, links } = step;
+function listMilder(step: Step, { plan, steps }: Recipe): [change: string, step: Step][] {
+  const { kind, shape, nodes, links, params } = step;
+  const { maintenance, ...withoutMaintenance } = step;
   const milder: [string, Step][] = [];
+  if (maintenance !== undefined) milder.push(['maintenance', withoutMaintenance]);
+  // The first crash of a chain often only causes the recovery in which the others occur.
+  if (step === steps[0] && step.atStep && steps[1]?.atStep && !steps[1].atStep.sameFile)
+    milder.push(['trigger', withoutTrigger(step)]);
   const node = links[0]?.[0] ?? nodes[0];
   const isWide =
     kind === 'partition' || (GROUP_SHAPES.has(shape) && nodes.length > 1 && links.length === 0);
@@ -73,12 +81,27 @@ function listMilder(step: Step, { plan }: Recipe): [change: string, step: Step][
     const groups = plan.services?.groups ?? [plan.nodes];
     milder.push(['nodes', { ...step, ...aimAtOneNode(step, node, { groups }) }]);
   }
-  if (kind === 'power')
+  if (params['torn'] === 1) milder.push(['torn', { ...step, params: { ...params, torn: 0 } }]);
+  else if (kind === 'power')
     milder.push([
       'severity',
       { ...step, kind: 'kill', shape: shape === 'entries' ? 'all' : shape },
     ]);
   return milder;
+}
+
+/** A crash that referred to the file of a removed one accepts a sync of any file. */
+function withoutFaults(steps: readonly Step[], removed: readonly Step[]): Step[] {
+  return steps.flatMap((step, i) => {
+    if (removed.includes(step)) return [];
+    if (step.atStep === undefined || !removed.includes(steps[i - 1] as Step)) return [step];
+    const { sameFile: _, ...atStep } = step.atStep;
+    return [{ ...step, atStep }];
+  });
+}
+
+function withoutTrigger({ atStep: _, ...step }: Step): Step {
+  return step;
 }
 
 function withoutUncited(recipe: Recipe): Variant[] {

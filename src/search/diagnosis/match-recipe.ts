@@ -38,5 +38,12 @@ function covers(step: Step, needed: Step | undefined): boolean {
   if (needed === undefined || step.role !== needed.role) return false;
   const hasKind = step.kind === needed.kind || (needed.kind === 'kill' && killsNodes(step));
   const isWider = needed.kind !== 'custom' && (needed.shape === 'one' || step.shape === 'all');
-  return hasKind && (step.shape === needed.shape || isWider);
+  return hasKind && (step.shape === needed.shape || isWider) && hasMoment(step, needed);
+}
+
+function hasMoment({ atStep, maintenance }: Step, needed: Step): boolean {
+  return (
+    (needed.atStep === undefined || needed.atStep.step === atStep?.step) &&
+    (needed.maintenance === undefined || needed.maintenance === maintenance)
+  );
 }

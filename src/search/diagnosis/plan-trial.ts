@@ -2,6 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
+import type { StepTrigger } from '../../nemesis/disk-steps.ts';
 import { type Fault, type Link, numberFaults } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
@@ -40,7 +41,10 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
   const changed = { ...recipe, steps };
   if (steps.length === 0)
     return withDuration(changed, clamp(2 * recipe.plan.timeLimitMs, FAULTLESS_MS));
-  const waitNs = listRepeated(steps).reduce((sum, step) => sum + step.healNs + EXPECTED_WAIT_NS, 0);
+  const waitNs = listRepeated(steps).reduce(
+    (sum, step) => sum + step.healNs + EXPECTED_WAIT_NS * (step.atStep ? 2 : 1),
+    0,
+  );
   const onceMs = (layOut(changed, 0, random(0)).endNs + waitNs) / 1e6;
   return withDuration(changed, Math.max(onceMs, clamp(REPETITIONS * onceMs, FAULTY_MS)));
 }
@@ -70,8 +74,13 @@ function layOut(
       endNs = Math.max(endNs, atNs + forNs + step.healNs);
     } else {
       // The recorded gap before such a fault was the wait for its trigger.
-      const isImmediate = step.after !== undefined && step.recoveryNs === undefined;
-      const atNs = endNs + (isImmediate && gapNs === GAP_NS ? 0 : jitter(Math.max(0, idleNs)));
+      const isImmediate =
+        step.atStep !== undefined || (step.after !== undefined && step.recoveryNs === undefined);
+      const atNs =
+        endNs +
+        (isImmediate && (gapNs === GAP_NS || step.atStep?.inRecovery)
+          ? 0
+          : jitter(Math.max(0, idleNs)));
       const forNs = jitter(step.forNs);
       faults.push({ ...toFault(step, i === 0, i === steps.length - 1), atNs, forNs, sequence: 1 });
       endNs = atNs + forNs;
@@ -87,9 +96,14 @@ function toFault(step: Step, isFirst = true, isLast = true): Fault {
   const { preemptsAfterNs, awaitsRestart, ...fault } = rest;
   return {
     ...fault,
+    ...(isFirst && fault.atStep && { atStep: onRunningNode(fault.atStep) }),
     ...(!isFirst && preemptsAfterNs !== undefined && { preemptsAfterNs }),
     ...(!isLast && awaitsRestart !== undefined && { awaitsRestart }),
   };
+}
+
+function onRunningNode({ inRecovery: _, ...trigger }: StepTrigger): StepTrigger {
+  return trigger;
 }
 
 /** File damage is permanent, so it stays on its nodes. It would otherwise add up to a majority. */

@@ -19,7 +19,8 @@ export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
 }
 
 function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined): Step {
-  const { id, nodes, links, shape, params } = start.value as NemesisEvent['value'] & Fault;
+  const { id, nodes, links, shape, params, maintenance } = start.value as NemesisEvent['value'] &
+    Fault;
   const kind = start.f.slice('start '.length) as FaultKind;
   const planned = plan.faults.find((each) => each.id === id && each.kind === kind);
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
@@ -41,7 +42,13 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
     ...given({ awaitsRestart, awaitsServices }),
     ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs }),
+    ...given({ atStep: readTrigger(start, planned), maintenance }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
     ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),
   };
+}
+
+/** Returns the step that a crash has interrupted. The next sync of a file stays the trigger even if it never came. */
+function readTrigger({ value }: NemesisEvent, planned: Fault | undefined): Fault['atStep'] {
+  return planned?.atStep?.sameFile ? planned.atStep : (value['atStep'] as Fault['atStep']);
 }

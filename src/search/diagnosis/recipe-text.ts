@@ -1,6 +1,7 @@
 /** Describes recipes in words. */
 import { basename } from 'node:path';
 import { count, duration, plural } from '../../base/format.ts';
+import { formatMoment } from '../../nemesis/fault-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
 import { findCommonNode, listRepeated, overlaps, type Recipe, type Step } from './recipe.ts';
@@ -11,9 +12,14 @@ export function nameStep({ kind, shape, role }: Step): string {
   return role === undefined ? name : `${name} of ${role}`;
 }
 
-/** Returns a name that two sequences share if they have the same kinds of faults in the same order. */
+/** Adds what the fault interrupts, as in `kill:one before the sync of log`. */
+export function nameWithMoment(step: Step): string {
+  return `${nameStep(step)} ${formatMoment(step)}`.trimEnd();
+}
+
+/** Returns a name that two sequences share if they have the same kinds of faults, at the same steps, in the same order. */
 export function nameSequence(steps: readonly Step[]): string {
-  return steps.map(nameStep).join();
+  return steps.map(nameWithMoment).join();
 }
 
 export function describeRecipe(
@@ -38,7 +44,7 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
 
 export function formatTitle({ steps, plan }: Recipe): string {
   if (steps.length === 0) return `${plan.workload.name}, without faults`;
-  const name = (step: Step): string => `${nameStep(step)}${step.isAdded ? ' (added)' : ''}`;
+  const name = (step: Step): string => `${nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>
     i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,
   );
@@ -56,7 +62,9 @@ function describeStep(step: Step): string {
   const length = isBackground ? 'throughout' : `for ${duration(Math.round(forNs / 1e6))}`;
   const trigger =
     after === undefined ? '' : `, triggered by ${after}${afterOnNode ? ' on that node' : ''}`;
-  return `${nameStep(step)}${target} ${length}${trigger}`;
+  const torn = step.params['torn'] === 1 ? ' with torn writes' : '';
+  const moment = `${formatMoment(step)}${step.atStep?.inRecovery ? ' in the recovery' : ''}`;
+  return `${nameStep(step)}${target}${torn} ${length}${trigger}${moment && `, ${moment}`}`;
 }
 
 function describeWorkload({ plan }: Recipe): string {

@@ -72,8 +72,17 @@ export function createCut(...faults: readonly string[]): CutRun {
   return cutRun(createRun(parseFaults(...faults)))[0] as CutRun;
 }
 
-function toEvents({ id, kind, shape, nodes, links, params, atNs, forNs }: Fault): NemesisEvent[] {
-  const value = { id, shape, nodes: nodes === 'leader' ? [] : nodes, links, params };
+function toEvents(fault: Fault): NemesisEvent[] {
+  const { id, kind, shape, nodes, links, params, atNs, forNs, atStep, maintenance } = fault;
+  const value = {
+    id,
+    shape,
+    nodes: nodes === 'leader' ? [] : nodes,
+    links,
+    params,
+    atStep,
+    maintenance,
+  };
   const common = { index: 0, process: 'nemesis', type: 'info' } as const;
   const endedNs = atNs + forNs;
   return [

@@ -16,7 +16,8 @@ export interface FinishedRun {
   readonly plan: Plan;
   readonly verdict: Verdict;
   readonly history: History;
-  readonly faults: readonly Pick<FaultResult, 'id' | 'kind' | 'shape' | 'bitten'>[];
+  readonly faults: readonly Pick<FaultResult, 'id' | 'kind' | 'shape' | 'bitten' | 'step'>[];
+  readonly diskSteps?: Coverage['diskSteps'];
   readonly leaderChanges: number | null;
 }
 
@@ -49,6 +50,7 @@ export interface CountedRun {
   readonly leaderChanges: number | null;
   readonly reached?: Coverage['reached'];
   readonly steps?: Coverage['steps'];
+  readonly diskSteps?: Coverage['diskSteps'];
 }
 
 export type ClassifiedRun = WastedRun | CountedRun;
@@ -94,9 +96,10 @@ export function classifyRun(
       nodes: [String(plan.nodes.length)],
       knob: knobs,
       fault: unique(effective.map(({ kind, shape }) => `${kind}:${shape}`)),
-      trigger: unique(
-        effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
-      ),
+      trigger: unique([
+        ...effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
+        ...effective.flatMap(({ step }) => step ?? []),
+      ]),
     },
     operations: successes.length,
     faults: {
@@ -107,6 +110,7 @@ export function classifyRun(
     races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
     ...(coverage && { steps: describeCoverage(coverage) }),
+    ...given({ diskSteps: run.diskSteps }),
     ...(plan.suite && { reached: countReached(verdict) }),
   };
 }
@@ -135,8 +139,9 @@ export function withoutShared(
   const identify = ({ status, signature }: RunFailure): string =>
     signature.startsWith('crash') ? 'crash' : `${status} ${signature}`;
   const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
+  const { diskSteps: _, ...unshared } = run;
   return {
-    ...run,
+    ...unshared,
     failures: run.failures.filter((failure) => !seen.has(identify(failure))),
     features: { ...run.features, trigger: counted[0].features.trigger ?? [] },
     faults: { injected: 0, effective: 0 },

@@ -26,6 +26,9 @@ export interface SearchSpace {
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Knobs;
+  /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
+  readonly steps?: Pick<SearchSpace, 'nodeCounts'>;
+  readonly hasMaintenance?: boolean;
   readonly test?: TestSpace;
   /** The default kinds of faults, if the hunt runs a suite on its own. */
   readonly suiteFaults?: readonly string[];

@@ -4,6 +4,8 @@
  */
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
+import { splitNemesis } from '../../nemesis/nemesis.ts';
+import { MAINTENANCE } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
   applyKnobs,
@@ -35,6 +37,9 @@ const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
 const DISK_FAULTS = ['power', 'disk', 'corrupt'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
+/** A round with disk steps lasts this many failovers, which is enough for several chains of crashes. */
+const STEP_FAILOVERS = 8;
+const MAX_STEP_ROUND_S = 40;
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
@@ -59,7 +64,11 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   });
   const [mode] = modes.values();
   if (fixed.nemesis !== undefined || mode === undefined) return contended;
-  return [...contended, ...listBasicRounds(random(seed), space, mode, nodes)];
+  const defaults = withFlags(onCluster(space, applyKnobs([], fixed)), { mode: mode.name });
+  const steps = (space.steps?.nodeCounts.length ? space.steps.nodeCounts : [undefined])
+    .map((count, i) => drawStepRound(seed + i, withFlags(defaults, given({ nodes: count }))))
+    .filter((round) => round !== undefined);
+  return [...contended, ...steps, ...listBasicRounds(random(seed), space, mode, nodes)];
 }
 
 /**
@@ -116,8 +125,49 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
   if (hasSingleRuns(space)) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
   const cluster = previous === undefined ? space : onCluster(space, previous);
+  const { nemesis } = space.fixed;
+  const wantsSteps =
+    nemesis === undefined ? source.split('steps').chance(1, 3) : namesSteps(nemesis);
+  const steps = wantsSteps ? drawStepRound(seed, cluster) : undefined;
+  if (steps !== undefined) return steps;
   const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);
-  return addWorkloads(source, first, space);
+  const round = addWorkloads(source, first, space);
+  const mayMaintain =
+    space.hasMaintenance && nemesis === undefined && first.nemesis?.[0] !== 'none';
+  return mayMaintain && source.split('maintenance').chance(1, 4)
+    ? withRoundFlags(round, { nemesis: [...(first.nemesis ?? []), MAINTENANCE] })
+    : round;
+}
+
+function namesSteps(nemesis: readonly string[]): boolean {
+  return nemesis.flatMap(splitNemesis).includes('steps');
+}
+
+/** Draws a round that crashes nodes at their disk steps. Returns undefined if the system or the drawn mode does not allow it. */
+function drawStepRound(seed: number, space: SearchSpace): Round | undefined {
+  const { steps } = space;
+  if (steps === undefined) return undefined;
+  const source = random(seed).split('step round');
+  // Frequent snapshots replace what a recovery left unsynced, so half of the rounds have the default settings.
+  const knobs = source.chance(1, 2) ? space.knobs : {};
+  const flags = {
+    nemesis: ['steps'],
+    // A node that recovers wrongly may lose a single write, which the next write of that key would hide.
+    opsPerKey: source.pick([2, 4, 10, 50]),
+    // A stalled disk blocks every client that writes, and others must remain to read.
+    concurrency: '24',
+    ...(canDrawLoad(space) && { rate: source.pick(['20', '40', '80']) }),
+  };
+  const fixed = withFlags({ ...space, ...steps, knobs }, flags);
+  const drawn = withoutStoreWide(drawRequest(seed, fixed), space);
+  if (space.fixed.nemesis === undefined && !findMode(drawn, space).faults.includes('kill'))
+    return undefined;
+  const failoverS = drawn.failoverS ?? space.failoverMs / 1000;
+  const lengthS = Math.max(
+    MIN_ROUND_S,
+    Math.min(MAX_STEP_ROUND_S, Math.ceil(STEP_FAILOVERS * failoverS)),
+  );
+  return addWorkloads(source, { ...drawn, timeLimitS: space.fixed.timeLimitS ?? lengthS }, space);
 }
 
 /**
@@ -166,6 +216,7 @@ export function fitFailover(
 export function withoutDiskFaults(round: Round, space: SearchSpace): Round {
   const [style = 'none'] = round[0].nemesis ?? [];
   if (space.fixed.nemesis !== undefined || style === 'none') return round;
+  if (style === 'steps') return withRoundFlags(round, { nemesis: ['sweep', 'kill'] });
   const kinds = findMode(round[0], space).faults.filter(
     (kind) => !DISK_FAULTS.includes(kind) && (style !== 'combined' || BASIC_FAULTS.includes(kind)),
   );
@@ -184,7 +235,7 @@ function findMode({ mode }: PlanRequest, { workloads }: SearchSpace): ModeChoice
 function addWorkloads(source: Random, first: PlanRequest, space: SearchSpace): Round {
   if (mustRunAlone(first, space)) return [first];
   const { nemesis, timeLimitS = 0, adaptive } = first;
-  const keys = nemesis?.[0] === 'combined' && { opsPerKey: first.opsPerKey };
+  const keys = ['combined', 'steps'].includes(nemesis?.[0] ?? '') && { opsPerKey: first.opsPerKey };
   const shared = withFlags(onCluster(space, first), { nemesis, timeLimitS, adaptive, ...keys });
   const others = orderByRarity(source.shuffle([...shared.workloads]))
     .filter(({ name }) => name !== first.workload)
@@ -275,7 +326,9 @@ function onCluster(
 /** Fixes further flags, unless the user has given them. */
 function withFlags(space: SearchSpace, flags: PlanRequest): SearchSpace {
   const fixed = { ...flags, ...given(space.fixed) };
-  return { ...space, fixed, workloads: inMode(space.workloads, fixed.mode) };
+  const workloads =
+    fixed.mode === undefined ? space.workloads : inMode(space.workloads, fixed.mode);
+  return { ...space, fixed, workloads };
 }
 
 function inMode(workloads: readonly WorkloadChoice[], mode: string | undefined): WorkloadChoice[] {

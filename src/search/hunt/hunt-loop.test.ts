@@ -131,6 +131,12 @@ test('the hunt gives up if its first runs are all wasted, but tolerates as many 
   expect((await runLoop([PASSED, ...crashes])).tally.runs).toMatchObject({ wasted: 7, passed: 22 });
 });
 
+test('an error does not count as an overloaded machine', async () => {
+  const record = vi.spyOn(JobLimit.prototype, 'record');
+  await runLoop([PASSED, new Error('the port is in use')]);
+  expect(new Set(record.mock.calls.map(([round]) => round.overloaded))).toEqual(new Set([false]));
+});
+
 test('the hunt gives up after ten successive errors, and cannot pass', async () => {
   const passes = Array(14).fill(PASSED);
   const errors = Array(9).fill(new Error('docker does not respond'));

@@ -309,6 +309,7 @@ export class HuntLoop {
       dir,
       saturated,
       known: [...known],
+      earlierSteps: this.tally.coverage.diskSteps,
     };
     const workloads = requests.map(({ workload }) => workload).join(', ');
     const text = [`seed ${seed}`, workloads, requests[0].mode, ...knobs]

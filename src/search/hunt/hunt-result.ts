@@ -1,5 +1,6 @@
 /** The result of `hermes hunt` as plain data. It is stored as `hunt.json`, and `--json` prints it. */
 import type { Verdict } from '../../checkers/verdict.ts';
+import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
@@ -111,8 +112,8 @@ export type Shrunk =
   | { readonly error: string };
 
 /**
- * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation that
- * faults waited for, and a `knob` is a server argument or a protocol option.
+ * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation or a disk
+ * step that faults waited for, and a `knob` is a server argument or a protocol option.
  */
 export type FeatureKind =
   | 'workload'
@@ -146,6 +147,8 @@ export interface Coverage {
   readonly reached?: Readonly<Record<string, number>>;
   /** What the schedules of an application's steps covered and left out, as lines. */
   readonly steps?: readonly string[];
+  /** How often each disk step was seen, and how often a node was crashed before it, if any run waited for one. */
+  readonly diskSteps?: StepCoverage;
   /** The number of wasted runs by cause. */
   readonly wasted: Readonly<Record<string, number>>;
   /** The cause of the last error, if the hunt gave up because its rounds kept ending with errors. */

@@ -1,5 +1,6 @@
 /** Adds up the runs of a hunt. A single run is a tally too, so the same addition also merges the shards of a hunt. */
 import { given } from '../../base/given.ts';
+import { addStepCoverage } from '../../nemesis/step-coverage.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type {
@@ -62,7 +63,7 @@ export function tallyRun(
       exposures,
       races,
       leaderChanges,
-      ...given({ reached: run.reached, steps: run.steps }),
+      ...given({ reached: run.reached, steps: run.steps, diskSteps: run.diskSteps }),
     },
   };
 }
@@ -139,6 +140,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,
+      diskSteps: (a.diskSteps ?? b.diskSteps) && addStepCoverage(a.diskSteps, b.diskSteps),
     }),
     leaderChanges:
       a.leaderChanges === null ? b.leaderChanges : a.leaderChanges + (b.leaderChanges ?? 0),

@@ -28,7 +28,7 @@ export interface HuntTools extends ShrinkTools {
   writeReport(dir: string): Promise<unknown>;
 }
 
-export interface RunTask {
+export interface RunTask extends Pick<FuzzRunOptions, 'earlierSteps'> {
   readonly kind: 'run';
   readonly seed: number;
   readonly requests: Round;
@@ -82,7 +82,7 @@ export function createWastedOutcome({
 
 export function createWastedRound(error: Pick<Error, 'message'>): RoundOutcome {
   const outcome = createWastedOutcome(error);
-  return { runs: [outcome], error: outcome.run.cause, overloaded: true, warm: false };
+  return { runs: [outcome], error: outcome.run.cause, overloaded: false, warm: false };
 }
 
 export interface ShrinkTask {

@@ -144,7 +144,7 @@ async function runTogether(
   const first = runs[0] as JoinedRun;
   const { faults, adaptive } = planRun(first.setup, options);
   const { system } = first.opened;
-  const nemesis = new SharedNemesis(system, faults, runs.length);
+  const nemesis = new SharedNemesis(system, faults, runs.length, options.earlierSteps);
   if (adaptive && options.limitMs !== undefined)
     system.at(system.nowNs() + options.limitMs * 1e6, () => nemesis.stop());
   // Only the first run searches the logs, which are the same for all.

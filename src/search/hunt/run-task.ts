@@ -132,10 +132,10 @@ async function record(
         outcomes.push(createWastedOutcome(result));
         continue;
       }
-      const { faults, left, recorder } = result.results;
+      const { faults, diskSteps, left, recorder } = result.results;
       const leaderChanges = countFailovers(result.results);
       const run = withoutShared(
-        classifyRun({ ...result, faults, leaderChanges }, task),
+        classifyRun({ ...result, faults, diskSteps, leaderChanges }, task),
         outcomes.map((each) => each.run),
       );
       const cuts = cutNewFailures(result, run, (runs[i] as RoundRun).setup, task);
@@ -206,6 +206,7 @@ function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
     ...task.settings,
     check: { ...task.settings.check, timeLimitS: task.settings.check.timeLimitS ?? CHECK_LIMIT_S },
     store: task.dir,
+    earlierSteps: task.earlierSteps,
     keep: 'never',
     // The hunt as a whole must have effective faults, but not each of its runs.
     allowMissingFaults: true,

@@ -8,7 +8,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
-import { planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
+import { listMaintenance, planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
   planMix,
@@ -79,6 +79,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       `no workload can check ${context.system} with these flags.`,
       'Name one with --workload, or remove --mix and --expect.',
     );
+  const nodeCounts = isConfigurable ? listNodeCounts(request, context) : [];
   return {
     space: {
       fixed: request,
@@ -87,9 +88,11 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       failoverMs: planFittedFailover(request, context),
       isolatesRuns,
       storeWide: context.subject.target.storeWide ?? [],
-      nodeCounts: isConfigurable ? listNodeCounts(request, context) : [],
+      nodeCounts,
       workloads,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
+      ...given({ steps: surveySteps(nodeCounts, context) }),
+      hasMaintenance: listMaintenance(context).length > 0,
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
   };
@@ -134,6 +137,18 @@ function listNodeCounts({ nemesis }: PlanRequest, context: PlanContext): number[
   if (subject.protocol !== undefined)
     return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];
   return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
+}
+
+function surveySteps(
+  nodeCounts: readonly number[],
+  { subject, capabilities }: PlanContext,
+): SearchSpace['steps'] {
+  if (capabilities.power !== true || subject.target.survives?.data !== 'disk') return undefined;
+  // Replicas hide what one node loses, but only the built-in store is known to run with a single node.
+  return {
+    nodeCounts:
+      subject.protocol !== undefined && nodeCounts.length > 0 ? [1, 3] : nodeCounts.slice(0, 1),
+  };
 }
 
 function selectModes(

@@ -1,7 +1,7 @@
 /** Decides how a finished trial counts. This is the only definition of *inconclusive*. */
 import { getSignature } from '../../checkers/signature.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { nameKind } from '../../nemesis/fault.ts';
+import { hasStepTriggers, nameKind } from '../../nemesis/fault.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { makeExplicit, type PlanSize, sizeOf } from './explicit-plan.ts';
@@ -42,11 +42,14 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
   const ineffective = expected.faults
     .map(nameKind)
     .find((kind) => !faults.some((fault) => fault.bitten && nameKind(fault) === kind));
+  const missedSteps =
+    hasStepTriggers(expected.faults) && !faults.some(({ step }) => step !== undefined);
   const why =
     explainNoProgress(run) ||
     results.why ||
     (results.interrupted && 'The run was interrupted.') ||
     (isCutShort && 'Another failure ended the run.') ||
+    (missedSteps && 'No node was crashed before a disk step.') ||
     (ineffective !== undefined && `The fault ${ineffective} never took effect.`);
   return why === false ? { outcome: 'passed' } : { outcome: 'inconclusive', why };
 }

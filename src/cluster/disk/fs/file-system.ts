@@ -70,7 +70,11 @@ export class FileSystem {
   }
 
   inode(id: number): Inode {
-    return this.#inodes.get(id) ?? fail('ESTALE');
+    return this.findInode(id) ?? fail('ESTALE');
+  }
+
+  findInode(id: number): Inode | undefined {
+    return this.#inodes.get(id);
   }
 
   /** Drops references to an inode, and frees it if it has neither references nor links left. */
@@ -227,6 +231,7 @@ function setEntry([directory, name, inode]: Entry): Entry {
   if (inode === undefined) directory.entries.delete(name);
   else {
     directory.entries.set(name, inode);
+    inode.location = { directory, name };
     inode.links += 1;
     inode.ctime = currentTime();
   }

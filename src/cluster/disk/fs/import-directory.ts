@@ -16,6 +16,7 @@ export function importDirectory(fs: FileSystem, directory: string, excluded: str
       const inode = hardLinks.get(key) ?? importInode(path, stats);
       if (!stats.isDirectory() && stats.nlink > 1n) hardLinks.set(key, inode);
       parent.entries.set(name, inode);
+      inode.location = { directory: parent, name };
       inode.links += 1;
     }
   };

@@ -12,6 +12,8 @@ export class Inode {
   readonly contents: FileContents;
   /** A directory's entries. Names and link targets are bytes, decoded as Latin-1. */
   readonly entries = new Map<string, Inode>();
+  /** The entry that was last made for it, which remains known after its removal. The root has none. */
+  location: { readonly directory: Inode; readonly name: string } | undefined;
   target = '';
   mode: number;
   uid: number;
@@ -46,6 +48,15 @@ export class Inode {
 
   touch(): void {
     this.mtime = this.ctime = currentTime();
+  }
+}
+
+/** Yields everything below a directory, with its path. */
+export function* walk(directory: Inode, prefix = ''): Generator<[path: string, inode: Inode]> {
+  for (const [name, inode] of directory.entries) {
+    const path = prefix + name;
+    yield [path, inode];
+    yield* walk(inode, `${path}/`);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Random } from '../../../base/random.ts';
 import type { DiskResult, PowerLoss } from '../../../nemesis/disk-requests.ts';
 import type { FileSystem } from './file-system.ts';
-import type { Inode } from './inode.ts';
+import { walk } from './inode.ts';
 
 const MAX_FILES_NAMED = 3;
 
@@ -30,14 +30,6 @@ export function cutPower(fs: FileSystem, loss: PowerLoss, random: Random): DiskR
   );
   const detail = [...describe('dropped', dropped), ...describe('reverted', reverted)].join('; ');
   return detail === '' ? { counters } : { counters, detail };
-}
-
-function* walk(directory: Inode, prefix = ''): Generator<[path: string, inode: Inode]> {
-  for (const [name, inode] of directory.entries) {
-    const path = prefix + name;
-    yield [path, inode];
-    yield* walk(inode, `${path}/`);
-  }
 }
 
 function describe(verb: string, items: readonly string[]): string[] {

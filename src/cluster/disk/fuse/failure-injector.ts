@@ -1,4 +1,4 @@
-/** Fails writes, and fails, delays or stalls fsyncs. */
+/** Fails writes, and fails or delays fsyncs. */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Counters } from '../../../nemesis/fault-site.ts';
@@ -6,8 +6,8 @@ import type { DiskFailures } from '../../../nemesis/disk-requests.ts';
 import { type FuseRequest, OK, type Response } from './protocol.ts';
 
 const { EINTR, EIO } = constants.errno;
-const KILL_POLL_MS = 10;
-const NO_COUNTS = { writesFailed: 0, syncsFailed: 0, syncsDelayed: 0, syncsStalled: 0 };
+export const KILL_POLL_MS = 10;
+const NO_COUNTS = { writesFailed: 0, syncsFailed: 0, syncsDelayed: 0 };
 
 /** An fsync that awaits its response. */
 interface Waiter {
@@ -63,14 +63,13 @@ export class FailureInjector {
   /**
    * Handles a signal to the caller of an fsync. A local file system never returns EINTR to a process that survives, and
    * the kernel reports only the first signal, so the caller is polled until it is killed. If it is not visible, as in
-   * another container, the signal counts as fatal once a kill is announced. Otherwise the fsync completes early, which
-   * is correct for any signal.
+   * another container, the fsync completes early, which is correct for any signal.
    */
   interrupt(unique: bigint): void {
     const waiter = this.#waiters.get(unique);
     if (waiter === undefined) return;
     const poll = (): void => {
-      const killed = isKilled(waiter.request.pid) ?? this.#failures.killPending;
+      const killed = isKilled(waiter.request.pid);
       if (killed === undefined) this.#complete(waiter);
       else if (killed) this.#abort(waiter, EINTR);
     };
@@ -83,15 +82,12 @@ export class FailureInjector {
   }
 
   #schedule(waiter: Waiter): void {
-    const { sync, syncDelayMs = 0 } = this.#failures;
-    if (sync !== 'stall' && syncDelayMs <= 0) return this.#complete(waiter);
+    const { syncDelayMs = 0 } = this.#failures;
+    if (syncDelayMs <= 0) return this.#complete(waiter);
     clearTimeout(waiter.delay);
     this.#waiters.set(waiter.request.unique, waiter);
-    if (sync === 'stall') this.#counts.syncsStalled += 1;
-    else {
-      this.#counts.syncsDelayed += 1;
-      waiter.delay = setTimeout(() => this.#complete(waiter), syncDelayMs);
-    }
+    this.#counts.syncsDelayed += 1;
+    waiter.delay = setTimeout(() => this.#complete(waiter), syncDelayMs);
   }
 
   #complete(waiter: Waiter): void {
@@ -112,7 +108,7 @@ export class FailureInjector {
 }
 
 /** Returns whether a thread has SIGKILL pending, as it has after any fatal signal, or nothing if that is unknown. */
-function isKilled(pid: number): boolean | undefined {
+export function isKilled(pid: number): boolean | undefined {
   try {
     // `/proc` may belong to another PID namespace.
     if (readlinkSync('/proc/self') !== String(process.pid)) return undefined;

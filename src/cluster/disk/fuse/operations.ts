@@ -10,11 +10,13 @@ import {
   encodeEntry,
   encodeInit,
   encodeListing,
+  FUSE_WRITE_CACHE,
   type FuseRequest,
   type Listing,
   OK,
   OPCODE,
   type Response,
+  SET,
   struct,
 } from './protocol.ts';
 
@@ -24,9 +26,7 @@ export type Operations = (request: FuseRequest) => void;
 type Operation = (request: FuseRequest, inode: Inode) => Response | void;
 
 const { EINVAL, ENOSYS, EOPNOTSUPP } = os.errno;
-const SET = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 };
 const FOPEN_KEEP_CACHE = 2;
-const FUSE_WRITE_CACHE = 1;
 const FALLOC_FL_KEEP_SIZE = 1;
 const RENAME_NOREPLACE = 1;
 

@@ -10,6 +10,11 @@ export const OPCODE = {
   readdir: 28, releasedir: 29, fsyncdir: 30, create: 35, interrupt: 36, batchForget: 42, fallocate: 43, rename2: 45,
 } as const;
 
+/** The bits with which `setattr` selects its fields. */
+export const SET = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 };
+/** The flag of a write with which the kernel writes back a mapped page. */
+export const FUSE_WRITE_CACHE = 1;
+
 /** How long the kernel may cache names and attributes. A power loss waits until they have expired. */
 export const CACHE_TIMEOUT_MS = 100;
 
@@ -33,9 +38,11 @@ export class FuseRequest {
   readonly pid: number;
   readonly body: Buffer;
   readonly #device: number;
+  readonly #message: Buffer;
 
   constructor(device: number, message: Buffer) {
     this.#device = device;
+    this.#message = message;
     this.opcode = message.readUInt32LE(4);
     this.unique = message.readBigUInt64LE(8);
     this.inodeId = message.readUIntLE(16, 6);
@@ -43,6 +50,11 @@ export class FuseRequest {
     this.gid = message.readUInt32LE(28);
     this.pid = message.readUInt32LE(32);
     this.body = message.subarray(HEADER_BYTES);
+  }
+
+  /** Returns a request whose body stays valid. */
+  copy(): FuseRequest {
+    return new FuseRequest(this.#device, Buffer.from(this.#message));
   }
 
   u32(offset: number): number {

@@ -5,6 +5,7 @@ import { openSync, read, readSync, writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
+import { given } from '../../../base/given.ts';
 import { random } from '../../../base/random.ts';
 import { createHandler, Rpc } from '../../control/rpc.ts';
 import type { AgentCalls } from '../agent.ts';
@@ -14,8 +15,9 @@ import { importDirectory } from '../fs/import-directory.ts';
 import { cutPower } from '../fs/power-loss.ts';
 import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
 import { FailureInjector } from './failure-injector.ts';
-import { createOperations, type Operations } from './operations.ts';
+import { createOperations } from './operations.ts';
 import { FuseRequest, MAX_REQUEST_BYTES, OPCODE } from './protocol.ts';
+import { StepTrap } from './step-trap.ts';
 
 /** The agent holds the other end of this pipe. The server unmounts and exits when it closes. */
 export const LIFELINE_FD = 3;
@@ -32,23 +34,28 @@ const WATCHDOG = `
     process.kill(process.pid, 'SIGKILL');
   }`;
 
+interface Mount {
+  readonly device: number;
+  readonly fs: FileSystem;
+  readonly failures: FailureInjector;
+  readonly trap: StepTrap;
+}
+
 export async function runServer(directory: string): Promise<void> {
   // A signal to the process group must not end the server before the agent has had it unmount.
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => {});
   process.on('uncaughtException', (error) => exit(error.stack));
-  const failures = new FailureInjector(process.ppid);
   const starting = start(directory);
   const handler = createHandler<AgentCalls>('the FUSE server', {
     ready: async () => void (await starting),
-    request: async (request) => control((await starting).fs, failures, request),
+    request: async (request) => control(await starting, request),
   });
   new Rpc(process.stdin, process.stdout, handler);
   const started = await starting.catch(() => undefined);
-  if (started !== undefined)
-    await serve(started.device, createOperations(started.fs, failures), failures);
+  if (started !== undefined) await serve(started);
 }
 
-async function start(directory: string): Promise<{ fs: FileSystem; device: number }> {
+async function start(directory: string): Promise<Mount> {
   // The working directory stays beneath the mount, so relative paths reach the backing files and never the mount.
   process.chdir(directory);
   const device = openSync('/dev/fuse', 'r+');
@@ -66,18 +73,16 @@ async function start(directory: string): Promise<{ fs: FileSystem; device: numbe
     );
   const workerData = [...UNMOUNT_FLAGS, directory];
   await once(new Worker(WATCHDOG, { eval: true, workerData }), 'online');
-  return { fs, device };
+  const failures = new FailureInjector(process.ppid);
+  const trap = new StepTrap(fs, createOperations(fs, failures), process.ppid);
+  return { device, fs, failures, trap };
 }
 
 /**
  * Reads requests with blocking calls, which is several times faster than the thread pool. The event loop runs only
- * while an fsync is waiting, and after `statfs`, with which the agent announces a request.
+ * while a request is waiting, and after `statfs`, with which the agent announces a request.
  */
-async function serve(
-  device: number,
-  operations: Operations,
-  failures: FailureInjector,
-): Promise<never> {
+async function serve({ device, failures, trap }: Mount): Promise<never> {
   const buffer = Buffer.alloc(MAX_REQUEST_BYTES);
   const readAsync = promisify(read);
   // The agent sends no `statfs` for `ready`, so the event loop keeps running until the first one.
@@ -85,7 +90,7 @@ async function serve(
   for (;;) {
     let length: number;
     try {
-      if (announced && !failures.hasWaiters) length = readSync(device, buffer);
+      if (announced && !failures.hasWaiters && !trap.isTripped) length = readSync(device, buffer);
       else length = (await readAsync(device, buffer, 0, buffer.length, null)).bytesRead;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
@@ -94,7 +99,7 @@ async function serve(
       throw error;
     }
     const request = new FuseRequest(device, buffer.subarray(0, length));
-    operations(request);
+    trap.handle(request);
     if (request.opcode !== OPCODE.statfs) continue;
     announced = true;
     // Only the second turn is certain to include a poll for input.
@@ -103,7 +108,7 @@ async function serve(
   }
 }
 
-function control(fs: FileSystem, failures: FailureInjector, request: DiskRequest): DiskResult {
+async function control({ fs, failures, trap }: Mount, request: DiskRequest): Promise<DiskResult> {
   switch (request.op) {
     case 'flush':
       fs.flush();
@@ -111,8 +116,13 @@ function control(fs: FileSystem, failures: FailureInjector, request: DiskRequest
     case 'fail':
       fs.suspendWriteback(request.failures.sync !== undefined);
       return { counters: failures.replace(request.failures) };
+    case 'trap':
+      return { counters: trap.replace(request.trap, request.wasKilled === true) };
+    case 'await-trap':
+      return { counters: {}, ...given({ detail: await trap.wait(request.timeoutMs) }) };
     case 'cut':
       failures.abortWaiters();
+      trap.abortHeld();
       return cutPower(fs, request.loss, random(request.seed));
     default:
       throw new Error(`unknown disk request "${request.op}"`);

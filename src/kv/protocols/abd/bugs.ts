@@ -78,7 +78,8 @@ export const ABD_BUGS: readonly BugInfo[] = [
     sim: { nemesis: 'combined', nodes: 1, mix: 'read=98,write=2' },
     run: {
       cannot:
-        'requires a kill before a sync and a power failure before the next, which few runs have; recovery.cluster.test.ts forces them',
+        'requires a kill before a sync and a power failure before the next, which timed faults rarely have; use --nemesis steps --nodes 1',
+      unless: 'steps',
     },
   },
 ];

@@ -1,0 +1,148 @@
+/** Crashes a target, a Compose service and the built-in store at their disk steps, through the built command. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { IS_THOROUGH } from '../src/base/cases.case.ts';
+import { type Ended, start } from '../src/cli/start.case.ts';
+import { findCompose } from '../src/cluster/compose/compose-command.ts';
+import { resolveEngine } from '../src/cluster/docker/engine.ts';
+import { ensureImage } from '../src/cluster/docker/image/program-image.ts';
+import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
+import { dockerSkipReason } from '../src/cluster/lab.case.ts';
+import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+import type { Results } from '../src/runner/run/results.ts';
+import { SERVER } from '../src/cli/log-store.case.ts';
+
+const dir = testDirectory();
+const { mount } = await probeLocalMachine();
+const hasCompose = (await dockerSkipReason()) === undefined && (await findCompose()) !== undefined;
+const TARGET = join(import.meta.dirname, '../src/cli/log-store.case.ts');
+const STORE = `--target ${TARGET}`;
+
+function fuzz(line: string, env = {}): Promise<Ended> {
+  const argv = ['fuzz', ...line.split(' '), '--seed', '1', '--store', dir];
+  return start(argv, { HERMES_STATE: join(dir, 'state'), ...env }).ended;
+}
+
+async function fuzzAsJson(line: string, env = {}): Promise<Results> {
+  const { stdout, stderr } = await fuzz(`${line} --json`, env);
+  expect(stdout, stderr).toContain('"valid"');
+  return JSON.parse(stdout) as Results;
+}
+
+/** Writes a schedule that kills a node before a step of its compaction, and returns its flags. */
+function killBefore(step: string): string {
+  const file = join(dir, `${step.replaceAll(' ', '-')}.js`);
+  const fault = {
+    kind: 'kill',
+    atNs: 1e9,
+    forNs: 1e8,
+    maintenance: 'compaction',
+    atStep: { step },
+  };
+  const schedule = `(_, nodes) => [{ ...${JSON.stringify(fault)}, nodes }]`;
+  writeFileSync(file, `export default { name: 'step', schedule: ${schedule} };`);
+  // Each key is retired early, so that no later write hides the loss.
+  return `--nemesis ${file} --ops-per-key 4`;
+}
+
+describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mount})`}`, () => {
+  test('a crash between two steps of a maintenance operation loses data, and the history names the step', async () => {
+    const { valid, faults, files, left } = await fuzzAsJson(
+      `${STORE} ${killBefore('rename of new-log')}`,
+    );
+    expect({ valid, left }).toEqual({ valid: false, left: [] });
+    expect(faults).toMatchObject([
+      {
+        text: 'kill {n1} before the rename of new-log during compaction',
+        step: 'rename of new-log',
+      },
+    ]);
+    expect(readFileSync(files['history'] as string, 'utf8')).toMatch(
+      /"start kill".*"atStep":\{"step":"rename of new-log"\}/,
+    );
+  });
+
+  test('the built-in store survives crashes at its steps, also during recovery', async () => {
+    const { valid, diskSteps, left } = await fuzzAsJson(
+      '--protocol raft --nodes 3 --nemesis steps',
+    );
+    expect({ valid, left }).toEqual({ valid: true, left: [] });
+    expect(diskSteps?.running['sync of log']?.seen).toBeGreaterThan(0);
+    expect(Object.values(diskSteps?.recovery ?? {}).some(({ crashed }) => crashed > 0)).toBe(true);
+  });
+
+  if (!IS_THOROUGH) return;
+
+  test.runIf(hasCompose)(
+    'a Compose service with two volumes is crashed exactly before its step',
+    async () => {
+      const image = await ensureImage(await resolveEngine(undefined), () => {});
+      const entrypoint = [
+        INSIDE.node,
+        '-e',
+        SERVER.replaceAll('$', '$$$$'),
+        '/data',
+        '0.0.0.0',
+        '80',
+      ];
+      const file = join(dir, 'compose.yaml');
+      writeFileSync(
+        file,
+        JSON.stringify({ services: { db: { image, entrypoint, volumes: ['/idle', '/data'] } } }),
+      );
+      const { valid, faults, left } = await fuzzAsJson(
+        `${STORE} --compose ${file} --address db:80 ${killBefore('rename of new-log')}`,
+      );
+      expect({ valid, left, step: faults[0]?.step }).toEqual({
+        valid: false,
+        left: [],
+        step: 'rename of new-log',
+      });
+    },
+  );
+
+  test('a crash one step earlier loses nothing', async () => {
+    const { valid, faults } = await fuzzAsJson(`${STORE} ${killBefore('removal of log')}`);
+    expect([valid, faults[0]?.step]).toEqual([true, 'removal of log']);
+  });
+
+  test('a run in which no node takes the step is unknown', async () => {
+    expect(await fuzzAsJson(`${STORE} ${killBefore('removal of nothing')}`)).toMatchObject({
+      valid: 'unknown',
+      why: expect.stringContaining('No node was crashed before a disk step'),
+    });
+  });
+
+  test('in a test file with a target instead of an application, the steps are those of the disk', async () => {
+    const file = join(dir, 'target.hermes.js');
+    writeFileSync(
+      file,
+      `import { defineTest } from '${join(import.meta.dirname, '../dist/src/api.js')}';
+      export default defineTest({
+        target: '${TARGET}', settle: '300ms',
+        actions: { put: ({ http, key, id }) => http.put('/' + key + '/' + id) },
+        observe: ({ http, key }) => http.get('/' + key),
+        eventually: { 'a write is kept': ({ ok, state }) => ok.length === 0 || String(state) !== 'null' },
+      });`,
+    );
+    const { valid, steps, faults } = await fuzzAsJson(`${file} --nemesis steps`, { FIXED: '1' });
+    expect({ valid, steps }).toEqual({ valid: true, steps: undefined });
+    expect(faults.some(({ step }) => step !== undefined)).toBe(true);
+  });
+
+  test('a correct target passes, and the summary has the coverage', async () => {
+    const { code, stdout } = await fuzz(`${STORE} --nemesis steps`, { FIXED: '1' });
+    expect(stdout).toMatch(
+      /disk steps +[1-9]\d* of \d+ crashed while running, [1-9]\d* of \d+ during recovery\n +not crashed +\S/,
+    );
+    expect(stdout).toMatch(/maintenance +compaction before \d+ faults?, completed [1-9]/);
+    expect(code).toBe(0);
+  });
+});
+
+test('the simulator has no disk steps', async () => {
+  const { stderr } = await fuzz('--runtime sim --protocol raft --nemesis steps');
+  expect(stderr).toContain('--nemesis steps is not supported here');
+});

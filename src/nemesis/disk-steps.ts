@@ -1,0 +1,35 @@
+/**
+ * Defines disk steps as triggers of crashes. A step is a change to a data directory, such as `sync of wal/*.wal`, with
+ * the counters and random words of its path replaced by `*`.
+ */
+
+/** The step before which a fault crashes its first node. If none occurs in time, the fault is injected anyway. */
+export interface StepTrigger {
+  /** The name of a step, or `sync` for a sync of any file. By default, it is any step, and rare ones go first. */
+  readonly step?: string;
+  /** If set, the step must concern the file at which the node last crashed. */
+  readonly sameFile?: true;
+  /** If set, the step must occur while the node recovers from the previous fault of the sequence. */
+  readonly inRecovery?: true;
+  /** The time between the step and the crash, in which the disk is stalled and other threads continue. The default is 0. */
+  readonly stallMs?: number;
+}
+
+export interface Trap extends Omit<StepTrigger, 'inRecovery'> {
+  /** How long after it was set the trap ignores each of these steps. */
+  readonly delaysMs?: Readonly<Record<string, number>>;
+}
+
+export const ANY_SYNC = 'sync';
+
+export function matchesStep(wanted: StepTrigger['step'], step: string): boolean {
+  if (wanted === ANY_SYNC) return /^(?:first )?sync of /.test(step);
+  return wanted === undefined || wanted === step;
+}
+
+/** Formats a trigger, such as `before the sync of wal/*.wal`. */
+export function formatStepTrigger({ step, sameFile }: StepTrigger): string {
+  if (sameFile) return `before the next ${step ?? 'step'} of that file`;
+  if (step === undefined) return 'before a disk step';
+  return step === ANY_SYNC ? 'before a sync' : `before the ${step}`;
+}

@@ -1,0 +1,106 @@
+/**
+ * Builds the schedules of `--nemesis steps`: chains of up to three crashes of one node, each before one of its disk steps.
+ * The first interrupts the running node, and each later one its recovery from the previous crash.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { REJOIN_NS } from '../constraints.ts';
+import { ANY_SYNC, type StepTrigger } from '../disk-steps.ts';
+import type { Fault, FaultKind } from '../fault.ts';
+import { listDataNodes } from '../groups.ts';
+import { allowsShape, type FaultChoice } from '../nemesis.ts';
+import type { CombinedOptions } from './combined-schedule.ts';
+import { WAIT_FAILOVERS } from './fitted-schedule.ts';
+
+export interface StepOptions extends Omit<CombinedOptions, 'durationNs'> {
+  /** By default, the schedule has a fixed number of chains, because their waits take an unknown time. */
+  readonly durationNs: number | undefined;
+}
+
+interface Crash {
+  readonly kind: FaultKind;
+  readonly atStep: StepTrigger;
+}
+
+const DEFAULT_CHAINS = 6;
+/** The nodes run alone for this long, which shows how frequent their steps are. */
+const OPENING_NS = 1e9;
+const GAP_NS = 200e6;
+const STALLS_MS = [0, 20, 200];
+/** Clients and peers need time to learn of the unsynced data before a power loss discards it. */
+const EXPOSURE_MS = 400;
+
+/**
+ * A kill before a sync leaves data in the page cache, which the recovery reads as if it were durable. The next sync of
+ * that file is the last moment at which a power loss can discard it.
+ */
+const UNSYNCED_RECOVERY: readonly Crash[] = [
+  { kind: 'kill', atStep: { step: ANY_SYNC } },
+  { kind: 'power', atStep: { step: ANY_SYNC, sameFile: true, stallMs: EXPOSURE_MS } },
+];
+
+/** Returns the faults in time order. `choices` must be kills and power losses. */
+export function buildStepSchedule(
+  random: Random,
+  choices: readonly FaultChoice[],
+  members: readonly NodeName[],
+  options: StepOptions,
+): Fault[] {
+  const { durationNs, intervalNs, failoverNs, services, durable } = options;
+  const candidates = services === undefined ? members : listDataNodes(services);
+  const gapNs = (intervalNs ?? GAP_NS) + (durable ? 0 : REJOIN_NS);
+  const faults: Fault[] = [];
+  let atNs = Math.min(OPENING_NS, (durationNs ?? Infinity) / 4);
+  for (let chain = 0; durationNs ? atNs < durationNs : chain < DEFAULT_CHAINS; chain++) {
+    const node = random.pick(candidates);
+    const group = services?.groups.find((each) => each.includes(node)) ?? members;
+    const peers = group.filter((each) => each !== node && candidates.includes(each));
+    for (const [i, crash] of drawChain(random, choices).entries()) {
+      const fault = drawFault(random, crash, choices, [node, ...peers], options);
+      const trigger =
+        i === 0
+          ? { recoveryNs: WAIT_FAILOVERS * failoverNs }
+          : { atStep: { ...fault.atStep, inRecovery: true as const } };
+      faults.push({ ...fault, ...trigger, atNs, sequence: 1 });
+      atNs += fault.forNs;
+    }
+    atNs += gapNs;
+  }
+  return faults;
+}
+
+function drawChain(random: Random, choices: readonly FaultChoice[]): Crash[] {
+  const drawCrashes = (length: number): Crash[] =>
+    Array.from({ length }, () => ({ kind: random.pick(choices).kind, atStep: {} }));
+  return choices.length > 1 && random.chance(1, 2)
+    ? [...drawCrashes(random.below(2)), ...UNSYNCED_RECOVERY]
+    : drawCrashes(random.between(1, 3));
+}
+
+/** The first of `nodes` takes the step. */
+function drawFault(
+  random: Random,
+  { kind, atStep }: Crash,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  { failoverNs, durable }: StepOptions,
+): Fault {
+  // Replicas hide the loss of one node's data unless they crash too.
+  const affectsAll =
+    allowsShape(choices, { kind, shape: 'all' }) &&
+    (nodes.length === 1 ||
+      !allowsShape(choices, { kind, shape: 'one' }) ||
+      (kind === 'power' && atStep.step === undefined && random.chance(1, 4)));
+  const isTorn = kind === 'power' && !atStep.sameFile && random.chance(1, 2);
+  return {
+    id: 0,
+    kind,
+    shape: affectsAll ? 'all' : 'one',
+    atNs: 0,
+    forNs: Math.round((failoverNs * random.between(2, 10)) / 100),
+    nodes: affectsAll ? nodes : nodes.slice(0, 1),
+    links: [],
+    params: { ...(isTorn && { torn: 1, seed: random.next() }), ...(!durable && { survivors: 1 }) },
+    atStep: { stallMs: random.pick(STALLS_MS), ...atStep },
+  };
+}

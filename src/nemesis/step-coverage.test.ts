@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { random } from '../base/random.ts';
+import {
+  addStepCoverage,
+  addSteps,
+  aimTrap,
+  NO_STEPS,
+  type StepCoverage,
+} from './step-coverage.ts';
+
+const STEPS = {
+  'write to log': { seen: 900, crashed: 0 },
+  'sync of log': { seen: 800, crashed: 0 },
+  'first sync of snapshot': { seen: 2, crashed: 1 },
+  'rename of snapshot': { seen: 2, crashed: 0 },
+};
+const COVERAGE: StepCoverage = { running: STEPS, recovery: STEPS };
+
+function listInOrder(step?: string): string[] {
+  const { delaysMs = {} } = aimTrap(
+    step === undefined ? {} : { step },
+    COVERAGE,
+    'running',
+    random(1),
+  );
+  return Object.entries(delaysMs)
+    .toSorted(([, a], [, b]) => a - b)
+    .map(([name]) => name);
+}
+
+test('a running node is crashed at a rare step first, and at one that was already tried last', () => {
+  expect(listInOrder()).toEqual([
+    'rename of snapshot',
+    'sync of log',
+    'write to log',
+    'first sync of snapshot',
+  ]);
+  expect(listInOrder('sync')).toEqual(['sync of log', 'first sync of snapshot']);
+});
+
+test.each(['running', 'recovery'] as const)(
+  'a named step is never delayed in the phase %s',
+  (phase) => {
+    const step = 'first sync of snapshot';
+    expect(aimTrap({ step }, COVERAGE, phase, random(1)).delaysMs).toEqual({ [step]: 0 });
+  },
+);
+
+test('successive recoveries reach every step, even if the one that was tried least never recurs', () => {
+  const order = Array.from({ length: 20 }, (_, i) => `step ${i}`);
+  const seen = Object.fromEntries([...order, 'obsolete step'].map((step) => [step, { seen: 1 }]));
+  let coverage = addSteps(NO_STEPS, 'recovery', seen);
+  const source = random(1);
+  for (let crash = 0; crash < 200; crash++) {
+    const { delaysMs } = aimTrap({}, coverage, 'recovery', source);
+    const step = order.find((each) => delaysMs?.[each] === 0);
+    if (step !== undefined) coverage = addSteps(coverage, 'recovery', { [step]: { crashed: 1 } });
+  }
+  expect(order.filter((step) => coverage.recovery[step]?.crashed === 0)).toEqual([]);
+});
+
+test('the coverage of two runs adds up', () => {
+  const other = addSteps(NO_STEPS, 'running', { 'sync of log': { seen: 1, crashed: 1 } });
+  expect(addStepCoverage(COVERAGE, other)).toEqual({
+    running: { ...STEPS, 'sync of log': { seen: 801, crashed: 1 } },
+    recovery: STEPS,
+  });
+});

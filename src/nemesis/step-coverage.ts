@@ -1,0 +1,67 @@
+/** Tracks the disk steps that nodes have taken and been crashed at, and aims traps at those that were tried least. */
+import type { Random } from '../base/random.ts';
+import { matchesStep, type StepTrigger, type Trap } from './disk-steps.ts';
+
+/** A node is in `recovery` from its restart until shortly after it serves again. */
+export const STEP_PHASES = ['running', 'recovery'] as const;
+export type StepPhase = (typeof STEP_PHASES)[number];
+
+export interface StepCounts {
+  readonly seen: number;
+  readonly crashed: number;
+}
+
+/** The counts of each step, by phase. */
+export type StepCoverage = Readonly<Record<StepPhase, Readonly<Record<string, StepCounts>>>>;
+
+export const NO_STEPS: StepCoverage = { running: {}, recovery: {} };
+
+/** A trap on a running node accepts even the most common step after this long. */
+export const MAX_STEP_DELAY_MS = 1200;
+const NEVER_MS = Number.MAX_SAFE_INTEGER;
+
+export function addSteps(
+  coverage: StepCoverage,
+  phase: StepPhase,
+  steps: Readonly<Record<string, Partial<StepCounts>>>,
+): StepCoverage {
+  const sums = { ...coverage[phase] };
+  for (const [step, { seen = 0, crashed = 0 }] of Object.entries(steps))
+    sums[step] = {
+      seen: seen + (sums[step]?.seen ?? 0),
+      crashed: crashed + (sums[step]?.crashed ?? 0),
+    };
+  return { ...coverage, [phase]: sums };
+}
+
+export function addStepCoverage(
+  a: StepCoverage = NO_STEPS,
+  b: StepCoverage = NO_STEPS,
+): StepCoverage {
+  return STEP_PHASES.reduce((sum, phase) => addSteps(sum, phase, b[phase]), a);
+}
+
+/**
+ * Ranks the matching steps by their crashes, and then by their frequency. A step that was never seen always trips the
+ * trap. The steps of a running node recur, so they become eligible in the order of their ranks. Those of a recovery occur
+ * once, so the step of rank n is eligible with probability 1/n.
+ */
+export function aimTrap(
+  { inRecovery: _, ...trap }: StepTrigger,
+  coverage: StepCoverage,
+  phase: StepPhase,
+  random: Random,
+): Trap {
+  if (trap.sameFile) return trap;
+  const ranked = random
+    .shuffle(Object.entries(coverage[phase]))
+    .filter(([step]) => matchesStep(trap.step, step))
+    .toSorted(
+      ([, a], [, b]) => a.crashed - b.crashed || (phase === 'running' ? a.seen - b.seen : 0),
+    );
+  const delays = ranked.map(([step], rank) => {
+    if (phase === 'running') return [step, Math.round((MAX_STEP_DELAY_MS * rank) / ranked.length)];
+    return [step, random.chance(1, rank + 1) ? 0 : NEVER_MS];
+  });
+  return { ...trap, delaysMs: Object.fromEntries(delays) };
+}

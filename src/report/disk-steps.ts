@@ -1,0 +1,51 @@
+/** Describes the disk steps that a run or a hunt has covered, and the maintenance operations of a run. */
+import { count, plural } from '../base/format.ts';
+import { STEP_PHASES, type StepCoverage } from '../nemesis/step-coverage.ts';
+import type { Results } from '../runner/run/results.ts';
+import { labelRows, type Line } from './text.ts';
+
+const PHASE_NAMES = { running: 'while running', recovery: 'during recovery' };
+/** The number of steps that are listed without `--verbose`. */
+const MAX_LISTED = 4;
+
+export function listStepLines(coverage: StepCoverage | undefined, verbose = false): Line[] {
+  if (coverage === undefined) return [];
+  const [running, recovery] = STEP_PHASES.map((phase) => {
+    const steps = Object.values(coverage[phase]);
+    return `${count(steps.filter(({ crashed }) => crashed > 0).length)} of ${count(steps.length)}`;
+  });
+  const missed = STEP_PHASES.flatMap((phase) =>
+    Object.keys(coverage[phase])
+      .filter((step) => coverage[phase][step]?.crashed === 0)
+      .toSorted()
+      .map((step) => `${step}, ${PHASE_NAMES[phase]}`),
+  );
+  const rows =
+    verbose || missed.length <= MAX_LISTED + 1
+      ? missed
+      : [
+          ...missed.slice(0, MAX_LISTED),
+          `and ${count(missed.length - MAX_LISTED)} more in the report`,
+        ];
+  return [
+    [
+      'disk steps',
+      `${running} crashed ${PHASE_NAMES.running}, ${recovery} ${PHASE_NAMES.recovery}`,
+    ],
+    ...labelRows('not crashed', rows),
+  ];
+}
+
+/** An error is shown only if the operation never succeeded, because faults make some calls fail. */
+export function listMaintenanceLines({ faults }: Pick<Results, 'faults'>): Line[] {
+  const records = faults.flatMap(({ maintenance }) => maintenance ?? []);
+  const rows = Array.from(
+    Map.groupBy(records, ({ name }) => name),
+    ([name, same]) => {
+      const succeeded = same.reduce((sum, record) => sum + record.succeeded, 0);
+      const error = succeeded === 0 && same.find((record) => record.error !== undefined)?.error;
+      return `${name} before ${plural(same.length, 'fault')}, completed ${plural(succeeded, 'time')}${error ? `: ${error}` : ''}`;
+    },
+  );
+  return labelRows('maintenance', rows);
+}
