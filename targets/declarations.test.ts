@@ -1,6 +1,6 @@
 /** Checks the caveats and knobs of all built-in targets. A misspelled key would silently disable a caveat. */
 import { describe, expect, test } from 'vitest';
-import { FAULT_KINDS, shapeNames } from '../src/nemesis/kinds.ts';
+import { FAULT_KINDS, KILL_THEN_POWER, shapeNames } from '../src/nemesis/kinds.ts';
 import { loadTarget, TARGETS, WORKLOADS } from '../src/runner/setup/user-modules.ts';
 import { loadUrlTarget } from '../src/cluster/target/url-target.ts';
 
@@ -27,7 +27,9 @@ describe.each([...TARGETS, ...URLS])('%s', (name) => {
     expect(modes).not.toEqual([]);
     for (const { workloadCaveats = {}, faultCaveats = {} } of modes) {
       expect(WORKLOADS).toEqual(expect.arrayContaining(Object.keys(workloadCaveats)));
-      expect(FAULTS).toEqual(expect.arrayContaining(Object.keys(faultCaveats)));
+      expect([...FAULTS, KILL_THEN_POWER]).toEqual(
+        expect.arrayContaining(Object.keys(faultCaveats)),
+      );
     }
   });
 

@@ -115,6 +115,10 @@ export function etcdClient(mode: string, access: Access): Target {
           gateway.close();
         }
       }),
+    // A compaction is an operation of the workload instead, because it discards the history that watches read.
+    maintenance: {
+      defragment: (node, signal) => call(node, 'maintenance/defragment', {}, signal, access),
+    },
     leader: (nodes) => leader(nodes, access),
     async peek(node, key, signal) {
       const range = { key: keyName(node, key), serializable: true };

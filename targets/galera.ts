@@ -7,8 +7,10 @@ import {
   connectMysql,
   createTable,
   dropDatabase,
+  flushLogs,
   openSession,
   peekMysql,
+  resizeRedoLog,
 } from './mysql/database.ts';
 import { sqlAccess } from './sql/operations.ts';
 import type {
@@ -114,6 +116,8 @@ function galera(mode: string): Target {
       ...INNODB_KNOBS,
       appliers: [8, 2].map((count) => ({ args: [`--wsrep-slave-threads=${count}`] })),
     }),
+    // Galera replicates OPTIMIZE TABLE as a schema change, during which it does not promise to tolerate a crash.
+    maintenance: { 'flush-logs': flushLogs, 'resize-redo-log': resizeRedoLog },
     program,
     ready: assertSynced,
     async setup(nodes, signal) {

@@ -1,7 +1,15 @@
 /** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
 import type { Knobs, NodeInfo, Program, Target } from '../src/cluster/target-api.ts';
 import { MysqlClient } from './mysql/client.ts';
-import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
+import {
+  connectMysql,
+  createTable,
+  dropDatabase,
+  flushLogs,
+  optimizeTable,
+  peekMysql,
+  resizeRedoLog,
+} from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { LONG_FORK_CAVEAT, sqlAccess } from './sql/operations.ts';
 
@@ -74,6 +82,11 @@ function mariadb(mode: string): Target {
     survives: { data: 'disk' },
     // Only the `binlog` mode enables the binary log, so `binlogRotation` has no effect in the others.
     knobs: () => ({ ...INNODB_KNOBS, binlogRotation: [{ args: ['--max-binlog-size=16K'] }] }),
+    maintenance: {
+      'flush-logs': flushLogs,
+      'resize-redo-log': resizeRedoLog,
+      optimize: optimizeTable,
+    },
     program: (node) => mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {}),
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),
     setup: createTable,

@@ -60,6 +60,13 @@ function mongodb(mode: string): Target {
     failoverMs: 3_000,
     survives: { data: 'disk' },
     knobs: () => KNOBS,
+    maintenance: {
+      checkpoint: (node, signal) => runCommand(node, { fsync: 1 }, 'admin', signal),
+      compact(node, signal) {
+        const { database, collection } = mongoKeys(node);
+        return runCommand(node, { compact: collection, force: true }, database, signal);
+      },
+    },
     program,
     ready,
     leader,
@@ -79,6 +86,17 @@ function mongoKeys(node: NodeInfo): MongoKeys {
     collection: 'kv',
     run: node.run,
   };
+}
+
+function runCommand(
+  node: NodeInfo,
+  command: Document,
+  database: string,
+  signal: AbortSignal,
+): Promise<Document> {
+  return withConnection(MongoClient.open(node, signal), signal, (client) =>
+    client.runCommand(command, database),
+  );
 }
 
 async function peek(

@@ -9,11 +9,13 @@ import {
   UserError,
 } from '../src/cluster/target-api.ts';
 import { GUARANTEES, MODES, natsClient } from './nats/client.ts';
+import { onlyAcknowledgedWrites } from './shared/fault-caveats.ts';
 
 const SYNC_MODE: Mode = {
   name: 'sync',
   minVersion: '2.10',
   ...GUARANTEES,
+  faultCaveats: onlyAcknowledgedWrites('NATS'),
   about:
     'like leader, but every write is synced to disk (sync_interval: always; NATS 2.10 or later)',
 };

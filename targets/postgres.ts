@@ -111,6 +111,19 @@ const SQL_LOGIN = { user: 'postgres', database: 'postgres', options: '-c deadloc
 /** Only a superuser may pass that option, so a temporary role inherits it as a setting. */
 const ROLE_LOGIN = { ...SQL_LOGIN, options: ' ' };
 
+const MAINTENANCE: NonNullable<Target['maintenance']> = {
+  async checkpoint(node, signal) {
+    await retainWal(node, signal);
+    await execute(primaryAddress(node), 'SELECT pg_switch_wal()', signal);
+    await execute(node, 'CHECKPOINT', signal);
+  },
+  vacuum: (node, signal) => execute(primaryAddress(node), `VACUUM ${sqlKeys(node).table}`, signal),
+  async 'vacuum-full'(node, signal) {
+    await retainWal(node, signal);
+    await execute(primaryAddress(node), `VACUUM FULL ${sqlKeys(node).table}`, signal);
+  },
+};
+
 export default postgres('serializable');
 
 function postgres(mode: string): Target {
@@ -141,6 +154,7 @@ function postgres(mode: string): Target {
     fixedLeader: true,
     survives: { data: 'disk' },
     knobs: () => KNOBS,
+    maintenance: MAINTENANCE,
     program: (node) => program(node, mode === 'synchronous'),
     ready: async (node, signal) => (await PostgresClient.open(node, signal)).close(),
     async setup(nodes, signal) {
@@ -180,7 +194,14 @@ function sqlKeys(node: NodeInfo): SqlKeys {
   return { table: needsNamespace(node) ? runNamespace(node) : SQL_TABLE, run: node.run };
 }
 
-async function execute(node: NodeInfo, statement: string, signal: AbortSignal): Promise<void> {
+/** Without this setting, a checkpoint would remove the WAL that a lagging standby needs, and it would never catch up. */
+async function retainWal(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  if (node.places?.length === 1) return;
+  await execute(primaryAddress(node), "ALTER SYSTEM SET wal_keep_size = '1GB'", signal);
+  await execute(primaryAddress(node), 'SELECT pg_reload_conf()', signal);
+}
+
+async function execute(node: Endpoint, statement: string, signal: AbortSignal): Promise<void> {
   await withConnection(PostgresClient.open(node, signal), signal, (client) =>
     client.query(statement),
   );

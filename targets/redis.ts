@@ -62,6 +62,11 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     fixedLeader: mode === NO_FAILOVER.name,
     survives: { data: 'disk' },
     knobs: () => KNOBS,
+    maintenance: {
+      'aof-rewrite': (node, signal) => sendCommand(node, ['BGREWRITEAOF'], signal),
+      snapshot: (node, signal) => sendCommand(node, ['BGSAVE', 'SCHEDULE'], signal),
+      'config-rewrite': (node, signal) => sendCommand(node, ['CONFIG', 'REWRITE'], signal),
+    },
     program: (node) => ({
       command: server,
       args: ['server.conf'],

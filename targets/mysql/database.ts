@@ -21,6 +21,9 @@ import {
 /** The database name in a cluster that hermes started. */
 const DATABASE = 'test';
 
+/** The redo log must not be smaller than its buffer, which has 16 MiB. */
+const REDO_LOG_BYTES = [20 * 2 ** 20, 24 * 2 ** 20];
+
 function databaseName(node: NodeInfo): string {
   return needsNamespace(node) ? runNamespace(node) : DATABASE;
 }
@@ -46,6 +49,31 @@ export function dropDatabase(nodes: readonly NodeInfo[], signal: AbortSignal): P
       client.query(`DROP DATABASE IF EXISTS ${runNamespace(node)}`),
     ),
   );
+}
+
+/** Runs a statement in a new session, and returns its first value. */
+async function execute(node: NodeInfo, statement: string, signal: AbortSignal): Promise<unknown> {
+  const { rows } = await withConnection(MysqlClient.open(node, signal), signal, (client) =>
+    client.query(statement),
+  );
+  return rows[0]?.[0];
+}
+
+/** Grows or shrinks the redo log, which MariaDB 10.9 and later replace while they run. */
+export async function resizeRedoLog(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  const bytes = Number(await execute(node, 'SELECT @@innodb_log_file_size', signal));
+  const size = REDO_LOG_BYTES.find((each) => each !== bytes);
+  await execute(node, `SET GLOBAL innodb_log_file_size = ${size}`, signal);
+}
+
+/** Rebuilds the table and its index. */
+export async function optimizeTable(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  await execute(node, `OPTIMIZE TABLE ${sqlKeys(node).table}`, signal);
+}
+
+/** Flushes the redo log, and starts a new binary log if there is one. Galera does not replicate the statement. */
+export async function flushLogs(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  await execute(node, 'FLUSH LOCAL LOGS', signal);
 }
 
 /** Connects a client. `settings` are assignments to session variables. */

@@ -17,6 +17,7 @@ import {
   getStreams,
   requireCurrent,
   type Streams,
+  updateStreams,
 } from './streams.ts';
 
 /** NATS promises linearizable writes and monotonic reads, but not that a client reads its own writes. */
@@ -109,6 +110,7 @@ export function natsClient(
         if (node.sharedWith === undefined) await withStreams(node, signal, deleteStreams);
         else if (usesQueue) await withStreams(node, signal, deleteConsumer);
       }),
+    maintenance: { 'stream-update': (node, signal) => withStreams(node, signal, updateStreams) },
     leader(nodes) {
       const signal = AbortSignal.timeout(LEADER_TIMEOUT_MS);
       // A server's name may differ from that of its node, so each server is asked whether it is the leader.

@@ -24,6 +24,7 @@ interface GroupInfo {
 }
 
 interface StreamInfo extends GroupInfo {
+  readonly config: { readonly name: string };
   readonly state: { readonly last_seq: number };
 }
 
@@ -87,6 +88,14 @@ export async function createConsumer(
   };
   const subject = `$JS.API.CONSUMER.DURABLE.CREATE.${queue.name}.${consumer}`;
   await requestJson(connection, subject, { stream_name: queue.name, config }, ADMIN);
+}
+
+/** Changes the description of each stream, which makes every replica rewrite the stream's metadata. */
+export async function updateStreams(connection: NatsConnection, streams: Streams): Promise<void> {
+  for (const { config } of await describeStreams(connection, streams)) {
+    const changed = { ...config, description: new Date().toISOString() };
+    await requestJson(connection, `$JS.API.STREAM.UPDATE.${config.name}`, changed, ADMIN);
+  }
 }
 
 export async function deleteConsumer(

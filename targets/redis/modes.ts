@@ -1,13 +1,16 @@
 /** The modes and operations that the Redis target and the client for Redis URLs share. */
 import type { Mode } from '../../src/cluster/target-api.ts';
-import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
+import { onlyAcknowledgedWrites, OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 
 const promises = ['linearizable'];
-// Sentinel's timeout may be as short as a second, so a slow node can cause a failover too.
-const faultCaveats = underFaults(
-  [...OUTAGES, 'link', 'throttle', 'disk'],
-  'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.',
-);
+const faultCaveats = {
+  // Sentinel's timeout may be as short as a second, so a slow node can cause a failover too.
+  ...underFaults(
+    [...OUTAGES, 'link', 'throttle', 'disk'],
+    'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.',
+  ),
+  ...onlyAcknowledgedWrites('Redis'),
+};
 const workloadCaveats = {
   lock: 'The lock workload checks mutual exclusion, which Redis does not promise: keys expire by the wall clock, so a clock jump can release a lock that is still in use, and a failover can lose it.',
 };
@@ -32,6 +35,7 @@ export const MODES: readonly Mode[] = [
 export const NO_FAILOVER: Mode = {
   name: 'no-failover',
   promises,
+  faultCaveats: onlyAcknowledgedWrites('Redis'),
   workloadCaveats,
   about: 'like primary, but no replica is ever promoted (replica-priority 0)',
 };

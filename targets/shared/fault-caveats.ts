@@ -28,3 +28,10 @@ export const OUTAGES: readonly string[] = [
 export function underFaults(faults: readonly string[], caveat: string): Record<string, string> {
   return Object.fromEntries(faults.map((fault) => [fault, caveat]));
 }
+
+/** Returns the `faultCaveats` of a system that serves its log after a kill without syncing it first. */
+export function onlyAcknowledgedWrites(system: string): Record<string, string> {
+  return {
+    'kill+power': `${system} promises to keep only the writes that it has acknowledged. After a kill it may serve another one, which a power loss then discards.`,
+  };
+}

@@ -208,7 +208,7 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       .flat()
       .map(({ workload, mode, nemesis }) => `${workload} ${mode} ${nemesis?.join()}`);
     expect(runs.slice(0, pairs.length).toSorted()).toEqual(pairs.toSorted());
-    expect(runs[pairs.length]).toContain('sweep,');
+    expect(runs[pairs.length]).toContain('steps');
   });
 
   test('have distinct workloads, whose commands give the same cluster and faults', async () => {
@@ -240,6 +240,7 @@ test('the first faults use the extreme knobs, repeat crashes and follow store-wi
   const firsts = listFirstRounds(1, space)
     .map(([first]) => first)
     .filter(({ nemesis }) => nemesis?.[0] !== 'none');
+  expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
   expect(firsts.pop()).toMatchObject({
     nemesis: ['combined', 'kill', 'power', 'disk:slow'],
     args: ['--snapshot-count=77'],
@@ -287,4 +288,17 @@ test('a round without disk faults has every other kind', async () => {
   const remaining = listKinds((round) => withoutDiskFaults(round, space));
   const removed = [...listKinds((round) => round)].filter((kind) => !remaining.has(kind));
   expect(removed.toSorted()).toEqual(['disk', 'power']);
+});
+
+test.each([
+  [{ system: 'postgres' }, ['maintenance', 'steps']],
+  [{ system: 'galera' }, ['maintenance']],
+  [{ protocol: 'raft' }, ['steps']],
+  [{ protocol: 'hermes' }, []],
+])('a hunt in %j draws %j', async (request, expected) => {
+  const { space } = await draw(request, 0);
+  const words = new Set(
+    Array.from({ length: 60 }, (_, seed) => drawRound(seed, space)[0].nemesis).flat(),
+  );
+  expect(['maintenance', 'steps'].filter((word) => words.has(word))).toEqual(expected);
 });
