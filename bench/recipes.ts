@@ -15,26 +15,30 @@ import {
   existsSync,
   globSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { execa } from 'execa';
 import { installApplications, useLocalImages } from '../examples/applications/applications.case.ts';
 import { plural } from '../src/base/format.ts';
 import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import { getSignature } from '../src/checkers/signature.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
-import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { readDocument } from '../src/runner/run/read-run.ts';
 import type { Results } from '../src/runner/run/results.ts';
 import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
+import {
+  type Command,
+  readHunt,
+  reproduces,
+  ROOT,
+  startHermes,
+  type StartOptions,
+  watch,
+} from './run-hermes.ts';
 
 interface Case {
   /** The arguments of the hunt that supplies the failed run. */
@@ -53,7 +57,6 @@ interface Measurement {
   readonly load: number;
 }
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const AIM = { foundS: 300, confirmedS: 600, faults: 3, repeated: 0.9 };
 const { values: flags } = parseArgs({
   options: {
@@ -78,26 +81,8 @@ const CASES: Readonly<Record<string, Case>> = {
 };
 const TWO_DEFECTS = 'two-defects';
 
-function start(args: readonly string[], { root = ROOT, env = {} } = {}) {
-  const argv = [join(root, 'bin/run.js'), ...args, '--json'];
-  return execa(process.execPath, argv, { cwd: DIR, env, reject: false, stderr: 'inherit' });
-}
-
-/** Calls `look` every second while the command runs and once afterwards, and interrupts it when that returns true. */
-async function watch(
-  command: ReturnType<typeof start>,
-  look: (seconds: number) => Promise<boolean>,
-): Promise<void> {
-  const startedAt = performance.now();
-  for (let isStopping = false, hasEnded = false; !hasEnded;) {
-    hasEnded = (await Promise.race([command, sleep(1000)])) !== undefined;
-    const isDone = await look(Math.round((performance.now() - startedAt) / 1000));
-    if (isDone && !isStopping) isStopping = command.kill('SIGINT');
-  }
-}
-
-function readHunt(store: string): Promise<HuntResult | undefined> {
-  return readDocument<HuntResult>(globSync(join(store, '*/hunt.json'))[0] ?? '');
+function start(args: readonly string[], options: Omit<StartOptions, 'cwd'> = {}): Command {
+  return startHermes(args, { ...options, cwd: DIR });
 }
 
 /** Returns a copy of the case's failed run. The first call hunts for it, and also keeps the runs of other cases. */
@@ -168,19 +153,11 @@ class Recipes {
   }
 }
 
-/** Returns whether the recipe's repeat command shows its symptom. */
-async function reproduces({ dir }: RecipeReport, env = {}): Promise<boolean> {
-  const store = mkdtempSync(join(DIR, 'replay-'));
-  const { stdout } = await start(['replay', dir, '--store', store], { env });
-  rmSync(store, { recursive: true, force: true });
-  return (JSON.parse(stdout || '{}') as { readonly reproduced?: boolean }).reproduced === true;
-}
-
 async function repeat(recipe: RecipeReport, env: object): Promise<Measurement['repeated']> {
   const repeats = Array<RecipeReport>(Number(flags.repeats)).fill(recipe);
   let failures = 0;
   const jobs = Number(flags.jobs ?? 2 * availableParallelism());
-  const results = mapConcurrently(repeats, jobs, (each) => reproduces(each, env));
+  const results = mapConcurrently(repeats, jobs, (each) => reproduces(each, { cwd: DIR, env }));
   for await (const hasFailed of results) failures += Number(hasFailed);
   return [failures, repeats.length];
 }
@@ -235,7 +212,10 @@ async function measureTwoDefects(): Promise<Measurement[]> {
   ]) {
     let found;
     for (const each of recipes.all)
-      if (found === undefined && !(await reproduces(each.recipe, { STORE_FIXES: fix })))
+      if (
+        found === undefined &&
+        !(await reproduces(each.recipe, { cwd: DIR, env: { STORE_FIXES: fix } }))
+      )
         found = each;
     const name = `${TWO_DEFECTS}: ${fix} (${recipes.all.length} recipes in all)`;
     measurements.push(await recipes.measure(name, found, { STORE_FIXES: other }));
