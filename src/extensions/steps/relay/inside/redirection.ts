@@ -26,12 +26,15 @@ const CHAIN = 'relay';
 const TABLES = ['nat', 'filter'];
 const JUMP = `OUTPUT -p tcp --syn -m owner ! --gid-owner ${AGENT_GROUP} -j ${CHAIN}`;
 const POLL_MS = 200;
+/** Listing the sockets takes about 10 ms of CPU time, so it happens only this often unless a connection has been opened. */
+const SCAN_MS = 2000;
 const SYN_SENT = '02';
 
 export class Redirection {
   readonly #hosts: readonly string[];
   readonly #listen: (destination: Destination) => Promise<number>;
   readonly #ports = new Map<string, Port>();
+  #lastScan = { opens: 0, timeMs: 0 };
 
   constructor(hosts: readonly string[], listen: (destination: Destination) => Promise<number>) {
     this.#hosts = hosts;
@@ -58,12 +61,20 @@ export class Redirection {
   }
 
   #poll(): void {
+    const scan = { opens: countOpens(), timeMs: performance.now() };
+    if (scan.opens !== this.#lastScan.opens || scan.timeMs > this.#lastScan.timeMs + SCAN_MS) {
+      this.#lastScan = scan;
+      this.#addNewPorts();
+    }
+    for (const port of this.#ports.values())
+      if (port.state !== 'open' && port.isProbing !== true) this.#probe(port);
+  }
+
+  #addNewPorts(): void {
     for (const destination of listAttempts().filter(({ host }) => this.#hosts.includes(host))) {
       const name = `${destination.host}:${destination.port}`;
       if (!this.#ports.has(name)) this.#ports.set(name, { destination, state: 'unknown' });
     }
-    for (const port of this.#ports.values())
-      if (port.state !== 'open' && port.isProbing !== true) this.#probe(port);
   }
 
   #probe(port: Port): void {
@@ -95,6 +106,15 @@ function iptables(line: string): void {
     encoding: 'utf8',
   });
   if (status !== 0) throw new Error(`iptables failed: ${stderr.trim().split('\n')[0]}`);
+}
+
+/** Returns the number of outgoing connections that have not been refused, or NaN if the kernel does not count them. */
+function countOpens(): number {
+  const [names = [], values = []] = readTable('snmp')
+    .filter((row) => row.startsWith('Tcp:'))
+    .map((row) => row.split(' '));
+  const read = (name: string): number => Number(values[names.indexOf(name)]);
+  return read('ActiveOpens') - read('AttemptFails');
 }
 
 /** Returns the IPv4 destinations of the connections that wait for the answer to their SYN. */
