@@ -1,6 +1,6 @@
 /**
  * Measures how quickly each injectable bug is detected in every environment that can expose it. `npm run bugs` writes
- * `docs/bugs.json` and generates the tables of `docs/reference/bugs.md` from it.
+ * `docs/bugs.json` and generates the tables of `docs/store/bugs.md` from it.
  *
  *   --worlds explore,sim,clients,real   environments to search                 (default all)
  *   --only M1,abort-at-once             only these bugs
@@ -35,7 +35,7 @@ import {
 import { prepareTest } from '../src/extensions/extensions.ts';
 
 const RESULTS_FILE = new URL('../docs/bugs.json', import.meta.url);
-const PAGE = new URL('../docs/reference/bugs.md', import.meta.url);
+const PAGE = new URL('../docs/store/bugs.md', import.meta.url);
 
 const { values: flags } = parseArgs({
   options: {

@@ -5,7 +5,7 @@ import { Flags, type Interfaces } from '../src/cli/oclif.ts';
 export default class ReplicaCommand extends HermesCommand {
   static override summary = 'run one replica in the foreground';
   static override description =
-    'Clients connect over RESP (redis-cli works), the log goes to stderr as JSON lines, and Ctrl-C stops it. To set up a cluster by hand, see docs/guides/replica.md.';
+    'Clients connect over RESP (redis-cli works), the log goes to stderr as JSON lines, and Ctrl-C stops it. To set up a cluster by hand, see docs/store/replica.md.';
   static override examples = [
     '<%= config.bin %> replica --id 1 --data ./solo --bootstrap',
     '<%= config.bin %> replica --id 1 --peers 2=127.0.0.1:7502,3=127.0.0.1:7503 --data ./n1 --bootstrap',

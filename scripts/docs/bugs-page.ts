@@ -1,4 +1,4 @@
-/** Generates `docs/reference/bugs.md` from the list of injectable bugs and the results of `npm run bugs`. */
+/** Generates `docs/store/bugs.md` from the list of injectable bugs and the results of `npm run bugs`. */
 import type { ListedBug } from '../../src/kv/bugs/bug-list.ts';
 import type { BugExamples } from '../../src/kv/bugs/bug-examples.ts';
 import type { DetectionResults } from '../../src/kv/bugs/detect-bug.ts';

@@ -13,7 +13,7 @@ test(
   'the diagrams are up to date (npm run docs regenerates them)',
   { timeout: 120_000 },
   async () => {
-    const page = readDoc('reference/findings.md');
+    const page = readDoc('store/findings.md');
     expect(await findingsDoc()).toBe(page);
     for (const { id, bugs } of FINDINGS)
       for (const name of bugs) {
@@ -25,7 +25,7 @@ test(
 );
 
 test('every command without a diagram draws a violation', { timeout: 120_000 }, async () => {
-  const page = readDoc('reference/findings.md');
+  const page = readDoc('store/findings.md');
   const commands = page.match(/(?<=^ {4}hermes ).*/gm) ?? [];
   expect(commands).toHaveLength(8);
   for (const command of commands) {

@@ -3,25 +3,25 @@ import { type Word, WORDS } from '../../src/base/words.ts';
 
 /** The terms that other pages define, by the link to the page. */
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
-  '[Benchmarks](bench.md)': 'closed loop, latency, open loop, percentile',
+  '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
     'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
     'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, rollout, shape, throttle, upgrade',
-  '[The Hermes protocol](../internals/protocol.md)':
+  '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
   '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
   '[Recipes](../guides/recipes.md)': 'recipe',
-  '[Injectable bugs](bugs.md)': 'bug',
+  '[Injectable bugs](../store/bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
-  '[Protocols](../internals/protocols.md)': 'protocol',
-  '[Running replicas manually](../guides/replica.md)': 'RESP',
+  '[Protocols](../store/protocols.md)': 'protocol',
+  '[Running replicas manually](../store/replica.md)': 'RESP',
   '[Runs](runs.md)': 'crash, log-pattern, netns, outage, output, panic, runtime, updates',
   '[Sharding](../guides/shards.md)': 'shard',
-  '[The simulator](../internals/simulator.md)': 'stuck',
+  '[The simulator](../store/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
   '[Suites](../guides/suites.md)': 'suite',
   '[Targets](targets.md)': 'knob, target',

@@ -18,7 +18,8 @@ import { readDoc, ROOT } from './paths.ts';
 
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES: [path: string, commands: number][] = [
-  ['guides/tutorial.md', 9],
+  ['guides/tutorial.md', 5],
+  ['store/cluster.md', 5],
   ['guides/your-system.md', 5],
   ['guides/debugging.md', 5],
 ];

@@ -28,9 +28,13 @@ test.each(pages)('every link to a heading in %s resolves', (page) => {
   }
 });
 
-test('the index links to every page', () => {
-  const index = readFileSync(join(ROOT, 'docs/README.md'), 'utf8');
-  const listed = globSync('{guides,reference,internals}/*.md', { cwd: join(ROOT, 'docs') });
+test.each([
+  ['docs', '{{guides,reference,internals}/*,store/README}.md'],
+  ['docs/store', '!(README).md'],
+])('the index of %s links to every page', (directory, pattern) => {
+  const index = readFileSync(join(ROOT, directory, 'README.md'), 'utf8');
+  const listed = globSync(pattern, { cwd: join(ROOT, directory) });
+  expect(listed).not.toEqual([]);
   expect(listed.filter((page) => !index.includes(`](${page})`))).toEqual([]);
 });
 

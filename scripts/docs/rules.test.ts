@@ -32,7 +32,7 @@ function sources(): [path: string, text: string][] {
 
 /** Returns the rules that a page defines, either in the first cell of a row or at the start of a sentence. */
 function definedRules(page: string): string[] {
-  const text = readDoc(`internals/${page}`);
+  const text = readDoc(`store/${page}`);
   return [...text.matchAll(/^\| (\S+) \||\b([A-Z]+-\d+\.\d+): /gm)].map(([, a, b]) => a ?? b ?? '');
 }
 

@@ -34,7 +34,7 @@ export function exampleFile(path: string): string {
 
 /** Returns the findings page with its diagrams regenerated. */
 export async function findingsDoc(): Promise<string> {
-  return withDiagrams(readDoc('reference/findings.md'));
+  return withDiagrams(readDoc('store/findings.md'));
 }
 
 /** Returns the page of injectable bugs, including the results of `npm run bugs`. */
@@ -48,8 +48,8 @@ if (import.meta.main) {
   for (const page of [`${ROOT}README.md`, docPath('reference/library.md')])
     writeFileSync(page, withFileContents(readFileSync(page, 'utf8'), exampleFile));
   writeFileSync(docPath('reference/glossary.md'), glossaryPage());
-  writeFileSync(docPath('reference/bugs.md'), await bugsDoc());
-  writeFileSync(docPath('reference/findings.md'), await findingsDoc());
+  writeFileSync(docPath('store/bugs.md'), await bugsDoc());
+  writeFileSync(docPath('store/findings.md'), await findingsDoc());
   writeFileSync(docPath('reference/promises.md'), await promisesPage());
   for (const name of PAGES_WITH_TABLES) {
     const page = docPath(`reference/${name}`);

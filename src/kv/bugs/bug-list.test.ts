@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { bugsDoc } from '../../../scripts/docs/write.ts';
 import { formatBugs, listBugs, unsuitableMethods } from './bug-list.ts';
 
-test('docs/reference/bugs.md matches the generated table', async () => {
-  const page = readFileSync(new URL('../../../docs/reference/bugs.md', import.meta.url), 'utf8');
+test('docs/store/bugs.md matches the generated table', async () => {
+  const page = readFileSync(new URL('../../../docs/store/bugs.md', import.meta.url), 'utf8');
   expect(page).toBe(await bugsDoc());
 });
 

@@ -1,5 +1,5 @@
 /**
- * Checks the inexpensive rows of docs/reference/bugs.md: bugs that a small exploration or a few simulated runs must
+ * Checks the inexpensive rows of docs/store/bugs.md: bugs that a small exploration or a few simulated runs must
  * detect. The same exploration must find nothing when the bug is not injected.
  */
 import { readFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * The interface that every protocol implements. Hosts, the simulator, the explorer, scripts, traces and commands use a
  * protocol only through this object. To add one, create a directory and register it in `protocols.ts`; see
- * docs/internals/protocols.md. `solo/` is the smallest complete example.
+ * docs/store/protocols.md. `solo/` is the smallest complete example.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { Mode } from '../../base/mode.ts';

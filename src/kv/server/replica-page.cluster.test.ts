@@ -9,7 +9,7 @@ import { eventually } from './replicas.case.ts';
 
 const run = promisify(execFile);
 const repo = fileURLToPath(new URL('../../..', import.meta.url));
-const page = readFileSync(new URL('../../../docs/guides/replica.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/store/replica.md', import.meta.url), 'utf8');
 const blocks = [
   ...page.matchAll(/(?:<!-- shows: (.*) -->\n)?```sh terminal=(\d)\n([^`]*)\n```/g),
 ].map(([, shows, terminal, command]) => ({

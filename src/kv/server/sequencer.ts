@@ -1,7 +1,7 @@
 /**
  * Makes the commands of one connection take effect in the order in which they were sent. A protocol orders only the
  * commands that do not overlap, so a command starts when the previous one has completed, and never after it has failed.
- * The rule numbers refer to docs/internals/protocol.md, which also explains why writes to different keys cannot overlap.
+ * The rule numbers refer to docs/store/protocol.md, which also explains why writes to different keys cannot overlap.
  */
 import { isSameKey } from '../../base/key-view.ts';
 import type { Key, Result } from '../../base/operation.ts';

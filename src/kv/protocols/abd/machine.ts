@@ -1,7 +1,7 @@
 /**
  * ABD (Attiya, Bar-Noy and Dolev 1995, with the multi-writer extension of Lynch and Shvartsman). The replica that
  * receives a request queries a majority and then propagates the value to a majority. There is no leader, lease or
- * clock, so a crashed node blocks no other. The rule numbers (AB-1 …) refer to docs/internals/protocols.md.
+ * clock, so a crashed node blocks no other. The rule numbers (AB-1 …) refer to docs/store/protocols.md.
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Machine, NO_EFFECTS } from '../machine.ts';

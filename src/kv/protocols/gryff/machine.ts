@@ -1,6 +1,6 @@
 /**
  * Gryff (Burke, Cheng and Lloyd, NSDI 2020). Reads and writes follow ABD, and read-modify-writes follow EPaxos.
- * Carstamps order the three with respect to each other. The rule numbers (GR-1 …) refer to docs/internals/gryff.md.
+ * Carstamps order the three with respect to each other. The rule numbers (GR-1 …) refer to docs/store/gryff.md.
  */
 import { ABD_GHOST, ABD_INVARIANTS, type AbdGhost } from '../abd/invariants.ts';
 import { abdMachine } from '../abd/machine.ts';

@@ -1,6 +1,6 @@
 /**
  * The injectable bugs of Hermes. Each disables one rule, at the line that enforces it, and the checkers must detect
- * every one of them. `id` is the number in the table of docs/reference/bugs.md.
+ * every one of them. `id` is the number in the table of docs/store/bugs.md.
  */
 import { type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 import type { Config } from '../machine.ts';

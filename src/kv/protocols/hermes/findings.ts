@@ -1,12 +1,12 @@
 /**
  * A bug in the published Hermes protocol and the rule that fixes it in this implementation
- * (docs/reference/findings.md). Each finding corresponds to one or two injectable bugs; enabling all of them yields the
+ * (docs/store/findings.md). Each finding corresponds to one or two injectable bugs; enabling all of them yields the
  * published protocol.
  */
 import type { HermesBug } from './bugs.ts';
 
 export interface Finding {
-  /** The finding's identifier, from `F1` to `F7`, as in docs/internals/protocol.md. */
+  /** The finding's identifier, from `F1` to `F7`, as in docs/store/protocol.md. */
   readonly id: string;
   /** The injectable bugs that restore the rule as it was published. */
   readonly bugs: readonly HermesBug[];

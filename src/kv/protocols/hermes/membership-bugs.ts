@@ -1,6 +1,6 @@
 /**
  * The injectable bugs of views, leases and rejoining. Each disables one rule, and they require `reliableMembership`.
- * `id` is the number in the table of docs/reference/bugs.md. `cached-clock` is implemented in the host, which
+ * `id` is the number in the table of docs/store/bugs.md. `cached-clock` is implemented in the host, which
  * reads the clock for each step (`kv/server/machine-loop.ts`).
  */
 import { READ_HEAVY, type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';

@@ -1,6 +1,6 @@
 /**
  * Multi-Paxos (Lamport 1998; van Renesse and Altinbuken 2015). A leader proposes values for slots, and a value is
- * chosen when a majority accepts it in one ballot. The rule numbers (PX-1 …) refer to docs/internals/paxos.md.
+ * chosen when a majority accepts it in one ballot. The rule numbers (PX-1 …) refer to docs/store/paxos.md.
  */
 import { restoreSnapshot } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

@@ -1,7 +1,7 @@
 /**
  * Raft (Ongaro and Ousterhout 2014; reads, membership changes and leases follow Ongaro's dissertation). A leader orders
  * all updates, which commit once they are durable on a majority. The rule numbers (RF-1 …) refer to
- * docs/internals/raft.md.
+ * docs/store/raft.md.
  */
 import { lastIndex, restoreSnapshot, termAt } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

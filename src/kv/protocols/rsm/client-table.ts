@@ -2,7 +2,7 @@
  * Exactly-once commands, as in RIFL (Lee et al., SOSP 2015). A client opens a session and numbers its commands. The
  * table stores each result until the client acknowledges it or the session's lease expires, so that a retry returns the
  * stored result. It is part of the replicated state and changes only when a log entry is applied. The rule numbers
- * (RS-5 to RS-8) refer to docs/internals/raft.md.
+ * (RS-5 to RS-8) refer to docs/store/raft.md.
  */
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { latin1Bytes } from '../../../base/encodings.ts';

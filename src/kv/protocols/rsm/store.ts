@@ -1,7 +1,7 @@
 /**
  * The replicated state machine: the key-value store, and a session per node that records its applied updates. A command
  * that appears twice in the log is applied once, and the same log yields the same state on every replica. The rule
- * numbers (RS-2, RS-4) refer to docs/internals/raft.md.
+ * numbers (RS-2, RS-4) refer to docs/store/raft.md.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';

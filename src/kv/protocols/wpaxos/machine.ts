@@ -1,6 +1,6 @@
 /**
  * WPaxos (Ailijiang, Charapko, Demirbas and Kosar, arXiv 1703.08905): Multi-Paxos with a leader per key and flexible
- * quorums. The rule numbers (WP-1 …) refer to docs/internals/wpaxos.md.
+ * quorums. The rule numbers (WP-1 …) refer to docs/store/wpaxos.md.
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';

@@ -1,6 +1,6 @@
 /**
  * ZAB (Junqueira, Reed and Serafini 2011) as ZooKeeper implements it: election, discovery, synchronization and then
- * broadcast. The rule numbers (ZB-1 …) refer to docs/internals/zab.md.
+ * broadcast. The rule numbers (ZB-1 …) refer to docs/store/zab.md.
  */
 import { restoreSnapshot } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';

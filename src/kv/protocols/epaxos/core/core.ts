@@ -1,7 +1,7 @@
 /**
  * The EPaxos core, which proposes, commits, recovers, orders and collects the commands of each key. It knows nothing of
  * clients or of what a command does; `application.ts` describes what a protocol supplies, and `../machine.ts` is an
- * example. The rule numbers (EP-1 …) refer to docs/internals/epaxos.md.
+ * example. The rule numbers (EP-1 …) refer to docs/store/epaxos.md.
  */
 import type { Command, Key, NodeId } from '../../../../base/operation.ts';
 import type { TimerId } from '../../machine.ts';

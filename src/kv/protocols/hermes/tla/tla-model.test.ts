@@ -77,7 +77,7 @@ function projections(search: Search): string[] {
 }
 
 /**
- * The actions in which our rules differ from the specification, and the resulting state counts (docs/internals/tla.md).
+ * The actions in which our rules differ from the specification, and the resulting state counts (docs/store/tla.md).
  */
 const RULE_VARIANTS: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-2x2', { without: ['write-plus-one'] }, 31],
