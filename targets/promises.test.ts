@@ -1,11 +1,11 @@
-/** Proves every row of docs/reference/promises.md by breaking its promise in a valid recorded history. */
+/** Proves every promise in docs/reference/targets.md by breaking its promise in a valid recorded history. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import {
   listChecks,
   listSystems,
-  promisesPage,
+  withPromises,
   type System,
 } from '../scripts/docs/promises-page.ts';
 import type { Mode } from '../src/base/mode.ts';
@@ -49,8 +49,8 @@ function isRejectedBy(check: string, verdict: Verdict): boolean {
 }
 
 test('the page is up to date (npm run docs regenerates it)', async () => {
-  const page = readFileSync(new URL('../docs/reference/promises.md', import.meta.url), 'utf8');
-  expect(page).toBe(await promisesPage());
+  const page = readFileSync(new URL('../docs/reference/targets.md', import.meta.url), 'utf8');
+  expect(page).toBe(await withPromises(page));
 });
 
 describe.each(await listSystems())('--$flag $name', (system) => {

@@ -1,4 +1,4 @@
-/** Lists what every mode of every system promises, and generates `promises.md` from that list. */
+/** Lists what every mode of every system promises, and generates the last section of `targets.md` from that list. */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Mode } from '../../src/base/mode.ts';
@@ -55,9 +55,9 @@ export function listChecks({ promises, documented = {} }: Mode): string[] {
   return [...new Set([...promises, ...Object.keys(documented)])];
 }
 
-const INTRODUCTION = `# Promises
-
-<!-- npm run docs generates this page from the modes in targets/ and src/kv/protocols. -->
+const HEADING = '## Promises\n';
+const INTRODUCTION = `${HEADING}
+<!-- npm run docs generates the rest of this page from the modes in targets/ and src/kv/protocols. -->
 
 Each row lists the [checks](checkers.md) of a mode, with the vendor's promise in parentheses where it first appears.
 A system's first mode is its default.
@@ -71,7 +71,13 @@ For every check, \`targets/promises.test.ts\` breaks the promise in a valid reco
 const CRASH_FAULTS =
   '`power`, `disk:lose-unsynced`, `disk:torn`, `kill`, `partition:restart`, `corrupt`, `disk:full`, `disk:eio`';
 
-export async function promisesPage(): Promise<string> {
+/** Returns the page of targets with its section on promises regenerated. */
+export async function withPromises(page: string): Promise<string> {
+  const [handwritten] = page.split(HEADING);
+  return `${handwritten}${await renderPromises()}`;
+}
+
+async function renderPromises(): Promise<string> {
   const systems = await listSystems();
   const caveats = [...new Set(systems.flatMap(({ modes }) => modes.flatMap(listCaveats)))];
   const quoted = new Set<string>();
@@ -79,11 +85,11 @@ export async function promisesPage(): Promise<string> {
     modes.map((mode) => mode.name + summarizeMode(mode, caveats)).join();
   const identical = [...Map.groupBy(systems, summarize).values()];
   const sections = [...Map.groupBy(identical, (same) => same[0]?.flag)].map(
-    ([flag, group]) => `## \`--${flag}\`\n\n${renderSystems(group, caveats, quoted)}`,
+    ([flag, group]) => `### \`--${flag}\`\n\n${renderSystems(group, caveats, quoted)}`,
   );
   const notes = caveats.map((text, i) => `${i + 1}. ${text.replace(CRASH_FAULTS, 'crash faults')}`);
   const legend = `The *crash faults* are ${CRASH_FAULTS}.`;
-  return `${[INTRODUCTION, ...sections, '## Caveats', legend, notes.join('\n')].join('\n\n')}\n`;
+  return `${[INTRODUCTION, ...sections, '### Caveats', legend, notes.join('\n')].join('\n\n')}\n`;
 }
 
 /** Returns a table in which systems or modes with the same checks and caveats share a row. */

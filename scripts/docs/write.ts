@@ -9,7 +9,7 @@ import { builtInWorkloads, PAGES_WITH_TABLES, withTables } from './checks-page.t
 import { commandsPage } from './commands-page.ts';
 import { glossaryPage } from './glossary-page.ts';
 import { withDiagrams } from './diagrams.ts';
-import { promisesPage } from './promises-page.ts';
+import { withPromises } from './promises-page.ts';
 import { withFileContents } from './fenced-blocks.ts';
 import { docPath, readDoc, ROOT } from './paths.ts';
 import { PICTURES } from './pictures/pictures.ts';
@@ -50,7 +50,7 @@ if (import.meta.main) {
   writeFileSync(docPath('reference/glossary.md'), glossaryPage());
   writeFileSync(docPath('store/bugs.md'), await bugsDoc());
   writeFileSync(docPath('store/findings.md'), await findingsDoc());
-  writeFileSync(docPath('reference/promises.md'), await promisesPage());
+  writeFileSync(docPath('reference/targets.md'), await withPromises(readDoc('reference/targets.md')));
   for (const name of PAGES_WITH_TABLES) {
     const page = docPath(`reference/${name}`);
     writeFileSync(page, withTables(readFileSync(page, 'utf8'), await builtInWorkloads()));
