@@ -56,7 +56,7 @@ function describeSpan(
   const fault = { kind, shape, params, nodes, links, atStep, maintenance } as Parameters<
     typeof formatFault
   >[0];
-  const endText = toNs === null ? 'on' : `to ${formatMs(toNs)}`;
+  const endText = toNs === null ? 'ms on' : `to ${formatMs(toNs)} ms`;
   return `${formatFault(fault, allNodes)} from ${formatMs(fromNs)} ${endText}`;
 }
 

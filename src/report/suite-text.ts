@@ -11,6 +11,11 @@ import { verdictSign } from './verdict-sign.ts';
 export const SUITE_CAVEAT =
   "the suite's part of this verdict rests on its own assertions and exit codes";
 const MAX_LISTED = 8;
+const ASSERTION_RESULTS = [
+  [true, 'held'],
+  [false, 'violated'],
+  ['unknown', 'not reached'],
+] as const;
 
 /** Lists every command, but of the assertions, of which there may be hundreds, only those that did not hold. */
 export function suiteLines(properties: readonly PropertyResult[]): Line[] {
@@ -18,7 +23,10 @@ export function suiteLines(properties: readonly PropertyResult[]): Line[] {
   const assertions = properties.filter(({ inSuite }) => inSuite === 'assertion');
   const select = (valid: PropertyResult['valid']): string[] =>
     assertions.filter((each) => each.valid === valid).map(({ name }) => name);
-  const total = `${count(select(true).length)} of ${count(assertions.length)} held`;
+  const total = ASSERTION_RESULTS.flatMap(([valid, result]) => {
+    const { length } = select(valid);
+    return length === 0 ? [] : `${count(length)} ${result}`;
+  }).join(', ');
   return [
     ...labelRows('commands', commands.map(describeCommand)),
     ...labelRows('assertions', assertions.length === 0 ? [] : [total]),

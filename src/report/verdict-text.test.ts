@@ -56,7 +56,7 @@ describe('a failure', () => {
         the older value should no longer have been visible.
         3 of 3 operations on this key suffice to show it (a second checker agrees).
         anomaly      stale read
-        faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004
+        faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004 ms
 
         again        hermes fuzz --seed 4
         help         hermes help linearizable"
@@ -234,8 +234,8 @@ test('lists faults that overlap or nearly overlap an anomaly, nearest first', ()
       { ...nemesis('odd', 9e9), f: 'odd' },
     ],
   };
-  expect(faultsNear(history, [1.2e9])).toEqual(['pause one {n1} from 0.000 to 1000.000']);
-  expect(faultsNear(history, [10e9])).toEqual(['kill {n3} from 9000.000 on']);
+  expect(faultsNear(history, [1.2e9])).toEqual(['pause one {n1} from 0.000 to 1000.000 ms']);
+  expect(faultsNear(history, [10e9])).toEqual(['kill {n3} from 9000.000 ms on']);
   expect(faultsNear(history, [3e9])).toEqual([]);
   expect(faultsNear(history, [])).toEqual([]);
 });
@@ -267,10 +267,10 @@ test('uses the affected nodes that a fault reports only at its end', () => {
     ['n3', 'n2'],
   ];
   const history = { ...parseTestHistory(''), nemesis: [described('start partition', 1e9, [])] };
-  expect(faultsNear(history, [1e9])).toEqual(['partition leader from 1000.000 on']);
+  expect(faultsNear(history, [1e9])).toEqual(['partition leader from 1000.000 ms on']);
   history.nemesis.push(described('stop partition', 2e9, cut));
   expect(faultsNear(history, [1e9])).toEqual([
-    'partition leader {n1 n3 | n2} from 1000.000 to 2000.000',
+    'partition leader {n1 n3 | n2} from 1000.000 to 2000.000 ms',
   ]);
 });
 

@@ -10,12 +10,12 @@ import { printable } from '../../base/printable.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
 import { formatFaultRecord } from '../../runner/run/nemesis-run.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
-import { outcomeTexts } from '../../runner/run/tally.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import {
+  describeOutcomes,
   formatInvoked,
   activeFaults,
   formatOnlineCheck,
@@ -179,7 +179,7 @@ interface RunProgressProps {
 
 function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const { tally, phase } = progress;
-  const totals = outcomeTexts(tally.outcomes);
+  const totals = describeOutcomes(plan, progress);
   const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   const share =
     plan.upgrade === undefined && plan.untilHealed === undefined

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { Tally } from '../../runner/run/tally.ts';
 import { plainView, progressLine, runLeftMs, violationText } from './plain-view.ts';
 import { PLAN, progress } from './progress.case.ts';
 
@@ -9,6 +10,14 @@ test('a progress line shows the time, operations, outcomes and active faults', (
   expect(progressLine(PLAN, { ...progress(), phase: 'reading' })).toMatch(
     /reading every key on every node$/,
   );
+});
+
+test('a suite without commands shows no counts of operations', () => {
+  const plan = { ...PLAN, suite: { mode: 'commands' } } as typeof PLAN;
+  const line = progressLine(plan, { ...progress(), tally: new Tally() });
+  expect(line).toContain('no commands');
+  expect(line).not.toMatch(/invoked|ok 0/);
+  expect(progressLine(plan, progress())).toContain('600 invoked');
 });
 
 const SEEN = {

@@ -80,7 +80,7 @@ export function warningLine(warning: string): string {
  * Formats a line such as ` 6.0 s 1,204 of 2,000 ok 1,086 mismatch 94 fail 9 info 15 partition one {n1 | n2 n3}`.
  */
 export function progressLine(plan: Plan, progress: Progress): string {
-  const { tally, opening } = progress;
+  const { opening } = progress;
   if (opening !== undefined)
     return `  ${formatSeconds(progress.timeNs, 1)}  ${formatOpening(opening)}`;
   const faultTexts = activeFaults(progress).map((record) => formatFaultRecord(record, plan.nodes));
@@ -90,12 +90,23 @@ export function progressLine(plan: Plan, progress: Progress): string {
   return [
     `  ${formatSeconds(progress.timeNs, 1)}`,
     `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
-    ...outcomeTexts(tally.outcomes).filter(
-      (text) => !(plan.workload.isTest ?? plan.suite?.mode === 'commands') || text !== 'mismatch 0',
-    ),
+    ...describeOutcomes(plan, progress),
     ...(onlineCheck === undefined ? [] : [onlineCheck]),
     ...phase,
   ].join('  ');
+}
+
+/** Only a workload has mismatches, and a suite without commands has no outcomes at all. */
+export function describeOutcomes(plan: Plan, progress: Progress): string[] {
+  if (hasNoCommands(plan, progress)) return [];
+  const hasMismatches = !(plan.workload.isTest ?? plan.suite?.mode === 'commands');
+  const texts = outcomeTexts(progress.tally.outcomes);
+  return texts.filter((text) => hasMismatches || text !== 'mismatch 0');
+}
+
+/** A suite may run its workload in a service, in which case hermes invokes nothing. */
+function hasNoCommands({ suite }: Plan, { tally }: Progress): boolean {
+  return suite?.mode === 'commands' && tally.invoked === 0;
 }
 
 export function formatOpening({
@@ -179,10 +190,10 @@ export function activeFaults({ faults }: Progress): Progress['faults'] {
 }
 
 /** If the load ends with the schedule, as in a rolling upgrade, the number of operations has no known total. */
-export function formatInvoked(
-  { ops, upgrade, untilHealed, suite }: Plan,
-  { tally }: Progress,
-): string {
+export function formatInvoked(plan: Plan, progress: Progress): string {
+  if (hasNoCommands(plan, progress)) return 'no commands';
+  const { ops, upgrade, untilHealed, suite } = plan;
+  const { tally } = progress;
   const endsWithFaults = upgrade !== undefined || untilHealed !== undefined;
   const isCounted = !endsWithFaults && ops !== UNLIMITED_OPS && suite?.mode !== 'commands';
   return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;
