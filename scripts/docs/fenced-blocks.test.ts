@@ -12,7 +12,7 @@ a picture
 <!-- shows: ✘ invalid -->
 <!-- shows: key k3 -->
 
-\`\`\`sh exit=1
+\`\`\`sh exit=1 slow
 npx hermes fuzz --bug M2
 echo
 \`\`\`
@@ -26,13 +26,22 @@ true
 \`\`\`
 `;
   expect(executableBlocks(page)).toEqual([
-    { line: 2, language: 'sh', text: 'npx hermes fuzz\n', file: undefined, exit: 0, shows: [] },
+    {
+      line: 2,
+      language: 'sh',
+      text: 'npx hermes fuzz\n',
+      file: undefined,
+      exit: 0,
+      isSlow: false,
+      shows: [],
+    },
     {
       line: 11,
       language: 'sh',
       text: 'npx hermes fuzz --bug M2\necho\n',
       file: undefined,
       exit: 1,
+      isSlow: true,
       shows: ['✘ invalid', 'key k3'],
     },
     {
@@ -41,9 +50,18 @@ true
       text: "import 'x';\n",
       file: 'examples/mine/a.test.ts',
       exit: 0,
+      isSlow: false,
       shows: [],
     },
-    { line: 20, language: 'sh', text: 'true\n', file: undefined, exit: 0, shows: [] },
+    {
+      line: 20,
+      language: 'sh',
+      text: 'true\n',
+      file: undefined,
+      exit: 0,
+      isSlow: false,
+      shows: [],
+    },
   ]);
 });
 

@@ -1,101 +1,15 @@
-/** Follows each step-by-step guide in a copy of the clone: writes its files and runs its commands, in order. */
-import { spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+/** Runs the commands of the step-by-step guides, except for those that `tutorial.nightly.test.ts` runs. */
 import { IS_THOROUGH } from '../../src/base/cases.case.ts';
-import { executableBlocks } from './fenced-blocks.ts';
-import { readDoc, ROOT } from './paths.ts';
+import { followGuides } from './guides.case.ts';
 
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES: [path: string, commands: number][] = [
-  ['guides/tutorial.md', 5],
+  ['guides/tutorial.md', 3],
   ['store/cluster.md', 5],
   ['guides/your-system.md', 5],
   ['guides/debugging.md', 5],
 ];
-// The tutorial already runs commands like the README's, so only thorough runs spend the time on it.
-if (IS_THOROUGH) GUIDES.push(['../README.md', 1]);
+// The other guides already run commands like the README's, so only thorough runs spend the time on it.
+if (IS_THOROUGH) GUIDES.push(['../README.md', 2]);
 
-/** These entries are too large to copy, so they are linked or omitted. */
-const LINKED = ['node_modules', 'dist', 'oclif.manifest.json'];
-const LEFT_OUT = ['.git', 'coverage', 'histories'];
-
-/**
- * npx spends over a second of CPU time before each `npx hermes`, so only the first block of each guide uses it. The
- * other blocks call this function, which starts the same launcher.
- */
-const DIRECT_NPX = `npx() {
-  if [ "$1" = hermes ]; then shift; '${process.execPath}' bin/run.js "$@"; else command npx "$@"; fi
-}
-`;
-
-let clone: string;
-
-beforeAll(() => {
-  clone = mkdtempSync(join(tmpdir(), 'hermes-guides-'));
-  for (const name of readdirSync(ROOT)) {
-    if (LINKED.includes(name)) symlinkSync(join(ROOT, name), join(clone, name));
-    else if (!LEFT_OUT.includes(name))
-      cpSync(join(ROOT, name), join(clone, name), { recursive: true });
-  }
-  // A command without a seed would draw a different fault schedule in every run of this test.
-  write('hermes.config.json', JSON.stringify({ fuzz: { seed: 1 } }));
-});
-
-afterAll(() => {
-  if (clone !== undefined) rmSync(clone, { recursive: true, force: true });
-});
-
-describe.each(GUIDES)('%s', (page, commands) => {
-  const blocks = executableBlocks(readDoc(page));
-
-  const firstCommand = blocks.find(({ language }) => language === 'sh');
-
-  test('contains commands to run', () => {
-    expect(blocks.filter(({ language }) => language === 'sh').length).toBeGreaterThanOrEqual(
-      commands,
-    );
-  });
-
-  for (const block of blocks) {
-    const title = block.file ?? block.text.trim().split('\n').join(' ; ');
-    test(`line ${block.line}: ${title}`, () => {
-      if (block.file !== undefined) return write(block.file, block.text);
-      const prelude = block === firstCommand ? '' : DIRECT_NPX;
-      const result = spawnSync('bash', ['-euo', 'pipefail', '-c', prelude + block.text], {
-        cwd: clone,
-        encoding: 'utf8',
-        timeout: 110_000,
-        env: readerEnvironment(),
-      });
-      const output = `${result.stdout}${result.stderr}`;
-      expect(result.status, output).toBe(block.exit);
-      for (const text of block.shows) expect(output).toContain(text);
-    });
-  }
-});
-
-function write(path: string, text: string): void {
-  mkdirSync(dirname(join(clone, path)), { recursive: true });
-  writeFileSync(join(clone, path), text);
-}
-
-/** Returns the environment without the test runner's variables, as a reader would have it. */
-function readerEnvironment(): NodeJS.ProcessEnv {
-  const env = { ...process.env };
-  for (const name of Object.keys(env)) {
-    if (/^(VITEST|npm_|NODE_ENV$|NODE_OPTIONS$|TEST$|HERMES_)/.test(name)) delete env[name];
-  }
-  const isolated = { XDG_STATE_HOME: join(clone, '.state'), npm_config_cache: join(clone, '.npm') };
-  return { ...env, ...isolated, NO_COLOR: '1' };
-}
+followGuides(GUIDES, { includesSlow: false });

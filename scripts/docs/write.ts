@@ -45,12 +45,15 @@ export async function bugsDoc(): Promise<string> {
 }
 
 if (import.meta.main) {
-  for (const page of [`${ROOT}README.md`, docPath('reference/library.md')])
-    writeFileSync(page, withFileContents(readFileSync(page, 'utf8'), exampleFile));
+  for (const page of ['../README.md', 'guides/tutorial.md', 'reference/library.md'])
+    writeFileSync(docPath(page), withFileContents(readDoc(page), exampleFile));
   writeFileSync(docPath('reference/glossary.md'), glossaryPage());
   writeFileSync(docPath('store/bugs.md'), await bugsDoc());
   writeFileSync(docPath('store/findings.md'), await findingsDoc());
-  writeFileSync(docPath('reference/targets.md'), await withPromises(readDoc('reference/targets.md')));
+  writeFileSync(
+    docPath('reference/targets.md'),
+    await withPromises(readDoc('reference/targets.md')),
+  );
   for (const name of PAGES_WITH_TABLES) {
     const page = docPath(`reference/${name}`);
     writeFileSync(page, withTables(readFileSync(page, 'utf8'), await builtInWorkloads()));

@@ -1,0 +1,28 @@
+/** Sells each seat to one customer, and keeps the owners in Redis. FIXED=1 fixes its bug. */
+import { createServer } from 'node:http';
+import { Redis } from 'ioredis';
+
+const { FIXED, PORT, REDIS_URL } = process.env;
+const redis = new Redis(REDIS_URL).on('error', (error) => console.error(error.message));
+
+/** Returns whether the customer got the seat. */
+async function book(seat, customer) {
+  if (FIXED === '1') {
+    // The client resends a command after a reconnection, so the reply to SET does not show who owns the seat.
+    await redis.set(seat, customer, 'NX');
+    return (await redis.get(seat)) === customer;
+  }
+  // BUG: Another request can book the seat between these two commands.
+  if (await redis.exists(seat)) return false;
+  await redis.set(seat, customer);
+  return true;
+}
+
+// The only route is POST /seats/SEAT/CUSTOMER.
+createServer(({ url }, response) => {
+  const [seat, customer] = url.split('/').slice(2);
+  book(seat, customer).then(
+    (isBooked) => response.writeHead(isBooked ? 201 : 409).end(),
+    () => response.writeHead(503).end(),
+  );
+}).listen(PORT, 'localhost');

@@ -1,0 +1,34 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { readDoc } from './paths.ts';
+
+test('the sample output matches what its command prints', () => {
+  const guide = readDoc('guides/debugging.md');
+  const [, flags = ''] = /^npx hermes (fuzz --runtime sim .*)$/m.exec(guide) ?? [];
+  const [sample = ''] = /^✘ invalid[^`]*/m.exec(guide) ?? [];
+  expect(sample).toContain('faults near');
+  const store = mkdtempSync(join(tmpdir(), 'hermes-debugging-'));
+  try {
+    expect(runInvalid([...flags.split(' '), '--store', store])).toContain(sample);
+  } finally {
+    rmSync(store, { recursive: true });
+  }
+});
+
+/** Runs a command that must exit with 1, and returns its stdout. */
+function runInvalid(args: readonly string[]): string {
+  const program = fileURLToPath(new URL('../../bin/dev.js', import.meta.url));
+  const env = { ...process.env, NO_COLOR: '1' };
+  try {
+    execFileSync(process.execPath, [program, ...args], { encoding: 'utf8', stdio: 'pipe', env });
+  } catch (error) {
+    if ((error as { status?: number }).status === 1)
+      return String((error as { stdout?: string }).stdout);
+    throw error;
+  }
+  throw new Error('Expected the command to exit with 1.');
+}
