@@ -6,14 +6,14 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
     'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
+  '[Concepts](../guides/concepts.md)': 'anomaly, linearizable, signature, wasted',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, rollout, shape, throttle, upgrade',
+    'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
   '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
-  '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
   '[Recipes](../guides/recipes.md)': 'recipe',
   '[Injectable bugs](../store/bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
@@ -23,10 +23,11 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Sharding](../guides/project.md#sharding)': 'shard',
   '[The simulator](../store/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
+  '[Steps](steps.md)': 'step',
   '[Suites](../guides/suites.md)': 'suite',
   '[Targets](targets.md)': 'knob, target',
   '[Test files](tests.md)':
-    'action, always, assertion, custom, eventually, observation, settle, sometimes',
+    'action, always, assertion, custom, eventually, http, no-recovery, observation, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
     'ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown',

@@ -52,7 +52,7 @@ export function describeOccurrence(
   const recipes = `recipe${numbers.length > 1 ? 's' : ''} ${joinList(numbers)}`;
   return isShown(group, result)
     ? `${occurrence}; see ${recipes}`
-    : `${occurrence}; matched by ${recipes}, whose trials did not show it`;
+    : `${occurrence}; matched by ${recipes}, whose runs did not show it`;
 }
 
 /** Returns whether any recipe's trials showed the signature. A match is weaker, because one symptom has many signatures. */

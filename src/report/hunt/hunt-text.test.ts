@@ -53,7 +53,7 @@ test('refers to a recipe only for the signatures that it showed', () => {
                22 runs, first after 49 s; see recipe 2
 ✘ new          lost
                22 runs, first after 49 s; matched by recipes 1 and 2, whose
-               trials did not show it
+               runs did not show it
   example      A watch from revision 12 omitted the change at revision 12.
 `);
 });
