@@ -20,7 +20,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Protocols](../store/protocols.md)': 'protocol',
   '[Running replicas manually](../store/replica.md)': 'RESP',
   '[Runs](runs.md)': 'crash, log-pattern, netns, outage, output, panic, runtime, updates',
-  '[Sharding](../guides/project.md#sharding)': 'shard',
+  '[Using hermes in your project](../guides/project.md)': 'shard',
   '[The simulator](../store/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
   '[Steps](steps.md)': 'step',

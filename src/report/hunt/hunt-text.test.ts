@@ -52,8 +52,8 @@ test('refers to a recipe only for the signatures that it showed', () => {
 ✘ new          stale
                22 runs, first after 49 s; see recipe 2
 ✘ new          lost
-               22 runs, first after 49 s; matched by recipes 1 and 2, whose
-               runs did not show it
+               22 runs, first after 49 s; matched by recipes 1 and 2, whose runs
+               did not show it
   example      A watch from revision 12 omitted the change at revision 12.
 `);
 });
