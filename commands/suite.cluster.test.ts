@@ -18,6 +18,7 @@ describe.skipIf(skipReason !== undefined)(
       const { code, stdout, results } = await fuzz(compose, `${SHORT} --nemesis kill --aim client`);
       expect(code, stdout).toBe(0);
       expect(results.outcomes.info + results.outcomes.fail).toBeGreaterThan(0);
+      expect(stdout).toMatch(/assertions +\d+ held, (\d+ violated, )?\d+ not reached/);
       expect(stdout).toMatch(/not reached +never true/);
       expect(stdout).toContain('eventually_nothing_is_lost: 1 ok');
       expect(stdout).toContain('rests on its own assertions');
