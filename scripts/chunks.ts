@@ -26,6 +26,15 @@ const GROUPS = [
   /^src\/(cli\/(fuzz|hunt|cluster)|nemesis|cluster|runner|extensions|search|kv\/target|report\/side-by-side)/,
 ];
 
+/** A module that imports a library is a group of its own, unless it matches one of these, whose libraries are small or shared. */
+const LIBRARY_GROUPS = [
+  /^src\/extensions\//,
+  /\/live-view\.tsx$/,
+  /^targets\/url\/(http|s3)\.ts$/,
+  /^node_modules\/(cli-truncate|listr2|log-update)\//,
+  /^src\/web\/server\//,
+];
+
 const isLibrary = (id: string): boolean => id.includes('node_modules/');
 
 /**
@@ -46,7 +55,8 @@ export function assignChunks(graph: Rolldown.PluginContext, root: string): Map<s
     const isSeparate = loaded.some((path) => isLibrary(path.replace(root, '')) && !oclif.has(path));
     const index = GROUPS.findIndex((paths) => paths.test(id.replace(root, '')));
     const loadsStore = loaded.some((path) => path.startsWith(`${root}src/kv/`));
-    const group = isSeparate ? id : `${index} ${loadsStore}`;
+    const shared = LIBRARY_GROUPS.find((paths) => paths.test(id.replace(root, '')));
+    const group = isSeparate ? (shared?.source ?? id) : `${index} ${loadsStore}`;
     for (const path of loaded) groups.get(path)?.add(group);
   }
   const partOf = (id: string): string =>
