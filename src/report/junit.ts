@@ -1,5 +1,6 @@
 /** Formats runs as JUnit XML for CI systems. */
-import { replayLines, traceLines } from './steps-text.ts';
+import { findTrace } from '../checkers/steps/step-events.ts';
+import { formatReplayedTrace } from '../checkers/steps/trace-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { RunOutcome } from '../runner/run/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
@@ -99,7 +100,8 @@ function runOutcome(run: RunOutcome): TestOutcome | undefined {
   const anomalyLines = run.anomalies.map((anomaly) => {
     const { type, key, why } = anomaly;
     const heading = `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`;
-    return [heading, ...traceLines(anomaly), ...replayLines(anomaly)].join('\n');
+    const trace = findTrace(anomaly);
+    return [heading, ...(trace === undefined ? [] : formatReplayedTrace(trace))].join('\n');
   });
   return {
     element: 'failure',

@@ -3,7 +3,7 @@ import { count, formatSeconds, joinList, plural } from '../../base/format.ts';
 import type { Coverage, ScheduleKind, StepText, Trace, TraceLine } from './step-events.ts';
 
 const MAX_STEPS = 18;
-/** These many steps on each side of a fault are always shown. */
+/** This many steps on each side of a fault are always shown. */
 const CONTEXT_STEPS = 2;
 const MAX_REQUEST_LENGTH = 110;
 const MAX_REPLY_LENGTH = 50;

@@ -25,7 +25,7 @@ export type Permission = (kind: ScheduleKind, step: Pick<LearnedStep, 'from' | '
 /** The scenarios that differ only in their second call, and so share the steps of their first. */
 export type Family = Omit<Scenario, 'second'> & { readonly seconds: readonly PlannedCall[] };
 
-/** The number of inputs that are drawn for each action that has any. */
+/** The number of inputs that are drawn for each action with an `inputs` function. */
 const DRAWS = 6;
 
 /** The simplest scenarios come first. Half of the calls that race with their own action get the same input. */

@@ -33,7 +33,7 @@ const MAX_LEARNING_RUNS = 4;
 const SUSPECT_MS = 3000;
 const RECOVERY_MS = 20_000;
 const POLL_MS = 200;
-/** Kills get this many times as much time as another kind, because each includes a restart. */
+/** Kills get a larger share of the time than the other kinds, because each includes a restart. */
 const KILL_SHARE = 2;
 /** Races are fast and their failures the easiest to understand, so they begin before the faults. */
 const HEAD_START_MS = 2500;
@@ -212,9 +212,11 @@ export class Explorer {
   async #review(): Promise<void> {
     const { watchList, onFinding } = this.#options;
     await watchList.review();
-    for (const [attempt, assertion] of this.#listSuspects())
-      if (this.#announced.size < this.#announced.add(assertion).size)
-        onFinding(attempt.key, assertion, true);
+    for (const [attempt, assertion] of this.#listSuspects()) {
+      if (this.#announced.has(assertion)) continue;
+      this.#announced.add(assertion);
+      onFinding(attempt.key, assertion, true);
+    }
   }
 
   /** A restart may repair a key, so kills wait until each unsettled key has either settled or become a suspect. */

@@ -44,7 +44,6 @@ export class StepsRun implements RunExtension {
   readonly #relay: Relay;
   /** Why no schedule can run, if that is so. */
   #obstacle: string | undefined;
-  #hasRoutes = false;
   #run: RunControls | undefined;
   #services!: Services;
   #explorer: Explorer | undefined;
@@ -82,11 +81,11 @@ export class StepsRun implements RunExtension {
 
   async beforeStart(cluster: PreparedCluster): Promise<void> {
     try {
-      this.#hasRoutes = await this.#relay.open(cluster);
+      const hasRoutes = await this.#relay.open(cluster);
       const advice = this.#plan.services?.processes
         ? 'no "env" names a dependency on this machine'
         : 'the project has no dependency';
-      if (!this.#hasRoutes) this.#obstacle = advice;
+      if (!hasRoutes) this.#obstacle = advice;
     } catch (error) {
       this.#obstacle = `the connections cannot be relayed (${(error as Error).message})`;
     }
