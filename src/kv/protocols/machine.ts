@@ -65,6 +65,11 @@ export type Input<M, A, C = Command> =
       readonly id: number;
       readonly command: C;
       readonly deadlineUs: number;
+      /**
+       * The consecutive writes of a connection, starting with `command`. The state machine may apply any longer prefix of
+       * them atomically, and then responds with its length. An error applies to all of them.
+       */
+      readonly pipeline?: readonly C[] | undefined;
     }
   /**
    * A notification that the client has disconnected. Its request is dropped unless the update has already been issued.

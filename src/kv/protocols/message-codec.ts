@@ -1,5 +1,5 @@
 /** Builds codecs for messages and records from one binary format per kind. */
-import type { Reader, Writer } from '../../base/bytes.ts';
+import { Reader, Writer } from '../../base/bytes.ts';
 import { readCommand, readResult, writeCommand, writeResult } from '../codec/command-codec.ts';
 import { readWhole } from '../codec/compound.ts';
 import { type Codec, struct } from '../codec/codecs.ts';
@@ -42,6 +42,24 @@ export function recordCodec<R extends Tagged>(codecs: CodecsByKind<R>): RecordCo
       write(w, record);
     },
     decode: (r) => readWhole(r, () => read(r, r.u8())),
+  };
+}
+
+/** Embeds a message in a larger structure, as its frame kind and its payload. */
+export function framedCodec<M>(messages: MessageCodec<M>): Codec<M> {
+  return {
+    write(w, message) {
+      const payload = new Writer(256);
+      w.u8(messages.encode(message, payload));
+      w.bytes(payload.view());
+    },
+    read(r) {
+      const frame = r.u8();
+      const payload = r.bytes();
+      const message = messages.decode(frame, new Reader(payload));
+      if (message === undefined) r.failed = true;
+      return message as M;
+    },
   };
 }
 

@@ -120,6 +120,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly ordersReads?: boolean;
   /** Whether the server writes the replies to a deep pipeline together. That helps Hermes, but slows down ZAB and CRAQ. */
   readonly delaysResponses?: boolean;
+  /** The most writes that the server offers in the `pipeline` of a request. By default, it offers none. */
+  readonly groupsWrites?: number;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */

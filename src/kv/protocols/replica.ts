@@ -54,7 +54,13 @@ export interface DataPathDefinition<C extends DataPath, M extends Tagged, G> {
    */
   begin?(core: C, former: C | undefined): void;
   handles(message: Tagged): message is M;
-  request(core: C, id: number, command: Command, deadlineUs: number): void;
+  request(
+    core: C,
+    id: number,
+    command: Command,
+    deadlineUs: number,
+    pipeline?: readonly Command[],
+  ): void;
   message(core: C, from: NodeRef, message: M): void;
   timer(core: C, timer: TimerId): void;
   gone(core: C, id: number): void;
@@ -107,7 +113,8 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
           : original;
       enter(core, nowUs, out);
       const { kind } = input;
-      if (kind === 'request') data.request(core, input.id, input.command, input.deadlineUs);
+      if (kind === 'request')
+        data.request(core, input.id, input.command, input.deadlineUs, input.pipeline);
       else if (kind === 'message' && data.handles(input.message))
         data.message(core, input.from, input.message);
       else if (kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))

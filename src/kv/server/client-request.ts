@@ -17,6 +17,8 @@ export interface ClientRequest {
   readonly command: CommandLike;
   /** The deadline, which is set when the state machine receives the command. */
   deadlineUs: number;
+  /** See `Input`. */
+  readonly pipeline?: readonly CommandLike[] | undefined;
   /** See `client-replace.ts`. */
   readonly replacesCollection?: boolean;
   /** Receives the result. It is called exactly once. */
@@ -29,6 +31,7 @@ export interface ClientRequest {
 export interface Pipelining {
   readonly ordersReads?: boolean;
   readonly delaysResponses?: boolean;
+  readonly groupsWrites?: number;
 }
 
 /** A request that has been parsed but has no reply yet. */

@@ -274,6 +274,17 @@ export class MachineLoop {
   }
 }
 
-function retainRequest({ id, command, deadlineUs }: Omit<ClientRequest, 'take'>): MachineInput {
-  return { kind: 'request', id, command: retainCommand(command), deadlineUs };
+function retainRequest({
+  id,
+  command,
+  deadlineUs,
+  pipeline,
+}: Omit<ClientRequest, 'take'>): MachineInput {
+  return {
+    kind: 'request',
+    id,
+    command: retainCommand(command),
+    deadlineUs,
+    pipeline: pipeline?.map(retainCommand),
+  };
 }

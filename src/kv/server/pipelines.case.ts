@@ -112,26 +112,35 @@ interface State {
 }
 
 /**
- * A call may take effect only after the successful calls before it on its connection, and only before all later ones.
- * The latter also binds a call whose outcome is unknown.
+ * A call may take effect only after all earlier calls of its connection that did not fail, and only before all later ones.
+ * Of the calls whose outcome is unknown, only a prefix may therefore take effect.
  */
 function createModel(calls: readonly Call[]): Model<State> {
-  const previousOk = calls.map(({ connection }, i) =>
-    calls.findLastIndex((call, j) => j < i && call.connection === connection && call.type === 'ok'),
+  const previous = calls.map(({ connection }, i) =>
+    calls.findLastIndex(
+      (call, j) => j < i && call.connection === connection && call.type !== 'fail',
+    ),
+  );
+  // A read that is alone on its connection orders nothing, so the search need not branch on it.
+  const byConnection = Map.groupBy(calls, ({ connection }) => connection);
+  const isPure = calls.map(
+    ({ command, connection }) => command.f === 'get' && byConnection.get(connection)?.length === 1,
   );
   return {
     name: 'ordered-connections',
     init: { values: {}, last: {} },
     key: ({ values, last }) => JSON.stringify([copySorted(values), last]),
+    traits: (op) => ({ pure: isPure[op.value as number] === true }),
     step({ values, last }, op) {
       const index = op.value as number;
       const { connection, command, type, returned } = calls[index] as Call;
       const lastIndex = last[connection] ?? -1;
-      if (lastIndex > index || lastIndex < (previousOk[index] as number)) return undefined;
+      if (lastIndex > index || lastIndex < (previous[index] as number)) return undefined;
       const before = values[command.key] ?? 0;
       const after = apply(command, before);
       const expected = command.f === 'add' ? after : before;
       if (type === 'ok' && command.f !== 'set' && returned !== expected) return undefined;
+      if (isPure[index]) return { values, last };
       return {
         values: { ...values, [command.key]: after },
         last: { ...last, [connection]: index },

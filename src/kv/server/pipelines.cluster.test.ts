@@ -101,3 +101,28 @@ test('of two clients that each set a key and read the other, at least one sees a
     }
   }
 });
+
+test('the survivors keep a prefix of the grouped writes of a replica that is killed', async () => {
+  await using cluster = await startReplicas(3, ['--time-scale', '3', '--op-timeout-ms', '20000']);
+  const [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
+  await using writer = await Connection.open(n3.port);
+  const write = (prefix: string) =>
+    Array.from({ length: 3000 }, (_, i) => writer.command(`SET ${prefix}${i} 1`));
+  await Promise.all(write('a'));
+  expect(await writer.command('HERMES STATUS')).toMatch(/groups\W+[1-9]/);
+
+  const writes = write('b');
+  const settling = Promise.allSettled(writes);
+  await writes[100];
+  n3.kill('SIGKILL');
+  const acknowledged = (await settling).filter((each) => 'value' in each && each.value === 'OK');
+  for (const { port } of [n1, n2]) {
+    await using reader = await Connection.open(port);
+    // This write completes only in the view without n3.
+    expect(await reader.command('SET c 1')).toBe('OK');
+    const values = await Promise.all(writes.map((_, i) => reader.command(`GET b${i}`)));
+    const kept = values.filter((value) => value === '1').length;
+    expect(kept).toBeGreaterThanOrEqual(acknowledged.length);
+    expect(values.lastIndexOf('1')).toBe(kept - 1);
+  }
+});

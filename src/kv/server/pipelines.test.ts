@@ -8,7 +8,7 @@ import { hermes } from '../protocols/hermes/hermes.ts';
 import { generateScenario } from '../protocols/protocol.case.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import { failure } from '../protocols/results.ts';
+import { DONE, failure } from '../protocols/results.ts';
 import type { Driver } from '../sim/driver.ts';
 import { drawMembership } from '../sim/membership.case.ts';
 import { RELIABLE_LINK } from '../sim/network.case.ts';
@@ -27,8 +27,9 @@ class ServedWorld extends World {
   readonly requests = new Map<number, { readonly node: NodeId; readonly request: ClientRequest }>();
 
   override respond(id: number, result: Result): void {
-    super.respond(id, result);
     const pending = this.requests.get(id);
+    const isGroup = pending?.request.pipeline !== undefined && result.type === 'integer';
+    super.respond(id, isGroup ? DONE : result);
     this.requests.delete(id);
     pending?.request.take(result);
   }
@@ -49,7 +50,14 @@ class PipelinedRun {
 
   constructor(protocol: Protocol, scenario: Scenario, deadlineUs: number) {
     const keys = KEYS.map(() => 'register' as const);
-    this.#world = new ServedWorld(protocol, { ...scenario.world, keys }, { checkEvery: 0 });
+    // The simulator's own requests have no pipeline, so it is added on the way to the state machine.
+    const step: Protocol['machine']['step'] = (state, input, nowUs, out) => {
+      if (input.kind !== 'request') return protocol.machine.step(state, input, nowUs, out);
+      const pipeline = this.#world.requests.get(input.id)?.request.pipeline?.map(retainCommand);
+      protocol.machine.step(state, { ...input, pipeline }, nowUs, out);
+    };
+    const served = { ...protocol, machine: { ...protocol.machine, step } };
+    this.#world = new ServedWorld(served, { ...scenario.world, keys }, { checkEvery: 0 });
     const driver = (this.driver = createDriver(this.#world, scenario));
     scheduleFaults(driver, scenario);
     this.#deadlineUs = deadlineUs;

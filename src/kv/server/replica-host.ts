@@ -79,6 +79,7 @@ export class ReplicaHost implements Replica {
       wake: () => this.#loop.wake(),
       ordersReads: protocol.ordersReads === true,
       delaysResponses: protocol.delaysResponses === true,
+      groupsWrites: protocol.groupsWrites ?? 0,
     });
     this.#effects = new HostEffects({
       protocol,

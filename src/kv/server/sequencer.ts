@@ -1,13 +1,13 @@
 /**
  * Makes the commands of one connection take effect in the order in which they were sent. A protocol orders only the
  * commands that do not overlap, so a command starts when the previous one has completed, and never after it has failed.
- * The rule numbers refer to docs/store/protocol.md, which also explains why writes to different keys cannot overlap.
+ * The rule numbers refer to docs/store/protocol.md.
  */
 import { isSameKey } from '../../base/key-view.ts';
 import type { Key, Result } from '../../base/operation.ts';
 import { DEFINITE } from '../../base/outcomes.ts';
 import type { CommandLike } from '../codec/borrowed-command.ts';
-import { failure } from '../protocols/results.ts';
+import { DONE, failure } from '../protocols/results.ts';
 import type { ClientRequest, PendingRequest, Pipelining } from './client-request.ts';
 
 type ErrorResult = Extract<Result, { type: 'error' }>;
@@ -148,7 +148,28 @@ export class Sequencer {
       last = next.command;
       count++;
     }
-    return count === 1 ? undefined : this.#createMerged(last, count);
+    return count === 1 ? this.#offerWrites(first) : this.#createMerged(last, count);
+  }
+
+  /** S-6: returns one request for the consecutive writes of any keys, if there are several and the protocol groups them. */
+  #offerWrites(first: PendingRequest): ClientRequest | undefined {
+    const { groupsWrites = 0 } = this.#sink.pipelining;
+    if (groupsWrites === 0 || first.command?.f !== 'set' || first.nextWaiting?.command?.f !== 'set')
+      return undefined;
+    const pipeline: CommandLike[] = [];
+    let next: PendingRequest | undefined = first;
+    for (; next?.command?.f === 'set' && pipeline.length < groupsWrites; next = next.nextWaiting)
+      pipeline.push(next.command);
+    return this.#createOffer(first.command, pipeline);
+  }
+
+  #createOffer(command: CommandLike, pipeline: readonly CommandLike[]): ClientRequest {
+    const take = (result: Result): void => {
+      if (result.type === 'error') this.#completeMerged(result, pipeline.length, 0n);
+      else this.#completeMerged(DONE, result.type === 'integer' ? Number(result.value) : 1, 0n);
+      this.complete();
+    };
+    return { kind: 'request', id: 0, deadlineUs: 0, command, pipeline, take };
   }
 
   #createMerged(last: CommandLike, count: number): ClientRequest {

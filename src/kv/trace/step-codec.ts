@@ -2,26 +2,49 @@
  * Encodes the inputs and effects of a machine. Equal steps give equal bytes, so a step recorded on real sockets can be
  * compared with the same step of a fresh machine.
  */
-import { Reader, Writer } from '../../base/bytes.ts';
+import { Writer } from '../../base/bytes.ts';
 import { writeResult } from '../codec/command-codec.ts';
-import { type Codec, LATIN1, UINT, struct } from '../codec/codecs.ts';
-import type { NodeId, Result } from '../../base/operation.ts';
+import { type Codec, LATIN1, UINT, list, struct } from '../codec/codecs.ts';
+import type { Command, NodeId, Result } from '../../base/operation.ts';
 import type { Effects, Input, ProtocolEvent } from '../protocols/machine.ts';
-import { COMMAND, recordCodec } from '../protocols/message-codec.ts';
+import { COMMAND, framedCodec, recordCodec } from '../protocols/message-codec.ts';
 import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
 
 export type AnyInput = Input<unknown, unknown>;
 
+type RequestInput = Omit<Extract<AnyInput, { kind: 'request' }>, 'pipeline'>;
+
+/** A request with a pipeline has a kind of its own, so that other requests keep the format of older traces. */
+type StoredInput =
+  | Exclude<AnyInput, { kind: 'request' }>
+  | RequestInput
+  | (Omit<RequestInput, 'kind'> & {
+      readonly kind: 'pipeline';
+      readonly pipeline: readonly Command[];
+    });
+
 /** Builds the codec for a state machine's inputs. */
 export function inputCodec(protocol: Protocol): RecordCodec<AnyInput> {
-  return recordCodec<AnyInput>({
-    message: { from: struct({ id: UINT, inc: UINT }), message: framedMessageCodec(protocol) },
+  const request = { id: UINT, command: COMMAND, deadlineUs: UINT };
+  const stored = recordCodec<StoredInput>({
+    message: { from: struct({ id: UINT, inc: UINT }), message: framedCodec(protocol.messages) },
     timer: { timer: LATIN1 },
-    request: { id: UINT, command: COMMAND, deadlineUs: UINT },
+    request,
     gone: { id: UINT },
     durable: { lsn: UINT },
     admin: { id: NEGATIVE_ID, command: JSON_TEXT },
+    pipeline: { ...request, pipeline: list(COMMAND) },
   });
+  return {
+    encode(input, w) {
+      if (input.kind !== 'request' || input.pipeline === undefined) stored.encode(input, w);
+      else stored.encode({ ...input, kind: 'pipeline', pipeline: input.pipeline }, w);
+    },
+    decode(r) {
+      const input = stored.decode(r);
+      return input?.kind === 'pipeline' ? { ...input, kind: 'request' } : input;
+    },
+  };
 }
 
 /** The codec for the ids of admin commands, which hosts number from −1 downward. */
@@ -31,23 +54,6 @@ const JSON_TEXT: Codec<unknown> = {
   write: (w, x) => w.utf8(JSON.stringify(x)),
   read: (r) => JSON.parse(r.utf8()) as unknown,
 };
-
-function framedMessageCodec({ messages }: Protocol): Codec<unknown> {
-  return {
-    write(w, message) {
-      const payload = new Writer(256);
-      w.u8(messages.encode(message, payload));
-      w.bytes(payload.view());
-    },
-    read(r) {
-      const frame = r.u8();
-      const payload = r.bytes();
-      const message: unknown = messages.decode(frame, new Reader(payload));
-      if (message === undefined) r.failed = true;
-      return message;
-    },
-  };
-}
 
 const SEND = 1;
 const REPLY = 2;
@@ -67,7 +73,7 @@ export class EffectsWriter implements Effects<unknown, unknown> {
 
   constructor(protocol: Protocol, lsn: number) {
     this.#protocol = protocol;
-    this.#message = framedMessageCodec(protocol);
+    this.#message = framedCodec(protocol.messages);
     this.#lsn = lsn;
   }
 

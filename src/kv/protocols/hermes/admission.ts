@@ -6,6 +6,7 @@ import { respond, respondToRead, emitRead, unavailableError, reply } from './res
 import { issueRmw, issueWrite } from './coordinator.ts';
 import { track } from './deadlines.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';
+import { issueGroup } from './group-admission.ts';
 import { enqueue } from './queue.ts';
 import {
   type Core,
@@ -18,13 +19,20 @@ import {
 } from './state.ts';
 import { mustWaitForTurn } from './turns.ts';
 
-export function onRequest(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
+export function onRequest(
+  s: Core,
+  id: number,
+  command: CommandLike,
+  deadlineUs: number,
+  pipeline?: readonly CommandLike[],
+): void {
   if (s.out.quiet !== true)
     s.out.event({ type: 'invoke', key: String(command.key), op: id, detail: command.f });
   if (!mayAdmit(s, command)) reply(s, id, unavailableError(s));
   else if (deadlineUs <= s.nowUs) reply(s, id, EXPIRED);
   else if (command.f === 'get') onRead(s, id, command, deadlineUs);
-  else onUpdate(s, id, command, deadlineUs);
+  else if (pipeline === undefined || !issueGroup(s, id, pipeline, deadlineUs))
+    onUpdate(s, id, command, deadlineUs);
 }
 
 /** Only a full member with a lease admits reads and updates (R-2.3, R-2.5). */

@@ -13,6 +13,15 @@ const head = {
 };
 const value = fc.option(fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)));
 const cursor = fc.option(head.key);
+const group = { epoch: head.epoch, ts: head.ts, serial: fc.nat() };
+const writes = fc
+  .array(fc.tuple(head.key, head.key), { minLength: 1, maxLength: 30 })
+  .map((pairs) => {
+    const w = new Writer();
+    for (const field of pairs.flat()) w.latin1(field);
+    return Buffer.from(w.view());
+  });
+const claims = fc.array(fc.record({ index: fc.nat(29), since: head.ts }));
 const message: fc.Arbitrary<HermesMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('INV' as const),
@@ -24,6 +33,9 @@ const message: fc.Arbitrary<HermesMessage> = fc.oneof(
   fc.record({ kind: fc.constant('ACK' as const), ...head, sup: fc.boolean() }),
   fc.record({ kind: fc.constant('ACK' as const), ...head, sup: fc.boolean(), claim: head.ts }),
   fc.record({ kind: fc.constantFrom('VAL', 'RELEASE', 'POLL'), ...head }),
+  fc.record({ kind: fc.constant('GROUP_INV' as const), ...group, writes }),
+  fc.record({ kind: fc.constant('GROUP_ACK' as const), ...group, superseded: fc.nat(), claims }),
+  fc.record({ kind: fc.constant('GROUP_VAL' as const), ...group, superseded: fc.nat() }),
   fc.record({ kind: fc.constant('CHUNK_REQ' as const), epoch: head.epoch, cursor }),
   fc.record({
     kind: fc.constant('CHUNK' as const),
@@ -85,7 +97,7 @@ test('rejects a truncated message or one with trailing bytes', () => {
 
 test('never throws on random bytes, and re-encodes whatever it decodes identically', () => {
   fc.assert(
-    fc.property(fc.integer({ min: 16, max: 22 }), fc.uint8Array(), (kind, bytes) => {
+    fc.property(fc.integer({ min: 16, max: 25 }), fc.uint8Array(), (kind, bytes) => {
       const m = hermesCodec.decode(kind, new Reader(bytes));
       if (m === undefined) return;
       expect(hermesCodec.decode(kind, new Reader(encode(m).bytes))).toEqual(m);

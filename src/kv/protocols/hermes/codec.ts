@@ -6,9 +6,10 @@ import type { BytesLike } from '../../../base/byte-view.ts';
 import { MAX_UINT_BYTES, type Reader, type Writer, writeUint } from '../../../base/bytes.ts';
 import type { KeyView } from '../../../base/key-view.ts';
 import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
-import { VERSION } from '../message-codec.ts';
+import { VERSION, messageCodec } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';
+import { createGroupCodecs } from './group-messages.ts';
 import type {
   Ack,
   Chunk,
@@ -27,6 +28,7 @@ const CHUNK_REQ = 19;
 const CHUNK = 20;
 const RELEASE = 21;
 const POLL = 22;
+const FIRST_GROUP_KIND = 23;
 
 const CURSOR = nullable(LATIN1);
 
@@ -36,8 +38,20 @@ const VALID = 2;
 const SUPERSEDED = 1;
 const CLAIMED = 2;
 
+/** The codec for Hermes timestamps. It is written by hand, which is faster than `struct`. */
+export const TS: Codec<Ts> = {
+  write(w, { v, c, g }) {
+    w.uint(v);
+    w.uint(c);
+    w.uint(g);
+  },
+  read: (r) => ({ v: VERSION.read(r), c: r.uint(), g: r.uint() }),
+};
+
+const GROUPS = messageCodec(createGroupCodecs(TS), FIRST_GROUP_KIND);
+
 export const hermesCodec: MessageCodec<HermesMessage> = {
-  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK', 'RELEASE', 'POLL'],
+  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK', 'RELEASE', 'POLL', ...GROUPS.kinds],
 
   encode(m, w) {
     switch (m.kind) {
@@ -58,6 +72,10 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
       case 'CHUNK':
         CHUNK_BODY.write(w, m);
         return CHUNK;
+      case 'GROUP_INV':
+      case 'GROUP_ACK':
+      case 'GROUP_VAL':
+        return GROUPS.encode(m, w);
     }
   },
 
@@ -154,16 +172,6 @@ function readUint(data: DataView, at: number, end: number): number {
 const valueOf = (varint: number): number => varint >> 3;
 const sizeOf = (varint: number): number => varint & 7;
 
-/** The codec for Hermes timestamps. It is written by hand, which is faster than `struct`. */
-export const TS: Codec<Ts> = {
-  write(w, { v, c, g }) {
-    w.uint(v);
-    w.uint(c);
-    w.uint(g);
-  },
-  read: (r) => ({ v: VERSION.read(r), c: r.uint(), g: r.uint() }),
-};
-
 function read(kind: number, r: Reader): HermesMessage | undefined {
   switch (kind) {
     case INV:
@@ -181,7 +189,7 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case CHUNK:
       return { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
     default:
-      return undefined;
+      return GROUPS.decode(kind, r);
   }
 }
 

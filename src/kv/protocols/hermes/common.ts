@@ -6,6 +6,7 @@ import type { Input } from '../machine.ts';
 import type { Protocol } from '../protocol.ts';
 import { explainViolation } from './explain-violation.ts';
 import { decodeInPlace, encodeKeyMessage } from './codec.ts';
+import { MAX_GROUP_WRITES } from './group-messages.ts';
 import { ReusableMessage } from './messages.ts';
 import { HERMES_OPTIONS } from './options.ts';
 import type { CoreHolder } from './invariants.ts';
@@ -31,6 +32,7 @@ export const COMMON = {
   converges: true,
   hasLeader: true,
   delaysResponses: true,
+  groupsWrites: MAX_GROUP_WRITES,
   annotate: annotateEvent,
   explainViolation,
   inPlace: IN_PLACE,

@@ -116,7 +116,7 @@ export function replay(s: Core, installed: InstalledView, rec: KeyRecord, eager:
 const NEXT_TS: MutableTs = copyTs(ZERO);
 
 /** Returns the timestamp of a new update. The object is valid only until the next call. */
-function nextTs(s: Core, installed: InstalledView, base: Ts, step: number): Ts {
+export function nextTs(s: Core, installed: InstalledView, base: Ts, step: number): Ts {
   const k = s.options.o2 && s.random !== undefined ? s.random.below(s.options.virtualIds) : 0;
   NEXT_TS.v = base.v + step;
   // Without the conversion, V8 would box this field in every timestamp.

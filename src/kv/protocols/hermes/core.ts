@@ -13,11 +13,14 @@ import { onAck, retransmit } from './coordinator.ts';
 import { onDeadline } from './deadlines.ts';
 import { usesEarlyValidation, recordWitness } from './early-validation.ts';
 import { onInv, onVal } from './follower.ts';
+import { isProbe, onProbe, onProbeAck } from './group-admission.ts';
+import { GROUP_TIMER, deferIfLocked } from './group-state.ts';
+import { onGroupAck, onGroupInv, onGroupTimer, onGroupVal } from './groups.ts';
 import { type HermesMessage, ReusableMessage, retainMessage } from './messages.ts';
 import { OpenRequests } from './open-requests.ts';
 import { resolveOptions } from './options.ts';
 import { KeyRecords } from './records.ts';
-import { onReplay, onRetry } from './settle.ts';
+import { onReplay, onRetry, settle } from './settle.ts';
 import {
   COUNTERS,
   type Core,
@@ -52,6 +55,7 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     queued: 0,
     eager: [],
     eagerRunning: 0,
+    groups: undefined,
     transfer: undefined,
     listing: undefined,
     unsettled: [],
@@ -74,16 +78,21 @@ function handle(
   m: HermesMessage<BytesLike>,
 ): void {
   switch (m.kind) {
-    case 'INV':
+    case 'INV': {
       if (s.bugs['node-wide-version']) s.lastInv = copyTs(m.ts);
-      return onInv(s, installed, from, m, getOrCreateRecord(s, m.key));
+      const keyRecord = getOrCreateRecord(s, m.key);
+      if (!deferIfLocked(s, from, m, keyRecord)) onInv(s, installed, from, m, keyRecord);
+      return;
+    }
     case 'ACK': {
       const existingRecord = s.keys.getInUse(m.key);
+      if (existingRecord !== undefined && deferIfLocked(s, from, m, existingRecord)) return;
       if (existingRecord !== undefined) onAck(s, installed, from, m, existingRecord);
       if (s.options.o3 && !m.sup) onBroadcastAck(s, installed, from, m, existingRecord);
       return;
     }
     case 'VAL': {
+      if (isProbe(m.ts)) return onProbe(s, installed, from);
       const keyRecord = s.keys.getInUse(m.key);
       if (keyRecord !== undefined) onVal(s, m, keyRecord);
       return;
@@ -98,6 +107,24 @@ function handle(
       return onChunkRequest(s, installed, from, m);
     case 'CHUNK':
       return onChunk(s, installed, from, m);
+    case 'GROUP_INV':
+      return onGroupInv(s, from, m);
+    case 'GROUP_ACK':
+      if (isProbe(m.ts)) return onProbeAck(s, from);
+      onGroupAck(s, installed, from, m);
+      return handleReleased(s, installed);
+    case 'GROUP_VAL':
+      onGroupVal(s, m);
+      return handleReleased(s, installed);
+  }
+}
+
+/** Handles the messages that a closed group had deferred. The requests that waited for its keys go first. */
+function handleReleased(s: Core, installed: InstalledView): void {
+  if (s.groups === undefined || s.groups.released.length === 0) return;
+  for (const { from, message } of s.groups.released.splice(0)) {
+    settle(s);
+    handle(s, installed, from, message);
   }
 }
 
@@ -144,6 +171,10 @@ export function onTimer(s: Core, timer: string): void {
   }
   if (timer === TRANSFER_TIMER) {
     onTransferTimer(s);
+    return;
+  }
+  if (timer === GROUP_TIMER) {
+    onGroupTimer(s);
     return;
   }
   const space = timer.indexOf(' ');

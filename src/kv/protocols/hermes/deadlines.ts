@@ -6,6 +6,7 @@
  */
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
+import { detachFromGroup } from './group-state.ts';
 import { respond } from './responses.ts';
 import { remove, withdraw } from './queue.ts';
 import { type Core, type Request, touch } from './state.ts';
@@ -68,6 +69,7 @@ export function detach(s: Core, request: Request): boolean {
   switch (request.phase) {
     case 'issued':
       if (rec.pend !== undefined) removeClient(rec.pend, request);
+      if (rec.locks > 0) detachFromGroup(s, request);
       return false;
     case 'doomed':
       if (rec.waiting?.doomed === undefined) return false;

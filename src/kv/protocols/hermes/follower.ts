@@ -49,6 +49,14 @@ function adopt(
   m: Inv<BytesLike>,
   rec: KeyRecord,
 ): void {
+  adoptVersion(s, from, m, rec);
+  acknowledge(s, installed, from, m, rec, false);
+  // A key needs no settling if nothing waits for it and a full member is driving its update.
+  const isAwaited = rec.waiting !== undefined || rec.turns !== undefined || rec.replayArmed;
+  if (isAwaited || installed.isFull[from.id] !== true) restartReplayTimer(s, rec);
+}
+
+export function adoptVersion(s: Core, from: NodeRef, m: Inv<BytesLike>, rec: KeyRecord): void {
   const superseded = rec.pend;
   s.counters.adopted++;
   retainVersion(s, rec);
@@ -61,10 +69,6 @@ function adopt(
   if (superseded !== undefined) supersede(s, rec, survivor ?? superseded);
   if (s.out.quiet !== true) emitEvent(s, 'adopt', rec, m.ts, undefined, retainMessage(m));
   if (rec.waiting !== undefined) claimIfOvertaken(s, rec);
-  acknowledge(s, installed, from, m, rec, false);
-  // A key needs no settling if nothing waits for it and a full member is driving its update.
-  const isAwaited = rec.waiting !== undefined || rec.turns !== undefined || rec.replayArmed;
-  if (isAwaited || installed.isFull[from.id] !== true) restartReplayTimer(s, rec);
 }
 
 /**
@@ -178,13 +182,14 @@ function acknowledge(
   else send(s, from.id, ack);
 }
 
-/** Responds to a stale INV with an INV for the local version. */
+/** Responds to a stale INV with an INV for the local version, unless that may belong to an open group (G-5). */
 function sendLocalVersion(s: Core, installed: InstalledView, to: NodeRef, rec: KeyRecord): void {
+  if (rec.locks > 0) return;
   const rmw = rec.rmw && !s.bugs['replay-drops-flag'];
   send(s, to.id, buildInv(s, installed, rec, undefined, rmw, false));
 }
 
-export function onVal(s: Core, m: Val, rec: KeyRecord): void {
+export function onVal(s: Core, m: Pick<Val, 'ts'>, rec: KeyRecord): void {
   const pending = rec.pend;
   if (s.compare(m.ts, rec.ts) === 0 || s.bugs['val-any-timestamp']) {
     if (rec.state !== 'V') markValid(s, rec, pending);

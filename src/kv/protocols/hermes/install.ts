@@ -4,6 +4,7 @@ import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
 import { respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
+import { restartGroups } from './groups.ts';
 import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
 import { inKeyOrder } from './records.ts';
 import { ZERO } from './timestamp.ts';
@@ -17,6 +18,7 @@ export function install(s: Core, view: View): void {
   s.installed = installed;
   s.eager = [];
   s.listing = undefined;
+  restartGroups(s, installed);
   const wasPromoted = installed.full && !wasFull;
   for (const rec of affectedKeys(s)) resetKey(s, installed, rec, wasPromoted);
   updateTransfer(s, installed);
@@ -100,6 +102,7 @@ export function stop(s: Core): void {
     s.present = 0;
   }
   s.queued = 0;
+  s.groups = undefined;
   s.eager = [];
   s.transfer = undefined;
   s.listing = undefined;

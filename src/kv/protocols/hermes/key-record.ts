@@ -50,6 +50,8 @@ export class KeyRecord implements TimerOwner, Ts {
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
   turns: Turns | undefined = undefined;
+  /** The number of open groups that write the key. */
+  locks = 0;
   /** The host's handle of the retransmission timer. */
   timer: number | undefined = undefined;
   readonly #table: KeyTable;

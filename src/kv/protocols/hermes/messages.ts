@@ -7,6 +7,7 @@ import { type KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import type { TransferChunk } from '../state-transfer.ts';
 import { formatValue } from '../script/operation-syntax.ts';
+import { type GroupMessage, formatGroupMessage } from './group-messages.ts';
 import { type Ts, ZERO, copyTs, formatTs } from './timestamp.ts';
 
 interface KeyMessageHeader {
@@ -72,7 +73,12 @@ export type Chunk = TransferChunk<ChunkItem> & { readonly kind: 'CHUNK'; readonl
 /** The messages that replicate an update. */
 export type KeyMessage<V = Bytes> = Inv<V> | Ack | Val;
 
-export type HermesMessage<V = Bytes> = KeyMessage<V> | TurnMessage | ChunkRequest | Chunk;
+export type HermesMessage<V = Bytes> =
+  | KeyMessage<V>
+  | TurnMessage
+  | ChunkRequest
+  | Chunk
+  | GroupMessage;
 
 /**
  * An object that holds one INV, ACK or VAL after another. The fields that its current kind lacks are stale. A decoder
@@ -106,6 +112,7 @@ export function retainMessage(m: HermesMessage<BytesLike>): HermesMessage {
 /** Formats a message as its kind, key and timestamp, followed by any flags that are set. */
 export function formatMessage(m: HermesMessage<BytesLike>): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
+  if ('serial' in m) return formatGroupMessage(m) + epoch;
   const head =
     'ts' in m
       ? `${m.kind} ${String(m.key)} ${formatTs(m.ts)}`

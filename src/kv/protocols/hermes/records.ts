@@ -229,13 +229,14 @@ export function inKeyOrder(records: readonly KeyRecord[]): KeyRecord[] {
   return records.toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-function isIdle(rec: KeyRecord): boolean {
+export function isIdle(rec: KeyRecord): boolean {
   return (
     rec.state === 'V' &&
     rec.pend === undefined &&
     rec.waiting === undefined &&
     rec.tally === undefined &&
     rec.turns === undefined &&
+    rec.locks === 0 &&
     !rec.touched &&
     !rec.replayArmed
   );

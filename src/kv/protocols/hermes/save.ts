@@ -27,6 +27,7 @@ import { TS } from './codec.ts';
 import { newCore } from './core.ts';
 import { deriveInstalled } from './install.ts';
 import type { HermesOptions } from './options.ts';
+import { readGroups, writeGroups } from './save-groups.ts';
 import {
   type Claim,
   type Core,
@@ -44,13 +45,16 @@ import {
 } from './state.ts';
 import { listClients, setClients } from './update-clients.ts';
 
+const LOST = 1;
+const HAS_GROUPS = 2;
+
 /** Serializes the state of the data path. It must be called between steps. */
 export function saveCore(s: Core, w: Writer): void {
   w.uint(s.self.inc);
   w.uint(s.nowUs);
   writeMaybe(w, s.installed?.view, VIEW.write);
   TIME.write(w, s.leaseUntilUs);
-  w.bool(s.lost);
+  w.u8((s.lost ? LOST : 0) | (s.groups === undefined ? 0 : HAS_GROUPS));
   writeMaybe(w, s.random, RANDOM.write);
   w.uint(s.roundTripUs);
   w.uint(s.deadlineArmedUs);
@@ -66,6 +70,7 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
     writeKey(w, s.keys.peek(key) as KeyRecord, indexes, s.options),
   );
+  if (s.groups !== undefined) writeGroups(w, s.groups, pendingRequests);
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
@@ -78,7 +83,8 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   const view = readMaybe(r, VIEW.read);
   if (view !== undefined) s.installed = deriveInstalled(s, view);
   s.leaseUntilUs = TIME.read(r);
-  s.lost = r.bool();
+  const flags = r.u8();
+  s.lost = (flags & LOST) !== 0;
   s.random = readMaybe(r, RANDOM.read);
   s.roundTripUs = r.uint();
   s.deadlineArmedUs = r.uint();
@@ -86,6 +92,7 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   if (s.options.batchRmws)
     for (const request of requests) request.result = readMaybe(r, RESULT.read);
   for (const _ of Array(r.uint()).keys()) readKey(r, s, requests);
+  if ((flags & HAS_GROUPS) !== 0) readGroups(r, s, requests);
   s.eager = readList(r, LATIN1.read);
   s.keys.storeIdle();
   s.transfer = readMaybe(r, TRANSFER.read);

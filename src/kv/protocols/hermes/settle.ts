@@ -222,9 +222,9 @@ function replayEagerly(s: Core): void {
 
 /**
  * Returns whether this node may replay the key: it must be a full member, and the key must be Invalid with no pending
- * local update.
+ * local update and no open group (G-5).
  */
 function isReplayable(s: Core, installed: InstalledView, rec: KeyRecord): boolean {
   const hasNoPendingUpdate = rec.pend === undefined || s.bugs['complete-on-higher-val'];
-  return installed.full && rec.state === 'I' && hasNoPendingUpdate;
+  return installed.full && rec.state === 'I' && hasNoPendingUpdate && rec.locks === 0;
 }

@@ -16,6 +16,7 @@ import type { CompactResult } from '../results.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
 import type { Listing } from '../listing.ts';
+import type { Groups } from './group-state.ts';
 import type { KeyRecord } from './key-record.ts';
 import type { HermesMessage, ReusableMessage } from './messages.ts';
 import type { OpenRequests } from './open-requests.ts';
@@ -199,6 +200,7 @@ export interface Core extends DataPath {
   /** The keys whose coordinator was removed and that are queued for replay after a view change. */
   eager: Key[];
   eagerRunning: number;
+  groups: Groups | undefined;
   /** The state transfer in progress, if this node is a shadow. */
   transfer: Transfer | undefined;
   /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
@@ -225,6 +227,7 @@ export const COUNTERS = [
   'writes',
   'rmws',
   'coalesced',
+  'groups',
   'commits',
   'adopted',
   'retransmissions',

@@ -59,7 +59,8 @@ export function onChunkRequest(
   from: NodeRef,
   { cursor }: ChunkRequest,
 ): void {
-  if (!installed.full) return;
+  // G-5: a chunk could contain a part of an open group.
+  if (!installed.full || (s.groups?.open.length ?? 0) > 0) return;
   const { epoch } = installed.view;
   s.counters.chunks++;
   const chunk = nextChunk(s, s.keys, { epoch, cursor, most: s.options.chunkKeys }, (key) => {

@@ -44,7 +44,12 @@ export function claimIfOvertaken(s: Core, rec: KeyRecord): void {
  * Records the claim in an ACK. Only the ACKs of local updates count, so a node that postpones a write learns of no
  * further claims, and writes cannot starve either.
  */
-export function onClaim(s: Core, from: NodeId, { ts, claim }: Ack, rec: KeyRecord): void {
+export function onClaim(
+  s: Core,
+  from: NodeId,
+  { ts, claim }: Pick<Ack, 'ts' | 'claim'>,
+  rec: KeyRecord,
+): void {
   if (claim === undefined || ownerOf(ts.c) !== s.self.id || s.bugs['ignore-claims']) return;
   const turns = getTurns(rec);
   if (turns.claims.some(({ id, since }) => id === from && compareTs(since, claim) >= 0)) return;

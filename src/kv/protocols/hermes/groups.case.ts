@@ -1,0 +1,242 @@
+/** Runs pipelines of writes on the data path, under a scheduler that may delay, drop or repeat any message. */
+import { latin1Bytes } from '../../../base/encodings.ts';
+import type { NodeId, Result, StringCommand } from '../../../base/operation.ts';
+import { type Random, random } from '../../../base/random.ts';
+import { retainCommand } from '../../codec/borrowed-command.ts';
+import { type ClientRequest, SingleCommandRequest } from '../../server/client-request.ts';
+import { PipelinedHistory } from '../../server/pipelines.case.ts';
+import { Sequencer } from '../../server/sequencer.ts';
+import type { Config } from '../machine.ts';
+import { type View, firstView } from '../membership.ts';
+import { type Node, ScriptWorld } from '../script/script-world.ts';
+import type { ScriptedCommand } from '../scripted-membership.ts';
+import { hermesDataPath } from './data-path.ts';
+import type { Group } from './group-state.ts';
+import type { Core } from './state.ts';
+import { ZERO, compareTs, formatTs } from './timestamp.ts';
+
+export const set = (key: string, value: number | string): StringCommand => ({
+  f: 'set',
+  key,
+  value: latin1Bytes(String(value)),
+});
+export const get = (key: string): StringCommand => ({ f: 'get', key });
+
+export class GroupCluster {
+  readonly history = new PipelinedHistory();
+  readonly world: ScriptWorld;
+  readonly violations: string[] = [];
+  /** The latest view that has been decided. */
+  view: View;
+  readonly #requests: ClientRequest[] = [];
+  readonly #ready: Sequencer[] = [];
+  #connections = 0;
+
+  /** With `reload`, each node's state is saved and loaded after every step. */
+  constructor(nodes: number, options: Config['options'] = {}, reload = true) {
+    const config = { protocol: hermesDataPath, nodes, bugs: new Set<string>(), options };
+    this.world = new ScriptWorld({ ...config, autoReincarnate: false }, reload, {
+      replied: (_, id, result) => this.#requests[id - 1]?.take(result),
+      broke: (name, message) => void this.violations.push(`${name}: ${message}`),
+      began() {},
+      sent() {},
+      emitted() {},
+      ended() {},
+      dropped() {},
+      crashed() {},
+    });
+    this.view = firstView(this.world.nodes.map((_, id) => id));
+  }
+
+  node(id: NodeId): Node {
+    return this.world.nodes[id] as Node;
+  }
+
+  core(id: NodeId): Core {
+    return (this.node(id).state as { core: Core }).core;
+  }
+
+  /** Sends a pipeline on a new connection, and returns the list to which its results are appended. */
+  send(id: NodeId, commands: readonly StringCommand[], deadlineUs = Infinity): Result[] {
+    const submit = (request: ClientRequest): void =>
+      this.world.step(this.node(id), {
+        kind: 'request',
+        id: this.#requests.push(request),
+        command: retainCommand(request.command),
+        pipeline: request.pipeline?.map(retainCommand),
+        deadlineUs,
+      });
+    const sink = { pipelining: hermesDataPath, hasCapacity: () => true, submit };
+    const sequencer = new Sequencer(
+      sink,
+      { isOrdered: true },
+      () => void this.#ready.push(sequencer),
+    );
+    const connection = this.#connections++;
+    const results: Result[] = [];
+    for (const command of commands) {
+      const record = this.history.invoke(connection, command);
+      const decided = (_: unknown, result?: Result): void => {
+        record(result as Result);
+        results.push(result as Result);
+        sequencer.complete(result?.type === 'error' ? result : undefined);
+      };
+      sequencer.add(new SingleCommandRequest({ decided }, 2, command, () => {}));
+    }
+    sequencer.advance();
+    return results;
+  }
+
+  /** Submits the commands whose turn has come, and checks the invariants. */
+  advance(): void {
+    while (this.#ready.length > 0) this.#ready.shift()?.advance();
+    this.world.printViolations();
+    const members = [...this.view.full, ...this.view.shadow].map(({ id }) => this.core(id));
+    for (const group of members.flatMap(({ groups }) => groups?.open ?? []))
+      this.#checkAtomicity(group);
+  }
+
+  /** A history shows a violation of atomicity only if the right reads follow, so the states are checked too. */
+  #checkAtomicity({ ts, records }: Group): void {
+    const states = this.view.full.map(({ id }) =>
+      records.map(({ key }) => {
+        const rec = this.core(id).keys.peek(key);
+        return { order: compareTs(rec?.ts ?? ZERO, ts), isValid: rec?.state === 'V' };
+      }),
+    );
+    const isVisible = states.flat().some(({ order, isValid }) => order >= 0 && isValid);
+    for (const keys of states)
+      if (
+        keys.some(({ order }) => order < 0) &&
+        (isVisible || keys.some(({ order }) => order === 0))
+      )
+        this.violations.push(`a member lacks a part of the group ${formatTs(ts)}`);
+  }
+
+  /** Delivers messages in order until none is left, and drops those for which `isLost` returns true. */
+  settle(isLost = (_kind: string, _to: NodeId) => false): void {
+    const { world } = this;
+    for (let next = world.flights.shift(); next !== undefined; next = world.flights.shift()) {
+      if (!isLost((next.message as { kind: string }).kind, next.to)) world.deliver(next);
+      this.advance();
+    }
+  }
+
+  /** Lets the full members learn that all others agree to groups. */
+  agree(): this {
+    for (const { id } of this.view.full) {
+      this.send(id, [set('a', 1), set('b', 1)]);
+      this.settle();
+    }
+    return this;
+  }
+
+  /** Decides on the next view, which no node installs yet. The others first lose their leases. */
+  decide(full: readonly NodeId[], shadow: readonly NodeId[] = []): void {
+    for (const { id } of this.view.full)
+      if (!full.includes(id)) this.#admin(id, { f: 'lease', untilUs: 0 });
+    const { epoch, gen, maxInc } = this.view;
+    const toRefs = (ids: readonly NodeId[]) =>
+      ids.toSorted((a, b) => a - b).map((id) => ({ id, inc: this.node(id).inc }));
+    this.view = {
+      epoch: epoch + 1,
+      full: toRefs(full),
+      shadow: toRefs(shadow),
+      gen: Object.fromEntries([...full, ...shadow].map((id) => [id, gen[id] ?? epoch + 1])),
+      maxInc,
+    };
+  }
+
+  install(id: NodeId): void {
+    this.#admin(id, { f: 'view', view: this.view });
+    if (this.view.full.some((ref) => ref.id === id))
+      this.#admin(id, { f: 'lease', untilUs: Infinity });
+  }
+
+  /** Installs the latest view everywhere, and runs until no timer is armed. Throws if that never happens. */
+  heal(): void {
+    for (const id of this.world.nodes.keys()) this.install(id);
+    for (let round = 0; round < 300; round++) {
+      this.advance();
+      this.settle();
+      const [next] = this.world.nodes
+        .flatMap((node) => [...node.timers].map(([timer, us]) => ({ node, timer, us })))
+        .toSorted((a, b) => a.us - b.us);
+      if (next === undefined) return;
+      this.world.fire(next.node, next.timer);
+    }
+    throw new Error('The cluster does not become idle');
+  }
+
+  #admin(id: NodeId, command: ScriptedCommand): void {
+    this.world.step(this.node(id), { kind: 'admin', id: -1, command });
+  }
+}
+
+const KEYS = ['x', 'y', 'z'];
+const STEPS = 150;
+
+/** Runs a random schedule, heals the cluster and reads all keys. */
+export function runRandomSchedule(seed: number): GroupCluster {
+  const rng = random(seed);
+  const options = Object.fromEntries(['x1', 'x3', 'x5', 'turns'].map((o) => [o, rng.chance(3, 4)]));
+  const cluster = new GroupCluster(rng.between(2, 4), options, seed % 20 === 0).agree();
+  const { world } = cluster;
+  // A link that stalls keeps a group from one member while the others continue.
+  let stalled = new Set<number>();
+  const viewChanges = rng.pick([0, 2, 5]);
+  for (let step = 0, updates = 0; step < STEPS; step++) {
+    if (step % 30 === 0) stalled = new Set(Array.from({ length: 4 }, () => rng.below(16)));
+    const id = rng.below(world.nodes.length);
+    const flights = world.flights.filter(({ from, to }) => !stalled.has(4 * from.id + to));
+    const timers = [...cluster.node(id).timers.keys()];
+    const key = rng.pick(KEYS);
+    if (rng.chance(viewChanges, 100)) changeView(cluster, rng, id);
+    else if (rng.chance(1, 7) && updates < 6) cluster.send(id, drawUpdates(rng, ++updates));
+    else if (rng.chance(1, 10) && timers.length > 0) world.fire(cluster.node(id), rng.pick(timers));
+    else if (flights.length > 0) {
+      const flight = rng.pick(flights);
+      if (rng.chance(9, 10)) world.take(flight);
+      if (rng.chance(19, 20)) world.deliver(flight);
+    }
+    cluster.advance();
+    if (rng.chance(1, 3)) cluster.install(id);
+    // A read of a Valid key completes at once, which constrains the order most and costs the checker least.
+    if (
+      hermesDataPath.peek(cluster.node(id).state as never, key).state === 'V' ||
+      rng.chance(1, 20)
+    )
+      cluster.send(id, [get(key)]);
+    cluster.advance();
+  }
+  cluster.heal();
+  for (const { id } of cluster.view.full) for (const key of KEYS) cluster.send(id, [get(key)]);
+  cluster.heal();
+  return cluster;
+}
+
+function drawUpdates(rng: Random, serial: number): StringCommand[] {
+  if (rng.chance(1, 5)) return [{ f: 'add', key: rng.pick(KEYS), delta: 1n }];
+  const keys = rng.shuffle([...KEYS]).slice(0, rng.pick([1, 2, 2, 3]));
+  return keys.map((key) => set(key, 100 * serial));
+}
+
+/** Removes a full member, promotes a shadow that has copied the data, or lets a removed node join again. */
+function changeView(cluster: GroupCluster, rng: Random, id: NodeId): void {
+  const without = (refs: View['full']) => refs.map((ref) => ref.id).filter((each) => each !== id);
+  const full = without(cluster.view.full);
+  const shadow = without(cluster.view.shadow);
+  if (full.length === 0) return;
+  if (full.length < cluster.view.full.length) {
+    cluster.decide(full, shadow);
+    if (rng.chance(1, 2)) return;
+  } else if (shadow.length < cluster.view.shadow.length) {
+    if (cluster.core(id).transfer?.done === true) cluster.decide([...full, id], shadow);
+    return;
+  }
+  cluster.install(id);
+  cluster.advance();
+  cluster.world.crash(cluster.node(id));
+  cluster.world.restart(cluster.node(id), false);
+  cluster.decide(full, [...shadow, id]);
+}

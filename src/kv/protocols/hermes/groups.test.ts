@@ -1,0 +1,165 @@
+import { expect, test } from 'vitest';
+import { GroupCluster, get, runRandomSchedule, set } from './groups.case.ts';
+
+const SEEDS = 4 * Number(process.env['HERMES_SEEDS'] ?? 80);
+const DONE = { type: 'done' };
+
+const listKinds = ({ world }: GroupCluster) =>
+  world.flights.map(({ message }) => (message as { kind: string }).kind);
+
+/** Heals the cluster, and returns the values of x and y at a node. */
+function readBoth(cluster: GroupCluster, node: number): number[] {
+  cluster.heal();
+  cluster.send(node, [get('x'), get('y')]);
+  cluster.heal();
+  expect(cluster.violations).toEqual([]);
+  expect(cluster.history.check()).toBeUndefined();
+  return cluster.history.calls.slice(-2).map(({ returned }) => returned);
+}
+
+/** Returns a cluster in which n1 has issued a group that reached only n2. */
+function withPartialGroup(nodes = 3): GroupCluster {
+  const cluster = new GroupCluster(nodes).agree();
+  cluster.send(0, [set('x', 7), set('y', 7)]);
+  cluster.settle((_, to) => to > 1);
+  return cluster;
+}
+
+const isGroupInv = (kind: string) => kind === 'GROUP_INV';
+
+test(
+  'random schedules keep the order, the invariants and progress',
+  { timeout: 600 * SEEDS },
+  () => {
+    let groups = 0;
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { history, violations, world } = runRandomSchedule(seed);
+      expect(violations, `seed ${seed}`).toEqual([]);
+      expect(history.check(), `seed ${seed}`).toBeUndefined();
+      const pending = history.calls.filter(({ completedAt }) => completedAt === Infinity);
+      expect(pending, `seed ${seed}`).toEqual([]);
+      if (world.lines.some((line) => line.includes('GROUP_VAL'))) groups++;
+    }
+    expect(groups).toBeGreaterThan(SEEDS / 2);
+  },
+);
+
+test('a pipeline of writes takes one round trip for every 30', () => {
+  const cluster = new GroupCluster(2).agree();
+  const results = cluster.send(
+    0,
+    Array.from({ length: 60 }, (_, i) => set(`k${i}`, i)),
+  );
+  const kinds: string[] = [];
+  cluster.settle((kind) => kinds.push(kind) < 0);
+  expect(kinds.join()).toBe('GROUP_INV,GROUP_ACK,GROUP_VAL,GROUP_INV,GROUP_ACK,GROUP_VAL');
+  expect(results).toEqual(Array(60).fill(DONE));
+  expect(cluster.core(1).groups?.open).toEqual([]);
+});
+
+test('a group ends before a repeated key', () => {
+  const cluster = new GroupCluster(3).agree();
+  cluster.send(0, [set('x', 1), set('y', 2), set('x', 3)]);
+  expect(readBoth(cluster, 2)).toEqual([3, 2]);
+});
+
+test('large values are written one by one', () => {
+  const cluster = new GroupCluster(2).agree();
+  cluster.send(0, [set('x', '1'.repeat(10_000)), set('y', '2'.repeat(10_000))]);
+  expect(listKinds(cluster)).toEqual(['INV']);
+});
+
+test('all writes of a group are indeterminate after its deadline, and it still commits', () => {
+  const cluster = new GroupCluster(3).agree();
+  const results = cluster.send(0, [set('x', 7), set('y', 7), get('x')], 1000);
+  cluster.world.fire(cluster.node(0), 'deadline');
+  expect(readBoth(cluster, 1)).toEqual([7, 7]);
+  expect(results).toMatchObject([{ code: 'UNKNOWN' }, { code: 'UNKNOWN' }, { code: 'ABORTED' }]);
+});
+
+test.each([
+  ['a write', [set('y', 8)]],
+  ['a group', [set('y', 8), set('z', 8)]],
+])('%s with a higher timestamp waits for an open group (G-3)', (_, commands) => {
+  const cluster = withPartialGroup();
+  const results = cluster.send(2, commands);
+  cluster.settle();
+  expect(results).toEqual([]);
+  expect(readBoth(cluster, 2)).toEqual([7, 8]);
+});
+
+test.each([
+  ['a write', [set('y', 8)]],
+  ['a group', [set('y', 8), set('z', 8)]],
+])('%s of the only survivor that holds an open group waits for it (G-3)', (_, commands) => {
+  const cluster = new GroupCluster(3).agree();
+  const results = cluster.send(1, commands);
+  cluster.settle(() => true);
+  cluster.send(0, [set('x', 7), set('y', 7)]);
+  cluster.settle((__, to) => to === 2);
+  cluster.decide([1, 2]);
+  for (const id of [1, 2]) cluster.install(id);
+  const { world } = cluster;
+  world.flights = world.flights.filter(
+    ({ message }) => !world.protocol.show(message).includes(' 2.0 '),
+  );
+  cluster.settle();
+  expect(results).toEqual([]);
+  expect(readBoth(cluster, 2)).toEqual([7, 8]);
+});
+
+test('the survivors complete a group that one of them holds (G-6)', () => {
+  const cluster = withPartialGroup();
+  cluster.decide([1, 2]);
+  expect(readBoth(cluster, 2)).toEqual([7, 7]);
+});
+
+test('neither a replay nor the response to a stale INV reveals a part of an open group (G-5)', () => {
+  const cluster = withPartialGroup();
+  cluster.send(2, [{ f: 'add', key: 'y', delta: 1n }]);
+  cluster.decide([1, 2]);
+  for (const id of [1, 2]) cluster.install(id);
+  cluster.settle(isGroupInv);
+  cluster.decide([2]);
+  expect(readBoth(cluster, 2)).toEqual([0, 1]);
+});
+
+test('a state transfer waits for the open groups, and no new one starts during it (G-5)', () => {
+  const cluster = withPartialGroup();
+  cluster.decide([0, 1]);
+  cluster.world.restart(cluster.node(2), false);
+  cluster.decide([0, 1], [2]);
+  for (const id of [0, 1, 2]) cluster.install(id);
+  cluster.settle(isGroupInv);
+  expect(cluster.core(2).transfer).toMatchObject({ done: false, keys: 0 });
+  cluster.heal();
+  expect(cluster.core(2).transfer?.done).toBe(true);
+  cluster.agree().send(0, [set('x', 8), set('y', 8)]);
+  expect(listKinds(cluster)).toEqual(['INV', 'INV']);
+});
+
+test('a stream of groups does not starve a read-modify-write', () => {
+  const cluster = new GroupCluster(2, { maxAttempts: 3 }).agree();
+  cluster.send(
+    0,
+    Array.from({ length: 40 }, (_, i) => set(i % 2 === 0 ? 'x' : 'y', 10 * i)),
+  );
+  const results = cluster.send(1, [{ f: 'add', key: 'x', delta: 1n }]);
+  cluster.settle();
+  expect(results).toEqual([{ type: 'integer', value: 1n }]);
+  expect(cluster.violations).toEqual([]);
+});
+
+test('no group is sent unless every member has agreed (G-7)', () => {
+  const older = new GroupCluster(3);
+  older.send(0, [set('a', 1), set('b', 1)]);
+  older.settle((kind, to) => kind === 'VAL' && to === 2);
+  const others = [{ o3: true }, { x2: true }].map((options) =>
+    new GroupCluster(3, options).agree(),
+  );
+  for (const cluster of [older, ...others]) {
+    cluster.send(0, [set('x', 7), set('y', 7)]);
+    expect(listKinds(cluster)).toEqual(['INV', 'INV']);
+    expect(readBoth(cluster, 2)).toEqual([7, 7]);
+  }
+});

@@ -1,0 +1,187 @@
+/**
+ * Replicates a *group*: writes of several keys that share a timestamp and take effect atomically, so that a pipeline keeps
+ * its order in one round trip. The rules G-1 to G-7 and their proof are in docs/store/protocol.md.
+ */
+import type { BytesLike } from '../../../base/byte-view.ts';
+import type { KeyView } from '../../../base/key-view.ts';
+import { toDataView } from '../../../base/memory.ts';
+import type { Bytes, NodeRef } from '../../../base/operation.ts';
+import { adoptVersion, onVal } from './follower.ts';
+import {
+  type GroupAck,
+  type GroupClaim,
+  type GroupInv,
+  type GroupVal,
+  MAX_GROUP_WRITES,
+  scanWrites,
+} from './group-messages.ts';
+import {
+  type Group,
+  armGroupTimer,
+  deferIfLocked,
+  findGroup,
+  getGroups,
+  openGroup,
+} from './group-state.ts';
+import { type Inv, ReusableMessage } from './messages.ts';
+import { remove } from './queue.ts';
+import { emitEvent, respond } from './responses.ts';
+import {
+  type Core,
+  type InstalledView,
+  type KeyRecord,
+  getOrCreateRecord,
+  touch,
+} from './state.ts';
+import type { Ts } from './timestamp.ts';
+import { onClaim } from './turns.ts';
+
+/** The longest interval between two retransmissions, in timeouts. */
+const MAX_BACKOFF = 8;
+
+/** Each write of the group that was loaded last, as the INV that it stands for. */
+const INVS = Array.from({ length: MAX_GROUP_WRITES }, () => {
+  const inv = new ReusableMessage();
+  inv.kind = 'INV';
+  inv.value = inv.valueView;
+  return inv;
+});
+
+/** Decodes the writes into `INVS`, and returns the records of their keys. */
+export function loadWrites(s: Core, writes: Bytes): KeyRecord[] {
+  const data = toDataView(writes);
+  const count = scanWrites(writes, (field, start, length) => {
+    const { key, valueView } = INVS[field >> 1] as ReusableMessage;
+    if (field % 2 === 0) s.keys.expect((key as KeyView).moveTo(data, start, length));
+    else valueView.moveTo(data, start, length);
+  });
+  s.keys.prefetch();
+  const records: KeyRecord[] = [];
+  for (let i = 0; i < count; i++)
+    records.push(getOrCreateRecord(s, (INVS[i] as ReusableMessage).key));
+  return records;
+}
+
+/** Starts to collect the acknowledgements of all members in the current epoch. */
+export function replicateGroup(s: Core, installed: InstalledView, group: Group): void {
+  group.missing = [...installed.others];
+  group.superseded = findSuperseded(s, group.records, group.ts);
+  if (group.missing.length === 0) commit(s, installed, group);
+  else sendToMissing(s, installed, group);
+}
+
+function sendToMissing(s: Core, { view }: InstalledView, group: Group): void {
+  const { ts, serial, writes } = group;
+  const inv: GroupInv = { kind: 'GROUP_INV', epoch: view.epoch, ts, serial, writes };
+  for (const id of group.missing) s.out.send(id, inv, 0);
+}
+
+function findSuperseded(s: Core, records: readonly KeyRecord[], ts: Ts): number {
+  return records.reduce((mask, rec, i) => (s.compare(rec.ts, ts) > 0 ? mask | (1 << i) : mask), 0);
+}
+
+/** G-2: adopts all writes in one step, and acknowledges them together. */
+export function onGroupInv(s: Core, from: NodeRef, m: GroupInv): void {
+  const { epoch, ts, serial, writes } = m;
+  const records = loadWrites(s, writes);
+  if (records.some((rec) => deferIfLocked(s, from, m, rec))) return;
+  const claims: GroupClaim[] = [];
+  for (let index = 0; index < records.length; index++) {
+    const rec = records[index] as KeyRecord;
+    if (s.compare(ts, rec.ts) > 0) adoptWrite(s, from, m, index, rec);
+    if (rec.turns?.own !== undefined) claims.push({ index, since: rec.turns.own });
+  }
+  // A key can be Valid at this timestamp or a higher one only after the group has committed.
+  const hasCommitted = records.some((rec) => rec.state === 'V');
+  const isOpen = records[0]?.locks !== 0 && findGroup(s, m) !== undefined;
+  if (!hasCommitted && !isOpen) openGroup(s, m, writes, records);
+  const superseded = findSuperseded(s, records, ts);
+  s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, 0);
+}
+
+function adoptWrite(s: Core, from: NodeRef, m: GroupInv, index: number, rec: KeyRecord): void {
+  const inv = INVS[index] as ReusableMessage;
+  inv.epoch = m.epoch;
+  inv.ts = m.ts;
+  adoptVersion(s, from, inv as Inv<BytesLike>, rec);
+  if (rec.waiting !== undefined || rec.turns !== undefined) touch(s, rec);
+}
+
+export function onGroupAck(s: Core, installed: InstalledView, from: NodeRef, m: GroupAck): void {
+  const group = findGroup(s, m);
+  if (group === undefined) return;
+  // One of each key's locks is the group's own.
+  if (group.records.some((rec) => rec.locks > 1 && deferIfLocked(s, from, m, rec))) return;
+  if (!remove(group.missing, from.id)) return;
+  group.superseded |= m.superseded & ((1 << group.records.length) - 1);
+  for (const { index, since } of m.claims) {
+    const rec = group.records[index];
+    if (rec !== undefined) onClaim(s, from.id, { ts: m.ts, claim: since }, rec);
+  }
+  if (group.missing.length === 0) commit(s, installed, group);
+}
+
+/** G-4: validates a group that all members have acknowledged. */
+function commit(s: Core, { view, others }: InstalledView, group: Group): void {
+  const { ts, serial, superseded, records, client } = group;
+  for (let i = 0; i < records.length; i++) {
+    const rec = records[i] as KeyRecord;
+    if (s.options.turns && client !== undefined) emitEvent(s, 'acknowledged', rec, ts);
+    if ((superseded & (1 << i)) !== 0) continue;
+    s.counters.commits++;
+    emitEvent(s, 'commit', rec, ts);
+  }
+  const val: GroupVal = { kind: 'GROUP_VAL', epoch: view.epoch, ts, serial, superseded };
+  for (const id of others) s.out.send(id, val, 0);
+  close(s, group, val);
+}
+
+export function onGroupVal(s: Core, m: GroupVal): void {
+  const group = findGroup(s, m);
+  if (group !== undefined) close(s, group, m);
+}
+
+function close(s: Core, group: Group, val: GroupVal): void {
+  const { open, released } = getGroups(s);
+  const { ts, records, client, deferred } = group;
+  remove(open, group);
+  for (const message of deferred) released.push(message);
+  for (let i = 0; i < records.length; i++) {
+    const rec = records[i] as KeyRecord;
+    rec.locks--;
+    if ((val.superseded & (1 << i)) === 0) onVal(s, val, rec);
+    touch(s, rec);
+    if (client !== undefined && s.out.quiet !== true)
+      emitEvent(s, 'complete', rec, ts, client.id, { ts, ops: i === 0 ? [client.id] : [] });
+  }
+  if (client !== undefined) respond(s, client, records.length);
+}
+
+/** G-6: handles the timer by retransmitting or replaying the groups that have stayed open for a whole timeout. */
+export function onGroupTimer(s: Core): void {
+  const { installed, groups } = s;
+  if (installed === undefined || groups === undefined) return;
+  groups.isTimerArmed = groups.hasProbed = false;
+  for (const group of groups.open) {
+    const age = group.age++;
+    if (age === 0 || (age > 2 && age % MAX_BACKOFF !== 0)) continue;
+    // Their senders retransmit them, so the messages behind a blocked group would accumulate without limit.
+    if (age >= MAX_BACKOFF) group.deferred = [];
+    s.counters.retransmissions += group.missing.length;
+    if (group.missing.length > 0) sendToMissing(s, installed, group);
+    else replicateGroup(s, installed, group);
+  }
+  if (groups.open.length > 0) armGroupTimer(s);
+}
+
+/** G-6: replicates every open group again after a view change, because its coordinator may have been removed. */
+export function restartGroups(s: Core, installed: InstalledView): void {
+  if (s.groups === undefined) return;
+  s.groups.agreed = [];
+  // The list is copied, because the only member of a view closes its groups at once.
+  for (const group of s.groups.open.slice()) {
+    group.age = 0;
+    group.deferred = [];
+    replicateGroup(s, installed, group);
+  }
+}
