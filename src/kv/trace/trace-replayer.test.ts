@@ -131,6 +131,9 @@ beforeAll(() => {
   replica.pass(300_000);
   for (let id = 1; id <= 20; id++) replica.take(set(id, `v${id}`));
   replica.take({ kind: 'request', id: 30, command: { f: 'get', key: 'k0' }, deadlineUs: 9e7 });
+  const command = { f: 'set', key: 'k1', value: Buffer.from('v') } as const;
+  const pipeline = [command, { ...command, key: 'k2' }];
+  replica.take({ kind: 'request', id: 31, command, pipeline, deadlineUs: 9e7 });
   replica.take({ kind: 'gone', id: 30 });
   replica.take({ kind: 'admin', id: -1, command: { f: 'leave' } });
   replica.pass(1_000_000);
