@@ -59,6 +59,21 @@ test('successive recoveries reach every step, even if the one that was tried lea
   expect(order.filter((step) => coverage.recovery[step]?.crashed === 0)).toEqual([]);
 });
 
+test('the early syncs of a recovery do not keep a trap from the frequent one behind them', () => {
+  const order = ['first sync of epoch', 'first sync of log', 'sync of log'];
+  const seen = Object.fromEntries(order.map((step, i) => [step, { seen: i < 2 ? 50 : 1000 }]));
+  let coverage = addSteps(NO_STEPS, 'recovery', seen);
+  const source = random(1);
+  for (let crash = 0; crash < 60; crash++) {
+    const { delaysMs } = aimTrap({ step: 'sync' }, coverage, 'recovery', source);
+    const step = order.find((each) => delaysMs?.[each] === 0) as string;
+    coverage = addSteps(coverage, 'recovery', { [step]: { crashed: 1 } });
+  }
+  const crashes = order.map((step) => coverage.recovery[step]?.crashed ?? 0);
+  expect(crashes[2]).toBeGreaterThan(30);
+  expect(Math.min(...crashes)).toBeGreaterThan(0);
+});
+
 test('the coverage of two runs adds up', () => {
   const other = addSteps(NO_STEPS, 'running', { 'sync of log': { seen: 1, crashed: 1 } });
   expect(addStepCoverage(COVERAGE, other)).toEqual({

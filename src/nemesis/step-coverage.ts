@@ -1,6 +1,6 @@
 /** Tracks the disk steps that nodes have taken and been crashed at, and aims traps at those that were tried least. */
 import type { Random } from '../base/random.ts';
-import { matchesStep, type StepTrigger, type Trap } from './disk-steps.ts';
+import { ANY_SYNC, matchesStep, type StepTrigger, type Trap } from './disk-steps.ts';
 
 /** A node is in `recovery` from its restart until shortly after it serves again. */
 export const STEP_PHASES = ['running', 'recovery'] as const;
@@ -44,7 +44,7 @@ export function addStepCoverage(
 /**
  * Ranks the matching steps by their crashes, and then by their frequency. A step that was never seen always trips the
  * trap. The steps of a running node recur, so they become eligible in the order of their ranks. Those of a recovery occur
- * once, so the step of rank n is eligible with probability 1/n.
+ * once, so the step of rank n is eligible with probability 1/n, unless the trap is for any sync.
  */
 export function aimTrap(
   { inRecovery: _, ...trap }: StepTrigger,
@@ -59,9 +59,22 @@ export function aimTrap(
     .toSorted(
       ([, a], [, b]) => a.crashed - b.crashed || (phase === 'running' ? a.seen - b.seen : 0),
     );
+  const sync =
+    phase === 'recovery' && trap.step === ANY_SYNC ? drawSync(ranked, random) : undefined;
   const delays = ranked.map(([step], rank) => {
+    if (sync !== undefined) return [step, step === sync ? 0 : NEVER_MS];
     if (phase === 'running') return [step, Math.round((MAX_STEP_DELAY_MS * rank) / ranked.length)];
     return [step, random.chance(1, rank + 1) ? 0 : NEVER_MS];
   });
   return { ...trap, delaysMs: Object.fromEntries(delays) };
+}
+
+/**
+ * Draws the one sync at which a recovery is interrupted. Frequent ones are preferred, because they cover the clients' data,
+ * and come so late in a recovery that any other eligible step would trip the trap first.
+ */
+function drawSync(steps: readonly [string, StepCounts][], random: Random): string | undefined {
+  const weigh = ({ seen, crashed }: StepCounts): number => Math.ceil(seen / (1 + crashed));
+  let rest = random.below(steps.reduce((sum, [, counts]) => sum + weigh(counts), 0) || 1);
+  return steps.find(([, counts]) => (rest -= weigh(counts)) < 0)?.[0];
 }
