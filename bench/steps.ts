@@ -2,14 +2,14 @@
  * Measures how soon hunts find an unsynced log in etcd 3.4.23, ZooKeeper 3.8.0 and the built-in store. It needs a build,
  * root, FUSE and an idle machine. Each hunt ends as soon as it has its result.
  *
- * The searches `steps` and `timers` compare the two triggers of crashes in equal time. The search `hunt` has no flags, and
- * continues until it has a confirmed recipe that names a step. If its time ends first, `hermes shrink` takes over.
+ * The searches `steps` and `timers` compare the two triggers of crashes in equal time, and the search `hunt` has no flags.
+ * With `--repeats`, `hermes shrink` then reduces the failure of each such hunt to a confirmed recipe that names a step.
  *
  *   --only etcd,…      the systems                                  (default: store,etcd,zookeeper)
  *   --searches hunt,…  the searches                                 (default: steps,timers,hunt)
  *   --seeds 1..5       one hunt for each seed                       (default 1..5)
  *   --for 10m          the budget of each hunt                      (default 10m)
- *   --repeats 2        how often each recipe's repeat command runs  (default 2)
+ *   --repeats 10       how often each recipe's repeat command runs  (default 0)
  *   --dir DIR          keeps the hunts and the results              (default: hermes-steps in the temporary directory)
  *
  * It skips the measurements that DIR already has, and prints a table of all of them.
@@ -39,7 +39,13 @@ interface Measurement {
   /** The time until the first run with the defect had ended. */
   readonly foundS?: number;
   readonly faultsPerMinute: number;
-  readonly recipe?: RecipeReport;
+  readonly failedRun?: string;
+  readonly diagnosis?: Diagnosis;
+}
+
+interface Diagnosis {
+  readonly recipe: RecipeReport | undefined;
+  readonly seconds: number;
   /** Whether each run of the recipe's repeat command failed. */
   readonly repeats: readonly boolean[];
 }
@@ -67,7 +73,7 @@ const { values: flags } = parseArgs({
     searches: { type: 'string', default: Object.keys(SEARCHES).join() },
     seeds: { type: 'string', default: '1..5' },
     for: { type: 'string', default: '10m' },
-    repeats: { type: 'string', default: '2' },
+    repeats: { type: 'string', default: '0' },
     dir: { type: 'string', default: join(tmpdir(), 'hermes-steps') },
   },
 });
@@ -100,13 +106,12 @@ async function measure(
   store: string,
 ): Promise<Measurement> {
   const system = SYSTEMS[name] as System;
+  rmSync(store, { recursive: true, force: true });
   const isHunt = search === 'hunt';
   const findGroup = async (): Promise<FailureGroup | undefined> =>
     (await readHunt(store))?.groups.find(
       ({ status, signature }) => status === 'new' && system.signature.test(signature),
     );
-  const isConfirmed = async (): Promise<boolean> =>
-    (await findRecipe(store, system))?.confirmed === true;
   const args = [
     ...system.args,
     ...(SEARCHES[search] ?? []),
@@ -116,39 +121,58 @@ async function measure(
     ['hunt', ...args, '--for', flags.for, '--seed', `${seed}`, '--store', store],
     { cwd },
   );
-  await watch(hunt, async () => (isHunt ? isConfirmed() : (await findGroup()) !== undefined));
+  await watch(hunt, async () => (await findGroup()) !== undefined);
   const result = await readHunt(store);
   if (result === undefined) throw new Error(`The hunt in ${name} did not start.`);
   const group = await findGroup();
-  const failedRun = group?.examples[0]?.dir;
-  if (isHunt && failedRun !== undefined && (await findRecipe(store, system)) === undefined)
-    await watch(startHermes(['shrink', failedRun, '--no-operations'], { cwd }), isConfirmed);
-  const recipe = await findRecipe(store, system);
-  const repeats: boolean[] = [];
-  while (recipe !== undefined && repeats.length < Number(flags.repeats))
-    repeats.push(await reproduces(recipe, { cwd }));
   return {
     system: name,
     search,
     seed,
     faultsPerMinute: (result.coverage.faults.effective * 60_000) / result.durationMs,
-    repeats,
-    ...given({ foundS: group && Math.round(group.firstMs / 1000), recipe }),
+    ...given({
+      foundS: group && Math.round(group.firstMs / 1000),
+      failedRun: group?.examples[0]?.dir,
+    }),
   };
+}
+
+async function diagnose(failedRun: string, system: System): Promise<Diagnosis> {
+  let seconds = 0;
+  await watch(startHermes(['shrink', failedRun, '--no-operations'], { cwd }), async (elapsed) => {
+    seconds = elapsed;
+    return (await findRecipe(failedRun, system))?.confirmed === true;
+  });
+  const recipe = await findRecipe(failedRun, system);
+  const repeats: boolean[] = [];
+  while (recipe !== undefined && repeats.length < Number(flags.repeats))
+    repeats.push(await reproduces(recipe, { cwd }));
+  return { recipe, seconds, repeats };
+}
+
+function load(file: string): Measurement {
+  return JSON.parse(readFileSync(file, 'utf8')) as Measurement;
+}
+
+function save(file: string, measurement: Measurement): void {
+  writeFileSync(file, JSON.stringify(measurement, null, 2));
+  const { seed, diagnosis } = measurement;
+  console.error(`seed ${seed} ${formatRow([measurement])} ${diagnosis?.recipe?.title ?? ''}`);
 }
 
 function formatRow(same: readonly Measurement[]): string {
   const [{ system, search }] = same as [Measurement];
   const share = (items: readonly unknown[]): string =>
     `${items.filter(Boolean).length} of ${items.length}`;
+  const diagnoses = same.flatMap(({ diagnosis }) => diagnosis ?? []);
   const cells = [
     system,
     search,
     share(same.map(({ foundS }) => foundS !== undefined)),
     same.map(({ foundS = '-' }) => foundS).join(', '),
     Math.round(same.reduce((sum, each) => sum + each.faultsPerMinute, 0) / same.length),
-    search === 'hunt' ? share(same.map(({ recipe }) => recipe)) : '',
-    search === 'hunt' ? share(same.flatMap(({ repeats }) => repeats)) : '',
+    diagnoses.length > 0 ? share(diagnoses.map(({ recipe }) => recipe)) : '',
+    diagnoses.length > 0 ? share(diagnoses.flatMap(({ repeats }) => repeats)) : '',
   ];
   return `| ${cells.join(' | ')} |`;
 }
@@ -160,15 +184,16 @@ for (const name of systems)
   for (const seed of parseSeeds(flags.seeds, 1, 1))
     for (const search of searches) {
       const store = join(cwd, `${name}-${search}-${seed}`);
-      if (existsSync(`${store}.json`)) continue;
-      rmSync(store, { recursive: true, force: true });
-      const measurement = await measure(name, search, seed, store);
-      writeFileSync(`${store}.json`, JSON.stringify(measurement, null, 2));
-      console.error(`seed ${seed} ${formatRow([measurement])} ${measurement.recipe?.title ?? ''}`);
+      const file = `${store}.json`;
+      if (!existsSync(file)) save(file, await measure(name, search, seed, store));
+      const { failedRun, diagnosis } = load(file);
+      if (search === 'hunt' && Number(flags.repeats) > 0 && failedRun && diagnosis === undefined)
+        save(file, {
+          ...load(file),
+          diagnosis: await diagnose(failedRun, SYSTEMS[name] as System),
+        });
     }
-const all = globSync(join(cwd, '*.json'))
-  .toSorted()
-  .map((file) => JSON.parse(readFileSync(file, 'utf8')) as Measurement);
+const all = globSync(join(cwd, '*.json')).toSorted().map(load);
 console.log(
   '| System | Search | Found | Seconds, by seed | Faults per minute | Recipes with a step | Repeat command fails |',
 );
