@@ -51,10 +51,16 @@ interface Diagnosis {
 }
 
 const SYSTEMS: Readonly<Record<string, System>> = {
-  // Replicas hide this defect, and only rounds with steps have a single node by themselves.
+  // Replicas hide this defect, and only rounds with steps have a single node and mostly reads by themselves.
   store: {
     args: ['--protocol', 'abd', '--bug', 'unsynced-log'],
-    compared: ['--nodes', '1'],
+    compared: [
+      '--nodes=1',
+      '--keys=1',
+      '--ops-per-key=200',
+      '--workload=register',
+      '--mix=read=8,write=1',
+    ],
     signature: /^(?!crash|panic|not-)/,
   },
   etcd: { args: ['--target', 'etcd'], signature: /tocommit|^divergent/ },

@@ -18,8 +18,8 @@ import {
 /** How long a fault waits for a step of a running node. */
 const STEP_TIMEOUT_MS = MAX_STEP_DELAY_MS + 1000;
 const RECOVERY_TIMEOUT_MS = 30_000;
-/** A node may serve before it has caught up, so its recovery is taken to last this much longer. */
-const CATCH_UP_MS = 400;
+/** A node serves before it has caught up and its clients have ended their backoff, so its recovery lasts this much longer. */
+const CATCH_UP_MS = 800;
 const POLL_INTERVAL_MS = 100;
 
 /** A period in which a node's steps belong to one phase. */

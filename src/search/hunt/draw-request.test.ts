@@ -276,6 +276,20 @@ test('most rounds assume a shorter failover once a cluster of the user has react
     expect(unchanged).toEqual(new Set([',']));
 });
 
+test('the clients of a single node that crashes at its steps mostly read one key, unless told otherwise', async () => {
+  const listFirsts = async (flags: PlanRequest) => {
+    const { space } = await draw(
+      { protocol: 'abd', workload: 'register', nemesis: ['steps'], ...flags },
+      0,
+    );
+    return Array.from({ length: 40 }, (_, seed) => drawRound(seed, space)[0]);
+  };
+  const readsOneKey = ({ keys, mix }: PlanRequest) => keys === 1 && mix === 'read=400,write=50';
+  expect((await listFirsts({ nodes: 1 })).filter(readsOneKey).length).toBeGreaterThan(20);
+  for (const flags of [{ nodes: 3 }, { nodes: 1, keys: 5 }, { nodes: 1, mix: 'write=1' }])
+    expect((await listFirsts(flags)).some(readsOneKey)).toBe(false);
+});
+
 test('a round without disk faults has every other kind', async () => {
   const { space, context } = await draw({ system: 'etcd', workload: 'register' }, 0);
   const { value: workload } = await loadWorkload('register');

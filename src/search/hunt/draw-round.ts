@@ -167,7 +167,27 @@ function drawStepRound(seed: number, space: SearchSpace): Round | undefined {
     MIN_ROUND_S,
     Math.min(MAX_STEP_ROUND_S, Math.ceil(STEP_FAILOVERS * failoverS)),
   );
-  return addWorkloads(source, { ...drawn, timeLimitS: space.fixed.timeLimitS ?? lengthS }, space);
+  const first = { ...drawn, timeLimitS: space.fixed.timeLimitS ?? lengthS };
+  const [main, ...others] = addWorkloads(source, first, space);
+  return [drawn.nodes === 1 && source.chance(3, 4) ? favourReads(main, space) : main, ...others];
+}
+
+/**
+ * A single node has no peer that remembers what it recovered. Only a client can notice that such a write is lost later,
+ * by reading its key after each restart and before the next update.
+ */
+function favourReads(request: PlanRequest, space: SearchSpace): PlanRequest {
+  const { mix = {} } = space.workloads.find(({ name }) => name === request.workload) ?? {};
+  if (!('read' in mix)) return request;
+  const weights = Object.entries(mix).map(([f, n]) => `${f}=${f === 'read' ? 8 * n : n}`);
+  const { fixed } = space;
+  return {
+    ...request,
+    keys: fixed.keys ?? 1,
+    opsPerKey: fixed.opsPerKey ?? 200,
+    mix: fixed.mix ?? weights.join(),
+    ...(canDrawLoad(space) && { rate: '80' }),
+  };
 }
 
 /**
