@@ -8,7 +8,7 @@ import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
-import { formatFaultRecord } from '../../runner/run/nemesis-run.ts';
+import { formatFaultRecord } from '../../runner/run/fault-record.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';

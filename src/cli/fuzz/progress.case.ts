@@ -1,6 +1,6 @@
 /** Fixtures for tests of the views. */
 import type { NodeStatus } from '../../base/operation.ts';
-import type { FaultRecord } from '../../runner/run/nemesis-run.ts';
+import type { FaultRecord } from '../../runner/run/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { Tally } from '../../runner/run/tally.ts';

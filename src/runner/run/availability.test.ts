@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { EventType, HistoryEvent } from '../../history/event.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import { measureAvailability, availabilityByKind } from './availability.ts';
 
 let index = 0;

@@ -8,7 +8,7 @@ import { isResponse } from '../../base/outcomes.ts';
 import { nameKind } from '../../nemesis/fault.ts';
 import { KINDS, getShapeSpec } from '../../nemesis/kinds.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
 
 export interface Availability {

@@ -4,7 +4,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { RunRecord } from './run-record.ts';
 
 /** Returns the faults that damaged a file, in the order in which they were planned. */

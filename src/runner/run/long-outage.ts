@@ -5,7 +5,7 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 
 /** Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage. */
 export function findLongOutage(

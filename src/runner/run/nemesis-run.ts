@@ -6,49 +6,17 @@
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
-import {
-  type Fault,
-  type FaultReport,
-  hasStepTriggers,
-  type Link,
-  nameKind,
-} from '../../nemesis/fault.ts';
+import { type Fault, type FaultReport, hasStepTriggers, nameKind } from '../../nemesis/fault.ts';
 import type { StepTrigger } from '../../nemesis/disk-steps.ts';
-import { formatFault } from '../../nemesis/fault-text.ts';
 import { retarget } from '../../nemesis/retarget.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { System } from '../../cluster/system.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
-import { type MaintenanceRecord, repeatMaintenance } from './maintenance.ts';
+import { describeMoment, type FaultRecord } from './fault-record.ts';
+import { repeatMaintenance } from './maintenance.ts';
 import { Reactions } from './reactions.ts';
 import { StepTriggers } from './step-triggers.ts';
-
-/** The outcome of one planned fault. */
-export interface FaultRecord {
-  readonly fault: Fault;
-  /** The nodes and links, as resolved at injection. */
-  readonly nodes: readonly NodeName[];
-  readonly links: readonly Link[];
-  /**
-   * The time at which injection started. All times are relative to the start of the run, and undefined for a stage that
-   * was not reached.
-   */
-  readonly startNs: number | undefined;
-  /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
-  readonly endNs: number | undefined;
-  readonly stopNs: number | undefined;
-  readonly counters: Readonly<Record<string, number>>;
-  readonly details?: readonly string[] | undefined;
-  /** The disk step before which the fault crashed its first node. */
-  readonly step?: string | undefined;
-  readonly maintenance?: MaintenanceRecord;
-  /** Whether the fault demonstrably took effect. */
-  readonly bitten: boolean;
-  readonly error: string | undefined;
-  /** Whether the faults ended here, because nodes that outlive the run did not recover. */
-  readonly unrecovered?: boolean;
-}
 
 type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
@@ -134,26 +102,6 @@ function delay(fault: Fault, ns: number): Fault {
     atNs: atNs + ns,
     ...(deadlineNs !== undefined && { deadlineNs: deadlineNs + ns }),
   };
-}
-
-/** Formats a fault with the nodes, the links and the step that it actually affected. */
-export function formatFaultRecord(record: FaultRecord, allNodes: readonly NodeName[]): string {
-  const { atStep: _, maintenance: __, ...fault } = record.fault;
-  const { nodes, links } = record;
-  return formatFault({ ...fault, ...describeMoment(record), nodes, links }, allNodes);
-}
-
-/** Returns the step and the maintenance operation that a fault has actually interrupted. */
-function describeMoment({
-  fault,
-  step,
-  maintenance,
-}: FaultRecord): Pick<Fault, 'atStep' | 'maintenance'> {
-  const { sameFile: _, ...trigger } = fault.atStep ?? {};
-  return given({
-    atStep: step === undefined ? undefined : { ...trigger, step },
-    maintenance: maintenance?.name,
-  });
 }
 
 function isActive({ state }: FaultState): boolean {

@@ -3,7 +3,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type ResultParts, makeResults } from './results.ts';
 import { evidenceOf } from '../../checkers/analyze/verdict-document.ts';

@@ -9,7 +9,7 @@ import type { NotRecovered } from './await-serving.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
 import type { LostHost } from './lost-hosts.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
 import type { UpdateCounts } from './count-updates.ts';

@@ -3,7 +3,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import type { Crash, OnlineViolation } from './run-record.ts';
 import { decideRunVerdict } from './run-verdict.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 
 const VALID: Verdict = { valid: true, checker: 'zones', operations: 10, keys: 2, checkMs: 1 };
 const INVALID: Verdict = {

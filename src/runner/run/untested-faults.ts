@@ -2,7 +2,7 @@
 import type { FaultKind } from '../../nemesis/fault.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Capabilities } from '../../cluster/system.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 
 /** These kinds can happen to any system. The others are variations of them, or need a particular deployment. */
 const COMMON_KINDS: readonly FaultKind[] = ['partition', 'pause', 'kill', 'clock', 'disk', 'power'];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Valid } from '../../checkers/verdict.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import { qualifyPass } from './weak-run.ts';
 
 const VALID: Valid = { valid: true, checker: 'zones', operations: 2000, keys: 10 };

@@ -4,7 +4,7 @@ import type { Valid, Verdict } from '../../checkers/verdict.ts';
 import { explainWeakness } from '../../checkers/weak.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { FaultRecord } from './nemesis-run.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { RunRecord } from './run-record.ts';
 
 type Exercise = Pick<RunRecord, 'updates' | 'leaderChanges' | 'faults'>;

@@ -1,0 +1,52 @@
+/** What a run has recorded about each of its faults. */
+import { given } from '../../base/given.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault, Link } from '../../nemesis/fault.ts';
+import { formatFault } from '../../nemesis/fault-text.ts';
+import type { MaintenanceRecord } from './maintenance.ts';
+
+/** The outcome of one planned fault. */
+export interface FaultRecord {
+  readonly fault: Fault;
+  /** The nodes and links, as resolved at injection. */
+  readonly nodes: readonly NodeName[];
+  readonly links: readonly Link[];
+  /**
+   * The time at which injection started. All times are relative to the start of the run, and undefined for a stage that
+   * was not reached.
+   */
+  readonly startNs: number | undefined;
+  /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
+  readonly endNs: number | undefined;
+  readonly stopNs: number | undefined;
+  readonly counters: Readonly<Record<string, number>>;
+  readonly details?: readonly string[] | undefined;
+  /** The disk step before which the fault crashed its first node. */
+  readonly step?: string | undefined;
+  readonly maintenance?: MaintenanceRecord;
+  /** Whether the fault demonstrably took effect. */
+  readonly bitten: boolean;
+  readonly error: string | undefined;
+  /** Whether the faults ended here, because nodes that outlive the run did not recover. */
+  readonly unrecovered?: boolean;
+}
+
+/** Formats a fault with the nodes, the links and the step that it actually affected. */
+export function formatFaultRecord(record: FaultRecord, allNodes: readonly NodeName[]): string {
+  const { atStep: _, maintenance: __, ...fault } = record.fault;
+  const { nodes, links } = record;
+  return formatFault({ ...fault, ...describeMoment(record), nodes, links }, allNodes);
+}
+
+/** Returns the step and the maintenance operation that a fault has actually interrupted. */
+export function describeMoment({
+  fault,
+  step,
+  maintenance,
+}: FaultRecord): Pick<Fault, 'atStep' | 'maintenance'> {
+  const { sameFile: _, ...trigger } = fault.atStep ?? {};
+  return given({
+    atStep: step === undefined ? undefined : { ...trigger, step },
+    maintenance: maintenance?.name,
+  });
+}
