@@ -112,3 +112,14 @@ test('repeats a simulated run exactly and shrinks it to a few steps', async () =
   expect(again.stdout).toContain('identical to');
   expect(again.code).toBe(1); // The run is still invalid.
 }, 120_000);
+
+test('a simulated run that stopped at its violation is replayed exactly', async () => {
+  const store = ['--store', join(dir, 'stopped')];
+  const staleReads = ['--protocol', 'zab', '--mode', 'local', '--expect', 'linearizable'];
+  const flags = ['--runtime', 'sim', '--seed', '1', '--stop-on-violation', '--json'];
+  const first = await hermes('fuzz', ...staleReads, ...flags, ...store);
+  expect(JSON.parse(first.stdout).seen.stopped).toBe(true);
+  const again = await hermes('replay', ...store);
+  expect(again.stdout).toContain('identical to');
+  expect(again.code).toBe(1);
+}, 60_000);

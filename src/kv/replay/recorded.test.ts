@@ -28,18 +28,23 @@ function written(events: readonly HistoryEvent[]): Value[] {
   });
 }
 
-test('a plan that predates short values generates its original values', async () => {
-  const { result, before } = await replayRun(
+function replay(interrupt: AbortSignal) {
+  return replayRun(
     { run, store, system: undefined },
     {
       keep: 'never',
       allowMissingFaults: true,
       check: { timeLimitS: undefined, memoryMb: undefined },
-      interrupt: never,
+      interrupt,
       abort: never,
     },
     {},
   );
+}
+
+test('a plan that predates short values generates its original values', async () => {
+  const { result, before, same } = await replay(never);
+  expect(same).not.toBeNull();
   expect([before, result.verdict.valid]).toEqual([false, false]);
   const recorded = written((await readHistory(join(run, 'history.jsonl'))).history.events);
   const replayed = written(result.history.events);
@@ -47,6 +52,11 @@ test('a plan that predates short values generates its original values', async ()
   expect(replayed.slice(0, 20)).toEqual(recorded.slice(0, 20));
   expect(replayed[0]).toBe(2 ** 24);
 }, 60_000);
+
+test('an interrupted replay is not compared with the recorded run', async () => {
+  const { result, same } = await replay(AbortSignal.abort());
+  expect([result.results.interrupted, same]).toEqual([true, null]);
+});
 
 function shrink(options: Partial<ShrinkRequest> = {}): Promise<ShrinkResult> {
   return shrinkRun({

@@ -7,6 +7,7 @@ import { buildInfo } from '../../runner/setup/build-info.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import { readRun } from '../../runner/run/read-run.ts';
+import type { Results } from '../../runner/run/results.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 
@@ -48,10 +49,13 @@ export async function replayRun(
   const { store } = request;
   // The replay becomes the latest run, which `hermes diagram` draws by default.
   const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');
-  const result = await fuzzRun(setup, plan.seed, { ...options, store, plan, trace }, observer);
+  // The plan does not record `--stop-on-violation`, but the trace of a simulated run depends on it.
+  const stopOnViolation = plan.sim !== undefined && results?.seen?.stopped === true;
+  const runOptions = { ...options, store, plan, trace, stopOnViolation };
+  const result = await fuzzRun(setup, plan.seed, runOptions, observer);
   // An exact run gets here only with another target, whose history is expected to differ.
-  const recorded = plan.exact ? undefined : results?.traceHash;
-  const replayedHash = result.results.traceHash;
+  const recorded = plan.exact ? undefined : getCompleteHash(results);
+  const replayedHash = getCompleteHash(result.results);
   const { version, commit } = await buildInfo();
   const otherVersion = plan.version !== version || plan.commit !== commit;
   return {
@@ -66,6 +70,11 @@ export async function replayRun(
         ]
       : [],
   };
+}
+
+/** Ctrl-C ends a run at an arbitrary event, so the hash of an interrupted run cannot be compared. */
+function getCompleteHash(results: Results | undefined): string | undefined {
+  return results?.interrupted ? undefined : results?.traceHash;
 }
 
 /** Formats the comparison with the original run, which is printed next to the verdict. */
