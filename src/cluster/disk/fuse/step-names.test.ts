@@ -10,6 +10,9 @@ test.each([
   ['db/redo_logfile101', 'db/redo_logfile*'],
   ['blocks/face12', 'blocks/*'],
   ['fuzz-0abc-12/data', 'fuzz-*/data'],
+  ['server.conf.DuwItd', 'server.conf.*'],
+  ['server.conf.ncevyw', 'server.conf.*'],
+  ['db.v2/WiredTiger.turtle', 'db.*/WiredTiger.turtle'],
   ['new\nline\x1b', 'new?line?'],
 ])('the pattern of %j is %s', (path, pattern) => {
   expect(toPattern(path)).toBe(pattern);

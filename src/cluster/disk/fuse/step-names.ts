@@ -19,6 +19,8 @@ const ENTRY_CHANGES = new Map<number, readonly [change: string, offset: number]>
 const ORDINARY_WORD = /^(?![a-f]$)(?:[a-z]+|[A-Z]+|[a-z]*(?:[A-Z][a-z]{2,})+)$/;
 /** A name with a counter, such as `logfile0`. */
 const NUMBERED_WORD = /^(?![a-f\d]+$)([a-z]{4,})\d+$/;
+/** `mkstemp` appends six random characters to a name such as `server.conf`, and they sometimes look like a word. */
+const TEMPORARY_SUFFIX = /(?<=\.[^./]+\.)[a-z\d]{6}$/i;
 
 export class StepNames {
   readonly #fs: FileSystem;
@@ -95,6 +97,7 @@ function formatDirectory(directory: Inode): string {
 /** Replaces the counters and random words of a path with `*`, and any byte that is not printable ASCII with `?`. */
 export function toPattern(path: string): string {
   return path
+    .replace(TEMPORARY_SUFFIX, '*')
     .replace(/[a-z\d]+/gi, maskWord)
     .replace(/\*(?:[-_.]+\*)+/g, '*')
     .replace(/[^ -~]/g, '?');
