@@ -136,7 +136,7 @@ function drawOperation(rng: Random): (root: string) => unknown {
   };
 }
 
-/** Writes a page to one file for each way of making data durable, and to two files that are not synced. */
+/** Writes a page to one file for each way of making data durable, and to three files that are not synced. */
 const DURABLE_CALLS = `
 page = mmap.mmap(-1, 4096); page.write(b'x' * 4096)
 def create(name, flags=0): return os.open('durable/' + name, os.O_CREAT | os.O_RDWR | flags)
@@ -160,7 +160,9 @@ for prefix, direct in ('', 0), ('direct-', os.O_DIRECT):
     os.pwritev(create(prefix + 'RWF_DSYNC', direct), [page], 0, os.RWF_DSYNC)
 aio(create('aio-O_DSYNC', os.O_DIRECT | os.O_DSYNC), 0)
 aio(create('aio-RWF_DSYNC', os.O_DIRECT), os.RWF_DSYNC)
+os.write(create('direct-before-another-sync', os.O_DIRECT), page)
 mapped('msync').flush()
+os.write(create('unsynced-direct', os.O_DIRECT), page)
 mapped('unsynced-mmap')
 os.write(create('unsynced-write'), page)`;
 
@@ -222,10 +224,11 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
 
   test('keeps the data of every durable call', async () => {
     expect(await output(namespace.python(DURABLE_CALLS))).toBe('');
-    expect((await cut()).counters['bytesDropped']).toBe(2 * 4096);
+    expect((await cut()).counters['bytesDropped']).toBe(3 * 4096);
     const names = fs.readdirSync(namespace.path('durable'));
     const lost = names.filter((name) => read(`durable/${name}`) !== 'x'.repeat(4096));
-    expect([names.length, lost.sort()]).toEqual([15, ['unsynced-mmap', 'unsynced-write']]);
+    expect(names).toHaveLength(17);
+    expect(lost.sort()).toEqual(['unsynced-direct', 'unsynced-mmap', 'unsynced-write']);
   });
 
   test('serves nothing from the caches of the kernel after a power loss', async () => {

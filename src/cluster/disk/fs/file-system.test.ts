@@ -156,6 +156,18 @@ describe('file contents', () => {
     expect(disk.cut('unsynced').detail).toBe('dropped 6 bytes of created, 3 bytes of renamed');
     expect(disk.texts()).toEqual({ rewritten: 'new', replaced: 'new', renamed: '', created: '' });
   });
+
+  test('that were written directly become durable with the next sync of any file', () => {
+    const disk = new Fixture();
+    const writeDirectly = (name: string): void =>
+      disk.fs.write(disk.file(name, ''), 0, Buffer.from('new'), { isDirect: true });
+    writeDirectly('before');
+    disk.file('buffered', 'new');
+    disk.fs.sync(disk.file('log', 'new'));
+    writeDirectly('after');
+    disk.cut('unsynced');
+    expect(disk.texts()).toEqual({ before: 'new', buffered: '', log: 'new', after: '' });
+  });
 });
 
 describe('directory entries', () => {

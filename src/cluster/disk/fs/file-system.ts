@@ -45,6 +45,8 @@ export class FileSystem {
   readonly #inodes = new Map<number, Inode>();
   /** The files with unsynced data and the time of their first unsynced write, oldest first. */
   readonly #dirty = new Map<Inode, number>();
+  /** The files among them that were written with `O_DIRECT`. */
+  readonly #writtenDirectly = new Set<Inode>();
   readonly #log = new EntryLog(({ previous }) => {
     for (const [, , inode] of previous) if (inode !== undefined) this.release(inode, 1);
   });
@@ -118,10 +120,11 @@ export class FileSystem {
     if (replaced !== undefined) this.#syncContents(inode);
   }
 
-  write(inode: Inode, offset: number, bytes: Buffer): void {
+  write(inode: Inode, offset: number, bytes: Buffer, { isDirect = false } = {}): void {
     if (offset + bytes.length > MAX_FILE_SIZE) fail('EFBIG');
     this.writeBackExpired();
     if (!this.#dirty.has(inode)) this.#dirty.set(inode, this.#now());
+    if (isDirect) this.#writtenDirectly.add(inode);
     this.#modify(inode, (contents) => contents.write(offset, bytes));
     this.bytesWritten += bytes.length;
     inode.touch();
@@ -149,6 +152,8 @@ export class FileSystem {
   sync(inode: Inode): void {
     if (inode.isDirectory) this.#log.commitDirectory(inode);
     else this.#syncContents(inode);
+    // A direct write is already in the device's cache, which ext4 and XFS flush as a whole.
+    for (const file of this.#writtenDirectly) this.#syncContents(file);
   }
 
   flush(): void {
@@ -191,6 +196,7 @@ export class FileSystem {
     const lost = this.#dirty.delete(inode) ? this.#modify(inode, revert) : 0;
     if (lost > 0) inode.reverted = true;
     inode.truncated = false;
+    this.#writtenDirectly.delete(inode);
     return lost;
   }
 
@@ -213,6 +219,7 @@ export class FileSystem {
   }
 
   #syncContents(inode: Inode): void {
+    this.#writtenDirectly.delete(inode);
     if (this.#dirty.delete(inode)) this.#modify(inode, (contents) => contents.sync());
   }
 

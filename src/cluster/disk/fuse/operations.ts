@@ -120,7 +120,8 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
       const errno = request.u32(20) & FUSE_WRITE_CACHE ? OK : failures.checkWrite(request);
       if (errno !== OK) return errno;
       const length = request.u32(16);
-      fs.write(inode, request.u64(8), request.body.subarray(40, 40 + length));
+      const isDirect = (request.u32(32) & constants.O_DIRECT) !== 0;
+      fs.write(inode, request.u64(8), request.body.subarray(40, 40 + length), { isDirect });
       return struct([], [length, 0]);
     },
     fallocate: (request, inode) => {
