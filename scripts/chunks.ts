@@ -2,6 +2,7 @@
  * Assigns modules to chunks. A bundler creates a chunk for each combination of entry points and dynamic imports that
  * share code, which gives about 500 chunks here. Treating related ones as a single group gives a third of that.
  */
+import { statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import type { Rolldown } from 'vite';
 
@@ -35,11 +36,14 @@ const LIBRARY_GROUPS = [
   /^src\/web\/server\//,
 ];
 
+/** Small utilities without imports share one chunk, because loading them all costs less than opening a file for each. */
+const MAX_UTILITY_BYTES = 4096;
+
 const isLibrary = (id: string): boolean => id.includes('node_modules/');
 
 /**
  * Returns the chunk name of each imported module. Modules share a chunk if the same groups import them. Chunks cannot
- * form a cycle, because a module belongs to every group that its importers belong to.
+ * form a cycle, because a module belongs to every group that its importers belong to, or else imports nothing.
  */
 export function assignChunks(graph: Rolldown.PluginContext, root: string): Map<string, string> {
   const modules = [...graph.getModuleIds()]
@@ -67,9 +71,14 @@ export function assignChunks(graph: Rolldown.PluginContext, root: string): Map<s
   const imported = modules.filter(
     (m) => isAbsolute(m.id) && m.importers.length + m.dynamicImporters.length > 0,
   );
+  const isUtility = (id: string): boolean =>
+    id.startsWith(`${root}src/base/`) &&
+    imports.get(id)?.length === 0 &&
+    statSync(id).size <= MAX_UTILITY_BYTES;
   const chunks = Map.groupBy(
     imported.map(({ id }) => id),
     (id) => {
+      if (isUtility(id)) return 'utilities';
       // Coverage is mapped back for only some parts of the source, which then need their own chunks.
       const kind = process.env['HERMES_COVERAGE'] ? partOf(id) : partOf(id) === 'library';
       return [kind, ...[...(groups.get(id) ?? [])].toSorted()].join();
