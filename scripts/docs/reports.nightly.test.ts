@@ -18,11 +18,15 @@ const minio = findProgram({
 const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
 const celery = findProgram({ program: 'celery', package: 'celery' });
-/** The etcd script needs root to mount a loop device. */
-const canRunEtcd =
-  process.getuid?.() === 0 &&
-  ['etcd', 'etcdctl', 'strace'].every((program) => findProgram({ program, package: program }));
 const NOBODY = { uid: 65_534, gid: 65_534 };
+
+/** These scripts need root to attach `strace` to a server, and some also to mount a loop device. */
+function canTrace(...programs: string[]): boolean {
+  return (
+    process.getuid?.() === 0 &&
+    [...programs, 'strace'].every((program) => findProgram({ program, package: program }))
+  );
+}
 
 async function runScript(script: string, program = server, shell = 'sh'): Promise<string[]> {
   const source = readDoc(`reports/${script}`); // The user nobody cannot read the file.
@@ -95,7 +99,16 @@ test.skipIf(nats === undefined)('a direct get of NATS returns an older revision'
   expect(revisions[3]).toBeLessThan(2001);
 });
 
-test.skipIf(!canRunEtcd).each([
+test.skipIf(!canTrace('nats-server'))('NATS does not load a partly updated stream', async () => {
+  const { stdout } = await promisify(execFile)('bash', [docPath('reports/nats-stream-update.sh')]);
+  expect(stdout.trim().split('\n').slice(1)).toEqual([
+    'killed before it writes meta.inf: "messages":3',
+    'killed before it writes meta.sum: stream not found',
+    '  after the stream is created again: "messages":3',
+  ]);
+});
+
+test.skipIf(!canTrace('etcd', 'etcdctl')).each([
   [[], ['a', 'a', 'a b']],
   [['control'], ['a b', 'a b', 'a b']],
   [['panic'], [expect.stringContaining('panic: tocommit')]],
@@ -105,6 +118,18 @@ test.skipIf(!canRunEtcd).each([
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^member \d has (?:the keys )?(.*)$/gm);
   expect(Array.from(states, ([, state]) => state)).toEqual(expected);
+});
+
+test.skipIf(!canTrace('mariadbd', 'mariadb')).each([
+  [[], '1'],
+  [['control'], '1,2'],
+  [['direct'], '1,2'],
+  [['direct', 'compressed'], '1'],
+])('mariadb-unsynced-pages.sh %j', async (args, expected) => {
+  const script = docPath('reports/mariadb-unsynced-pages.sh');
+  const { stdout } = await promisify(execFile)('sh', [script, ...args]);
+  const states = stdout.matchAll(/^the table has (.*)$/gm);
+  expect(Array.from(states, ([, rows]) => rows)).toEqual(['1,2', expected]);
 });
 
 test.skipIf(server === undefined)('an expired pg-boss handler writes twice', async () => {
