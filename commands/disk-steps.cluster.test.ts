@@ -10,13 +10,16 @@ import { ensureImage } from '../src/cluster/docker/image/program-image.ts';
 import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
 import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
+import { findProgram } from '../src/cluster/target/find-program.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
 import { SERVER } from '../src/cli/log-store.case.ts';
+import postgres from '../targets/postgres.ts';
 
 const dir = testDirectory();
 const { mount } = await probeLocalMachine();
 const hasCompose = (await dockerSkipReason()) === undefined && (await findCompose()) !== undefined;
+const hasPostgres = postgres.needs?.every((need) => findProgram(need) !== undefined);
 const TARGET = join(import.meta.dirname, '../src/cli/log-store.case.ts');
 const STORE = `--target ${TARGET}`;
 
@@ -31,9 +34,16 @@ async function fuzzAsJson(line: string, env = {}): Promise<Results> {
   return JSON.parse(stdout) as Results;
 }
 
+/** Writes a schedule whose faults affect all nodes, and returns its path. */
+function writeSchedule(name: string, faults: readonly object[]): string {
+  const file = join(dir, `${name}.js`);
+  const schedule = `(_, nodes) => ${JSON.stringify(faults)}.map((fault) => ({ ...fault, nodes }))`;
+  writeFileSync(file, `export default { name: 'step', schedule: ${schedule} };`);
+  return file;
+}
+
 /** Writes a schedule that kills a node before a step of its compaction, and returns its flags. */
 function killBefore(step: string): string {
-  const file = join(dir, `${step.replaceAll(' ', '-')}.js`);
   const fault = {
     kind: 'kill',
     atNs: 1e9,
@@ -41,8 +51,7 @@ function killBefore(step: string): string {
     maintenance: 'compaction',
     atStep: { step },
   };
-  const schedule = `(_, nodes) => [{ ...${JSON.stringify(fault)}, nodes }]`;
-  writeFileSync(file, `export default { name: 'step', schedule: ${schedule} };`);
+  const file = writeSchedule(step.replaceAll(' ', '-'), [fault]);
   // Each key is retired early, so that no later write hides the loss.
   return `--nemesis ${file} --ops-per-key 4`;
 }
@@ -72,6 +81,22 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     expect(diskSteps?.running['sync of log']?.seen).toBeGreaterThan(0);
     expect(Object.values(diskSteps?.recovery ?? {}).some(({ crashed }) => crashed > 0)).toBe(true);
   });
+
+  test.runIf(hasPostgres)(
+    'PostgreSQL restarts after a crash has left its lock file empty',
+    async () => {
+      const step = 'first write to data/postmaster.pid';
+      const kill = { kind: 'kill', forNs: 1e8, sequence: 1 };
+      const file = writeSchedule('lock-file', [
+        { ...kill, atNs: 1e9, awaitsRestart: false },
+        { ...kill, atNs: 1.1e9, waitNs: 10e9, atStep: { step, inRecovery: true } },
+      ]);
+      const { valid, faults } = await fuzzAsJson(
+        `--target postgres --mode synchronous --nodes 1 --nemesis ${file} --time-limit 4`,
+      );
+      expect([valid, faults[1]?.step]).toEqual([true, step]);
+    },
+  );
 
   if (!IS_THOROUGH) return;
 

@@ -226,7 +226,8 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
     shared_buffers: '32MB',
     wal_retrieve_retry_interval: '200ms',
     ...(synchronous &&
-      isPrimary && {
+      isPrimary &&
+      places.length > 1 && {
         synchronous_commit: 'remote_apply',
         synchronous_standby_names: `${places.length - 1} (*)`,
       }),
@@ -239,6 +240,9 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
       ...Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`]),
     ],
     before: [['sh', '-c', isPrimary ? initdbScript : baseBackupScript]],
+    // A crash during start-up can leave the lock file empty. PostgreSQL then refuses to start by design, and expects an
+    // operator or a service script such as Debian's `pg_ctlcluster` to remove the file.
+    beforeEach: [['sh', '-c', '[ -s data/postmaster.pid ] || rm -f data/postmaster.pid']],
     notAsRoot: true,
   };
 }

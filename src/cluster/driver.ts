@@ -147,7 +147,10 @@ export type Emit = (event: DriverEvent) => void;
 export type Exit = Omit<Extract<SystemEvent, { readonly type: 'exit' }>, 'type'>;
 
 /** A member's `Program`, reduced to a single command line. */
-export interface Command extends Omit<Program, 'files' | 'before' | 'beside' | 'notAsRoot'> {
+export interface Command extends Omit<
+  Program,
+  'files' | 'before' | 'beforeEach' | 'beside' | 'notAsRoot'
+> {
   /** The settings for dropping privileges, present if the program must not run as root. */
   readonly unprivileged?: Unprivileged;
 }

@@ -7,11 +7,13 @@ export interface Program {
   readonly args: readonly string[];
   /**
    * Files to write into the node's data directory before its first start, by name. A program that uses `files`,
-   * `before`, `beside` or `notAsRoot` runs in that directory.
+   * `before`, `beforeEach`, `beside` or `notAsRoot` runs in that directory.
    */
   readonly files?: Readonly<Record<string, string>>;
   /** Commands to run in order in the node's data directory before its first start, such as `initdb`. */
   readonly before?: readonly (readonly string[])[];
+  /** Commands to run in order before every start, as a service manager would, such as the removal of a stale lock file. */
+  readonly beforeEach?: readonly (readonly string[])[];
   /** Additional processes that start and stop with the node, such as a Redis sentinel. */
   readonly beside?: readonly (readonly string[])[];
   /**

@@ -34,6 +34,17 @@ test("writes files and runs set-up commands once, in the node's directory", () =
   expect(run(program)).toBe('my.conf\nsteps\nfirst\nagain\nagain\n');
 });
 
+test('runs the commands of every start after the set-up', () => {
+  const program: Program = {
+    command: 'cat',
+    args: ['steps'],
+    before: [['sh', '-c', 'echo first > steps']],
+    beforeEach: [['sh', '-c', 'echo each >> steps']],
+  };
+  expect(run(program)).toBe('first\neach\n');
+  expect(run(program)).toBe('first\neach\neach\n');
+});
+
 test('does not start the program if a set-up command fails, and retries it next time', () => {
   const failing: Program = { command: 'echo', args: ['started'], before: [['false']] };
   expect(() => run(failing)).toThrow(/failed/);

@@ -11,14 +11,14 @@ import type { Command } from '../driver.ts';
 const SETUP_MARKER = '.hermes-made';
 
 /**
- * Reduces a program to one command line. A program without `files`, `before` and `beside` is run without a shell, which
- * a container image may lack.
+ * Reduces a program to one command line. A program without files and further commands is run without a shell, which a
+ * container image may lack.
  */
 export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Command {
-  const { files, before, beside, notAsRoot, ...rest } = program;
+  const { files, before, beforeEach, beside, notAsRoot, ...rest } = program;
   const argv = [program.command, ...program.args];
   const baseCommand = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
-  if (files === undefined && before === undefined && beside === undefined) return baseCommand;
+  if ([files, before, beforeEach, beside].every((part) => part === undefined)) return baseCommand;
   const steps = [
     // Remove whatever an interrupted set-up left behind.
     'rm -rf ./*',
@@ -32,6 +32,7 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
   const script = [
     `cd ${shellQuote(dataDir)}`,
     `{ [ -e ${SETUP_MARKER} ] || { ${steps.join(' && ')}; }; }`,
+    ...(beforeEach ?? []).map(quoteCommand),
     `{ ${background}exec ${quoteCommand(argv)}; }`,
   ].join(' && ');
   return { ...baseCommand, command: 'sh', args: ['-c', script] };

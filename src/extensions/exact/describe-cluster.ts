@@ -77,8 +77,10 @@ function selectVariables(names: readonly string[]): Record<string, string> {
 }
 
 /** Returns the words of a program's commands that may be paths. */
-function listPaths({ command, args, before = [], beside = [] }: Program): string[] {
-  return [[command, ...args], ...before, ...beside].flatMap(([name = '', ...words]) => [
+function listPaths(program: Program): string[] {
+  const { command, args, before = [], beforeEach = [], beside = [] } = program;
+  const commands = [[command, ...args], ...before, ...beforeEach, ...beside];
+  return commands.flatMap(([name = '', ...words]) => [
     findTool(name) ?? name,
     ...words.map((word) => word.replace(/^-[\w.-]+=/, '')),
   ]);
