@@ -21,6 +21,8 @@ const ORDINARY_WORD = /^(?![a-f]$)(?:[a-z]+|[A-Z]+|[a-z]*(?:[A-Z][a-z]{2,})+)$/;
 const NUMBERED_WORD = /^(?![a-f\d]+$)([a-z]{4,})\d+$/;
 /** `mkstemp` appends six random characters to a name such as `server.conf`, and they sometimes look like a word. */
 const TEMPORARY_SUFFIX = /(?<=\.[^./]+\.)[a-z\d]{6}$/i;
+/** A group of a UUID may consist only of letters. */
+const UUID = /[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}/gi;
 
 export class StepNames {
   readonly #fs: FileSystem;
@@ -97,6 +99,7 @@ function formatDirectory(directory: Inode): string {
 /** Replaces the counters and random words of a path with `*`, and any byte that is not printable ASCII with `?`. */
 export function toPattern(path: string): string {
   return path
+    .replace(UUID, '*')
     .replace(TEMPORARY_SUFFIX, '*')
     .replace(/[a-z\d]+/gi, maskWord)
     .replace(/\*(?:[-_.]+\*)+/g, '*')
