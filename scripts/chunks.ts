@@ -36,7 +36,7 @@ const LIBRARY_GROUPS = [
   /^src\/web\/server\//,
 ];
 
-/** Small utilities without imports share one chunk, because loading them all costs less than opening a file for each. */
+/** Small utilities without imports share one chunk, because a chunk for each would exceed the package's file limit. */
 const MAX_UTILITY_BYTES = 4096;
 
 const isLibrary = (id: string): boolean => id.includes('node_modules/');

@@ -45,7 +45,7 @@ export class FileSystem {
   readonly #inodes = new Map<number, Inode>();
   /** The files with unsynced data and the time of their first unsynced write, oldest first. */
   readonly #dirty = new Map<Inode, number>();
-  /** The files among them that were written with `O_DIRECT`. */
+  /** The files whose unsynced data includes a write with `O_DIRECT`. */
   readonly #writtenDirectly = new Set<Inode>();
   readonly #log = new EntryLog(({ previous }) => {
     for (const [, , inode] of previous) if (inode !== undefined) this.release(inode, 1);

@@ -21,7 +21,7 @@ const ORDINARY_WORD = /^(?![a-f]$)(?:[a-z]+|[A-Z]+|[a-z]*(?:[A-Z][a-z]{2,})+)$/;
 const NUMBERED_WORD = /^(?![a-f\d]+$)([a-z]{4,})\d+$/;
 /** `mkstemp` appends six random characters to a name such as `server.conf`, and they sometimes look like a word. */
 const TEMPORARY_SUFFIX = /(?<=\.[^./]+\.)[a-z\d]{6}$/i;
-/** A group of a UUID may consist only of letters. */
+/** A UUID is masked as a whole, because a part of it that has no digits would look like a word. */
 const UUID = /[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}/gi;
 
 export class StepNames {
