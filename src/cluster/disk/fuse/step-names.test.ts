@@ -14,6 +14,8 @@ test.each([
   ['server.conf.ncevyw', 'server.conf.*'],
   ['db.v2/WiredTiger.turtle', 'db.*/WiredTiger.turtle'],
   ['collection-3e1f09c2-bafd-4a10-bbca-0d5c7e21f9a4.wt', 'collection-*.wt'],
+  ['version-2/log.ae', 'version-*/log.*'],
+  ['msgs/index.db', 'msgs/index.db'],
   ['new\nline\x1b', 'new?line?'],
 ])('the pattern of %j is %s', (path, pattern) => {
   expect(toPattern(path)).toBe(pattern);
