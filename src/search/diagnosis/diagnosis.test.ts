@@ -93,6 +93,16 @@ test('tries more pairs than there are kinds of faults, and those on one node fir
   ]);
 });
 
+test('does not say that the first crash of a recipe occurs in a recovery', () => {
+  const { recipe } = createCut('kill:one n1', 'power:one n1');
+  const atStep = { step: 'sync of log', inRecovery: true };
+  const steps = recipe.steps.map((step) => ({ ...step, atStep }));
+  expect(describeRecipe({ ...recipe, steps }).faults).toEqual([
+    expect.stringMatching(/^kill:one .* before the sync of log$/),
+    expect.stringMatching(/^power:one .* before the sync of log in the recovery$/),
+  ]);
+});
+
 test('prefers a reliable pair to a single fault that failed first, but rarely fails', async () => {
   let singles = 0;
   const result = await diagnose(

@@ -27,7 +27,7 @@ export function describeRecipe(
 ): Pick<RecipeReport, 'title' | 'faults' | 'workload' | 'settings'> {
   return {
     title: formatTitle(recipe),
-    faults: recipe.steps.map(describeStep),
+    faults: recipe.steps.map((step) => describeStep(step, recipe)),
     workload: describeWorkload(recipe),
     settings: listSettings(recipe.plan),
   };
@@ -56,14 +56,16 @@ export function formatTitle({ steps, plan }: Recipe): string {
     .join(', with ');
 }
 
-function describeStep(step: Step): string {
+function describeStep(step: Step, { steps }: Recipe): string {
   const { nodes, forNs, after, afterOnNode, isBackground, shape } = step;
   const target = nodes === 'leader' && shape !== 'leader' ? ' on the leader' : '';
   const length = isBackground ? 'throughout' : `for ${duration(Math.round(forNs / 1e6))}`;
   const trigger =
     after === undefined ? '' : `, triggered by ${after}${afterOnNode ? ' on that node' : ''}`;
   const torn = step.params['torn'] === 1 ? ' with torn writes' : '';
-  const moment = `${formatMoment(step)}${step.atStep?.inRecovery ? ' in the recovery' : ''}`;
+  // A trial begins with a running node, even if the recipe's first crash was recorded during a recovery.
+  const inRecovery = step.atStep?.inRecovery && step !== listRepeated(steps)[0];
+  const moment = `${formatMoment(step)}${inRecovery ? ' in the recovery' : ''}`;
   return `${nameStep(step)}${target}${torn} ${length}${trigger}${moment && `, ${moment}`}`;
 }
 
