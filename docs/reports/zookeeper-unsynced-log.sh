@@ -1,12 +1,13 @@
 #!/bin/sh
 # A ZooKeeper follower that is killed and later loses power drops an acknowledged write: see zookeeper-unsynced-log.md.
 #
-#     sudo CLASSPATH='apache-zookeeper-3.9.4-bin/lib/*' sh zookeeper-unsynced-log.sh [control] [same-epoch]
+#     sudo CLASSPATH='apache-zookeeper-3.9.6-bin/lib/*' sh zookeeper-unsynced-log.sh [control] [same-epoch] [new-log]
 #
 # Needs java, strace, mkfs.ext4 and a loop device. Works in a new directory, on ports 24101 to 24123 of 127.0.0.1.
 # With `control`, the file system is synced before the power loss. With `same-epoch`, the leader is not restarted.
+# With `new-log`, the unsynced transaction is the first one in its log.
 set -eu
-export CLASSPATH="${CLASSPATH:-/usr/share/java/zookeeper.jar}"
+export CLASSPATH="${CLASSPATH:-/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar}"
 dir=$(mktemp -d)
 java="java -XX:TieredStopAtLevel=1 -XX:-UsePerfData"
 has() { case " $arguments " in *" $1 "*) ;; *) return 1 ;; esac }
@@ -53,7 +54,10 @@ $java org.apache.zookeeper.ZooKeeperMain -server 127.0.0.1:24102 <"$dir/commands
 echo $! >"$dir/client.pid"
 exec 3>"$dir/commands"
 create /a
-sleep 1 && sync -f "$dir/1"
+sleep 1
+# A restarted server writes its next transaction to a new log.
+if has new-log; then crash 1 && start 1 && await settled 1; fi
+sync -f "$dir/1"
 
 # The follower dies at its next fdatasync, which is not executed. The other two servers commit the write.
 strace -f -o /dev/null -e trace=fdatasync -e inject=fdatasync:error=EIO:signal=KILL -p "$(cat "$dir/1.pid")" 2>"$dir/strace.log" &

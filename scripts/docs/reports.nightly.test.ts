@@ -1,5 +1,6 @@
 /** Runs the reproduction scripts against the installed servers. */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
@@ -19,6 +20,8 @@ const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
 const celery = findProgram({ program: 'celery', package: 'celery' });
 const NOBODY = { uid: 65_534, gid: 65_534 };
+/** Galera's state transfer in a concurrent test runs `sync`, which also writes the pages that a script is about to lose. */
+const UNSYNCED = { retry: 1 };
 
 /** These scripts need root to attach `strace` to a server, and some also to mount a loop device. */
 function canTrace(...programs: string[]): boolean {
@@ -113,11 +116,22 @@ test.skipIf(!canTrace('etcd', 'etcdctl')).each([
   [['control'], ['a b', 'a b', 'a b']],
   [['panic'], [expect.stringContaining('panic: tocommit')]],
   [['panic', 'control'], ['a b']],
-])('etcd-unsynced-log.sh %j', async (args, expected) => {
+])('etcd-unsynced-log.sh %j', UNSYNCED, async (args, expected) => {
   const script = docPath('reports/etcd-unsynced-log.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^member \d has (?:the keys )?(.*)$/gm);
   expect(Array.from(states, ([, state]) => state)).toEqual(expected);
+});
+
+test.skipIf(!canTrace('java') || !existsSync('/usr/share/java/zookeeper.jar')).each([
+  [[], '[a, c, zookeeper]'],
+  [['new-log'], 'exited'],
+  [['new-log', 'control'], '[a, b, c, zookeeper]'],
+])('zookeeper-unsynced-log.sh %j', UNSYNCED, async (args, expected) => {
+  const script = docPath('reports/zookeeper-unsynced-log.sh');
+  const { stdout } = await promisify(execFile)('sh', [script, ...args]);
+  expect(stdout).toContain(`server 1 has ${expected}\n`);
+  expect(stdout).toContain('server 2 has [a, b, c, zookeeper]\n');
 });
 
 test.skipIf(!canTrace('mariadbd', 'mariadb')).each([
@@ -125,7 +139,7 @@ test.skipIf(!canTrace('mariadbd', 'mariadb')).each([
   [['control'], '1,2'],
   [['direct'], '1,2'],
   [['direct', 'compressed'], '1'],
-])('mariadb-unsynced-pages.sh %j', async (args, expected) => {
+])('mariadb-unsynced-pages.sh %j', UNSYNCED, async (args, expected) => {
   const script = docPath('reports/mariadb-unsynced-pages.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^the table has (.*)$/gm);
