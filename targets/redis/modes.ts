@@ -4,9 +4,9 @@ import { onlyAcknowledgedWrites, OUTAGES, underFaults } from '../shared/fault-ca
 
 const promises = ['linearizable'];
 const faultCaveats = {
-  // Sentinel's timeout may be as short as a second, so a slow node can cause a failover too.
+  // Sentinel's timeout may be as short as a second, so a slow node or a reset connection can cause a failover too.
   ...underFaults(
-    [...OUTAGES, 'link', 'throttle', 'disk'],
+    [...OUTAGES, 'link', 'throttle', 'disk', 'disconnect'],
     'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.',
   ),
   ...onlyAcknowledgedWrites('Redis'),

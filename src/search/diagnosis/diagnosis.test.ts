@@ -95,7 +95,7 @@ test('tries more pairs than there are kinds of faults, and those on one node fir
 
 test('does not say that the first crash of a recipe occurs in a recovery', () => {
   const { recipe } = createCut('kill:one n1', 'power:one n1');
-  const atStep = { step: 'sync of log', inRecovery: true };
+  const atStep = { step: 'sync of log', inRecovery: true } as const;
   const steps = recipe.steps.map((step) => ({ ...step, atStep }));
   expect(describeRecipe({ ...recipe, steps }).faults).toEqual([
     expect.stringMatching(/^kill:one .* before the sync of log$/),

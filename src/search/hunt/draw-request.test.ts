@@ -68,6 +68,19 @@ describe.each([
   });
 });
 
+test('even a reset connection can cause a failover of Redis, so only one of its modes gets faults', async () => {
+  const capabilities = fromKeys(
+    FAULT_KINDS,
+    (kind) => kind === 'disconnect' || kind === 'kill' || 'not supported',
+  );
+  const { runs, skipped } = await draw({ system: 'redis' }, 20, { capabilities });
+  expect(new Set(runs.map(({ drawn }) => drawn.mode))).toEqual(new Set(['no-failover']));
+  expect(skipped).toContainEqual({
+    what: 'mode primary',
+    reason: 'it promises nothing under faults',
+  });
+});
+
 test("the user's flags stay fixed, and replace the knobs that they set", async () => {
   const fixed = {
     system: 'etcd',
