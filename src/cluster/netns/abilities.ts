@@ -39,7 +39,7 @@ export interface FeatureProbe {
 
 const NODES = ['n1', 'n2'] as const;
 
-/** Probes every feature. It must run as PID 1 of fresh namespaces, so that its exit also removes the network. */
+/** Probes every feature. It must run in fresh namespaces, so that its exit also removes the network. */
 export async function probeFeatures(): Promise<FeatureProbe> {
   const network = await attempt(async () => {
     await prepareMounts([]);

@@ -276,7 +276,7 @@ describe.skipIf(privilege === null).each(WAYS)(
       const doomed = new Lab(way, prefix);
       await doomed.ready();
       const inside = descendants(doomed.outer.pid as number);
-      // These are the child of unshare (PID 1) and the three agents.
+      // These are PID 1, the lab and the three agents.
       expect(inside.length).toBeGreaterThanOrEqual(4);
       const namespaces = new Set(inside.map((pid) => networkNamespace(pid)));
       expect(namespaces.size).toBeGreaterThanOrEqual(4);

@@ -1,5 +1,5 @@
 /**
- * Creates the namespaces of a whole cluster. `unshare` starts a program as PID 1 of new network, PID and mount
+ * Creates the namespaces of a whole cluster. `unshare` starts a program in new network, PID and mount
  * namespaces, plus a user namespace if it is not root. When that program or `unshare` exits, even by SIGKILL, the
  * kernel kills every process inside and destroys the network, so nothing can leak.
  */
@@ -9,12 +9,19 @@ import { runTool } from './tool.ts';
 /** How namespaces are created: as root, or by an ordinary user inside a user namespace. */
 export type Privilege = 'root' | 'user-namespace';
 
+/**
+ * PID 1 is a shell, because it reaps orphans while it waits, and Node does not. The children of a killed server would
+ * otherwise remain as zombies, which the restarted server may take for running processes. Without the `exit`, the shell
+ * could replace itself with the program.
+ */
+const INIT = ['/bin/sh', '-c', '"$@"; exit $?', 'init'];
+
 /** Returns the privilege that applies to this process. */
 export function currentPrivilege(): Privilege {
   return process.getuid?.() === 0 ? 'root' : 'user-namespace';
 }
 
-/** Returns the command line that runs `command` as PID 1 of fresh namespaces, optionally on this machine's network. */
+/** Returns the command line that runs `command` in fresh namespaces, optionally on this machine's network. */
 export function unshareCommand(
   privilege: Privilege,
   command: readonly string[],
@@ -22,7 +29,7 @@ export function unshareCommand(
 ): string[] {
   const flags = `-${privilege === 'root' ? '' : 'Ur'}${ownNetwork ? 'n' : ''}mpf`;
   const rest = ['--mount-proc', '--propagation', 'private', '--kill-child=SIGKILL'];
-  return ['unshare', flags, ...rest, '--', ...command];
+  return ['unshare', flags, ...rest, '--', ...INIT, ...command];
 }
 
 /**
