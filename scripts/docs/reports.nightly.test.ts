@@ -21,7 +21,7 @@ const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
 const celery = findProgram({ program: 'celery', package: 'celery' });
 const NOBODY = { uid: 65_534, gid: 65_534 };
 /** Galera's state transfer in a concurrent test runs `sync`, which also writes the pages that a script is about to lose. */
-const UNSYNCED = { retry: 1 };
+const RETRY_ONCE = { retry: 1 };
 
 /** These scripts need root to attach `strace` to a server, and some also to mount a loop device. */
 function canTrace(...programs: string[]): boolean {
@@ -116,7 +116,7 @@ test.skipIf(!canTrace('etcd', 'etcdctl')).each([
   [['control'], ['a b', 'a b', 'a b']],
   [['panic'], [expect.stringContaining('panic: tocommit')]],
   [['panic', 'control'], ['a b']],
-])('etcd-unsynced-log.sh %j', UNSYNCED, async (args, expected) => {
+])('etcd-unsynced-log.sh %j', async (args, expected) => {
   const script = docPath('reports/etcd-unsynced-log.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^member \d has (?:the keys )?(.*)$/gm);
@@ -127,7 +127,7 @@ test.skipIf(!canTrace('java') || !existsSync('/usr/share/java/zookeeper.jar')).e
   [[], '[a, c, zookeeper]'],
   [['new-log'], 'exited'],
   [['new-log', 'control'], '[a, b, c, zookeeper]'],
-])('zookeeper-unsynced-log.sh %j', UNSYNCED, async (args, expected) => {
+])('zookeeper-unsynced-log.sh %j', RETRY_ONCE, async (args, expected) => {
   const script = docPath('reports/zookeeper-unsynced-log.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   expect(stdout).toContain(`server 1 has ${expected}\n`);
@@ -139,7 +139,7 @@ test.skipIf(!canTrace('mariadbd', 'mariadb')).each([
   [['control'], '1,2'],
   [['direct'], '1,2'],
   [['direct', 'compressed'], '1'],
-])('mariadb-unsynced-pages.sh %j', UNSYNCED, async (args, expected) => {
+])('mariadb-unsynced-pages.sh %j', async (args, expected) => {
   const script = docPath('reports/mariadb-unsynced-pages.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^the table has (.*)$/gm);
