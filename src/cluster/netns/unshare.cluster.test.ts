@@ -20,6 +20,6 @@ test('an orphan does not remain as a zombie', async () => {
   expect(output.trim()).toBe('reaped');
 });
 
-test('the failure of the program is that of the command', async () => {
+test('the command fails if the program fails', async () => {
   await expect(runInside('console.error("broken"); process.exit(3)')).rejects.toThrow('broken');
 });

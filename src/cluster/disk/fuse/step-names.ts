@@ -23,7 +23,7 @@ const NUMBERED_WORD = /^(?![a-f\d]+$)([a-z]{4,})\d+$/;
 const TEMPORARY_SUFFIX = /(?<=\.[^./]+\.)[a-z\d]{6}$/i;
 /** A UUID is masked as a whole, because a part of it that has no digits would look like a word. */
 const UUID = /[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}/gi;
-/** A hexadecimal counter may have no digits, as in `log.ae`. Only `db` is more likely to be a real extension. */
+/** A hexadecimal counter may have no digits, as in `log.ae`. `db` is exempt, because it is a common extension. */
 const HEXADECIMAL_EXTENSION = /(?<=\.)(?!db$)[a-f]+$/;
 
 export class StepNames {
