@@ -28,6 +28,8 @@ export const DEFAULT_STORE = 'histories';
 const RUN_FILES = {
   /** The plan holds everything that is needed to repeat the run. */
   plan: 'plan.json',
+  /** If only a part of the plan is needed to repeat a failure, this file holds that part. */
+  replayPlan: 'replay-plan.json',
   /** The history has one event per line and is appended to during the run. */
   history: 'history.jsonl',
   /** The results file holds the run's verdict and statistics. */

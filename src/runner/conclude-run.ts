@@ -1,7 +1,5 @@
 /** Checks a recorded run, stops its system and writes its results. */
 import { raceAbort } from '../base/aborted.ts';
-import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
-import { withSteps } from '../checkers/steps/check-steps.ts';
 import { joinVerdicts } from '../checkers/check.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
@@ -47,10 +45,7 @@ export async function concludeRun(
       : undefined,
   );
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
-    attempts.try(
-      'stopping the cluster',
-      () => options.shared?.release().then(() => undefined) ?? opened?.stop(),
-    );
+    attempts.try('stopping the cluster', async () => opened?.stop());
   const earlyStop = options.keep === 'never' ? stop() : undefined;
   const checked = await raceAbort(checkRecording(recorded, run), options.abort);
   const historyVerdict =
@@ -116,7 +111,13 @@ export async function concludeRun(
   for (const extension of extensions)
     Object.assign(
       added,
-      await extension.addResults?.(run, { results, history, needsReplay, attempts }),
+      await extension.addResults?.(run, {
+        results,
+        history,
+        logTails: tails,
+        needsReplay,
+        attempts,
+      }),
     );
   const finalResults = await writeRun({ ...results, ...added }, chartInput, run, attempts);
   return { plan, results: finalResults, verdict, history, directory };
@@ -127,10 +128,11 @@ function decideVerdict(
   checked: Verdict,
   { runRecord, history }: Recording,
   panics: readonly Panic[],
-  { plan, options, setup: { context } }: StartedRun,
+  { plan, options, setup: { context, extensions } }: StartedRun,
 ): Verdict {
   const runVerdict = decideRunVerdict(checked, runRecord, {
-    isSystematic: plan.steps?.isAlone,
+    isSystematic: extensions.some((each) => each.isSystematic?.(plan)),
+    owedFaults: plan.owedFaults,
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: mustServe(plan),
     panics,
@@ -150,18 +152,17 @@ function decideVerdict(
     context.subject.target.detectsCorruption === true || plan.expect !== undefined
       ? runVerdict
       : beyondPromise(runVerdict, runRecord);
-  return explainVerdict(
-    withSteps(excuseDistortedWaits(promised, runRecord, context.subject.target), history),
-    plan,
-    context,
+  const amended = extensions.reduce(
+    (inner, each) => each.amendVerdict?.(inner, history) ?? inner,
+    excuseDistortedWaits(promised, runRecord, context.subject.target),
   );
+  return explainVerdict(amended, plan, context);
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
 
 function isNotRecovered(verdict: Verdict): boolean {
-  if (verdict.valid === 'unknown') return NOT_RECOVERED.has(verdict.reason);
-  return !verdict.valid && verdict.anomalies.some(({ type }) => type === NO_RECOVERY);
+  return verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason);
 }
 
 async function collectPanics(

@@ -1,11 +1,19 @@
 /** Runs several seeds in sequence on one setup, stopping at the first run that is not valid. */
 import { randomInt } from 'node:crypto';
 import { UserError } from '../base/user-error.ts';
-import { type Verdict, worst } from '../checkers/verdict.ts';
+import { worst } from '../checkers/verdict.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import type { FuzzObserver, FuzzRunOptions, FuzzResult } from './fuzz-types.ts';
 import type { Results } from './run/results.ts';
 import type { TestSetup } from './setup/test-setup.ts';
+import {
+  type BatchVerdict,
+  findMissingFaults,
+  listEffects,
+  oweKinds,
+  qualifyBatch,
+} from './obligations/owed-faults.ts';
+import { checkDataFaulted, checkDiskSteps } from './obligations/fault-targets.ts';
 
 export interface Batch extends BatchVerdict {
   /** The results in seed order. Only the last one can be invalid or unknown. */
@@ -39,29 +47,22 @@ export async function fuzzBatch(
   return { ...combineRuns(results, requireFaults), results, last };
 }
 
-export interface BatchVerdict {
-  /** The worst verdict of all runs. */
-  readonly valid: Verdict['valid'];
-  /** The requested kinds of faults that took effect in none of the runs. */
-  readonly toothless: readonly string[];
-}
-
 /** Combines the verdicts of several runs. With `requireFaults`, each kind of fault must take effect in at least one. */
 export function combineRuns(
-  runs: readonly Pick<Results, 'valid' | 'interrupted' | 'faults'>[],
+  runs: readonly Pick<
+    Results,
+    'valid' | 'interrupted' | 'owedFaults' | 'faults' | 'diskSteps' | 'services'
+  >[],
   requireFaults: boolean,
 ): BatchVerdict {
-  const wasInterrupted = runs.some(({ interrupted }) => interrupted);
-  const faults = requireFaults && !wasInterrupted ? runs.flatMap((run) => run.faults) : [];
-  const effective = new Set(faults.flatMap((fault) => (fault.bitten ? fault.kind : [])));
-  const ineffective = [...new Set(faults.map(({ kind }) => kind))].filter(
-    (kind) => !effective.has(kind),
-  );
-  const valid = worst(runs);
-  return {
-    valid: valid === true && ineffective.length > 0 ? 'unknown' : valid,
-    toothless: ineffective,
-  };
+  const owed = runs.flatMap((run) => run.owedFaults ?? oweKinds(run.faults));
+  const faults = runs.flatMap((run) => run.faults);
+  const unmet = [
+    ...findMissingFaults(owed, listEffects(faults)),
+    runs.some(({ diskSteps }) => diskSteps) ? checkDiskSteps(faults) : undefined,
+    checkDataFaulted(faults, runs[0]?.services, runs.at(-1)?.interrupted === true),
+  ].filter((each) => each !== undefined);
+  return qualifyBatch(worst(runs), requireFaults ? unmet : []);
 }
 
 /** Returns a random seed that is short enough to type. */

@@ -10,7 +10,6 @@ import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
-import { withoutClients } from '../cluster/roles/suite-roles.ts';
 
 import { concludeRun } from './conclude-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
@@ -58,10 +57,16 @@ async function startRun(
   return { name: runName(), setup, plan, warnings, directory, options, observer, logWatcher };
 }
 
-/** Starts the system for `use`, which must stop it. After an error, this stops it, and adds what its logs show. */
+/** Starts the system for `use`, and stops it unless `use` has done so. An error gets what the logs show. */
 async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<T>): Promise<T> {
   const { setup, plan, directory, options, observer } = run;
   let opened: OpenRun | undefined;
+  let stopping: ReturnType<OpenRun['stop']> | undefined;
+  const stopOnce: OpenRun['stop'] = async () => {
+    await options.shared?.release();
+    return options.shared === undefined && opened !== undefined ? opened.stop() : { left: [] };
+  };
+  const stop: OpenRun['stop'] = () => (stopping ??= stopOnce());
   try {
     opened = await setup.open(plan, {
       run: run.name,
@@ -70,12 +75,14 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
       onPhase: (phase) => observer.onPhase?.(phase),
       signal: AbortSignal.any([options.interrupt, options.abort]),
     });
-    return await use(opened);
+    return await use({ ...opened, stop });
   } catch (error) {
-    await (options.shared?.release() ?? opened?.stop());
+    await stop();
     await run.logWatcher?.save().catch(() => {});
     await redactLogs(directory.nodes).catch(() => {});
     throw explainStartError(error, plan, setup.context, directory.nodes);
+  } finally {
+    if (stopping === undefined) await stop();
   }
 }
 
@@ -92,19 +99,20 @@ async function replan(run: StartedRun, { extensions }: OpenRun): Promise<Started
   const { request, context, observeGroups } = run.setup;
   if (run.plan.faults.length === 0 || context.services === undefined) return run;
   const groups = await observeGroups?.(run.name);
-  const clients =
-    request.aim === undefined ? extensions.flatMap((each) => each.clientServices ?? []) : [];
-  const regrouped = groups === undefined ? context.services : { ...context.services, groups };
-  const services = withoutClients(regrouped, clients);
+  let services = groups === undefined ? context.services : { ...context.services, groups };
+  const notes = [
+    groups &&
+      `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`,
+  ];
+  for (const extension of extensions) {
+    const revision = extension.reviseRoles?.(services);
+    services = revision?.roles ?? services;
+    notes.push(revision?.note);
+  }
   if (services === context.services) return run;
   const plan = makePlan(request, run.plan.seed, { ...context, services });
   await writePlan(run.directory, plan);
-  const changes = [
-    groups &&
-      `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`,
-    services !== regrouped &&
-      `the clients of the suite (${clients.join(', ')}) lose links, but get no other faults unless --aim names them`,
-  ].filter((change) => typeof change === 'string');
+  const changes = notes.filter((note) => note !== undefined);
   return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, run.setup)] };
 }
 

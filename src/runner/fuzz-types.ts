@@ -37,7 +37,7 @@ export interface FuzzRunOptions extends StopSignals, Pick<RunnerOptions, 'earlie
     readonly checkFile: typeof checkFile;
     release(): Promise<void>;
   };
-  /** Decides whether an invalid run of `--exact` is replayed. By default, it is unless `plan` is given. */
+  /** Decides whether an invalid run is worth confirming by a replay. By default, it is unless `plan` is given. */
   readonly needsReplay?: (anomalies: readonly Anomaly[]) => boolean;
   /** Renders `throughput.svg`. */
   readonly draw?: ((run: ChartInput) => string) | undefined;

@@ -5,6 +5,7 @@ import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
+import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
 
 /** The maximum number of seeds with an unknown verdict that are listed. */
 const MAX_UNKNOWN = 5;
@@ -51,7 +52,7 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
       .slice(0, MAX_UNKNOWN)
       .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
     ...(ineffective.length > 0 && valid !== false
-      ? [`  missing      ${describeIneffective(ineffective)}`]
+      ? [`  ${valid === true ? 'weak   ' : 'missing'}      ${describeIneffective(ineffective)}`]
       : []),
     `  rate         ${rates(totals).slice(0, 3).join(', ')}`,
   ];
@@ -61,11 +62,15 @@ export function describeIneffective(ineffective: readonly string[]): string {
   return `${ineffective.join(', ')} never took effect (--allow-missing-faults permits this)`;
 }
 
-/** Explains why a batch of valid runs is unknown, if a kind of fault took effect in none of them. */
-export function formatIneffective(ineffective: readonly string[], runs: number): string[] {
-  return ineffective.length === 0
-    ? []
-    : [`? unknown   in ${plural(runs, 'run')} ${describeIneffective(ineffective)}`];
+/** Explains why a batch of valid runs is unknown or weak, if a kind of fault took effect in none of them. */
+export function formatIneffective({
+  valid,
+  toothless,
+  results,
+}: BatchVerdict & { readonly results: readonly RunOutcome[] }): string[] {
+  if (toothless.length === 0 || results.some((run) => run.valid !== true)) return [];
+  const label = valid === true ? '  weak         ' : '? unknown   ';
+  return [`${label}in ${plural(results.length, 'run')} ${describeIneffective(toothless)}`];
 }
 
 /** Describes an invalid seed whose run was not recorded. */

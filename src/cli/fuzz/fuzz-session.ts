@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
-import { type BatchVerdict, fuzzBatch } from '../../runner/fuzz-batch.ts';
+import { fuzzBatch } from '../../runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
@@ -20,6 +20,7 @@ import { describeUserCluster, headline } from './headline.ts';
 import { plainView, type View, warningLine } from './plain-view.ts';
 import { listenToSignals, type Signals } from './signals.ts';
 import { prepareVariants, type Variant, type VariantOptions } from './variants.ts';
+import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
 
 export interface SessionOptions
   extends
@@ -170,8 +171,7 @@ async function printSummary(options: SessionOptions, batch: Batch): Promise<void
             suggestion: await suggestFailingRun(options, last),
           }),
     );
-  if (batch.simulated === undefined)
-    for (const line of formatIneffective(batch.toothless, batch.results.length)) print(line);
+  if (batch.simulated === undefined) for (const line of formatIneffective(batch)) print(line);
 }
 
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */

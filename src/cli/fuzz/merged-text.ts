@@ -16,11 +16,11 @@ import {
 const MAX_LISTED = 5;
 
 export function mergedLines(merged: MergedBatch): string[] {
-  const { simulated, results, toothless, valid } = merged;
+  const { simulated, valid } = merged;
   return [
     ...(simulated === undefined ? [] : summarizeBatch({ ...simulated, valid })),
     ...recordedLines(merged),
-    ...(simulated === undefined ? formatIneffective(toothless, results.length) : []),
+    ...(simulated === undefined ? formatIneffective(merged) : []),
     ...problemLines(merged),
   ];
 }

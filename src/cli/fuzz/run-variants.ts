@@ -40,11 +40,9 @@ export async function runVariants(options: SessionOptions): Promise<FuzzOutcome>
 
 function formatBatchLine(batch: Batch | undefined): string {
   if (batch === undefined) return '? unknown   not run, because of the interrupt';
-  const { valid, toothless, results, last, simulated } = batch;
+  const { valid, last, simulated } = batch;
   if (last !== undefined && last.verdict.valid === valid) return verdictLine(last.verdict);
-  return (
-    (simulated ? summarizeBatch(simulated) : formatIneffective(toothless, results.length))[0] ?? ''
-  );
+  return (simulated ? summarizeBatch(simulated) : formatIneffective(batch))[0] ?? '';
 }
 
 /** The batches of the first build precede those of the second. */

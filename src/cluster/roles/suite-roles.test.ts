@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { cut } from '../../nemesis/draw.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import { applyExclusions, withoutClients, withSuiteRoles } from './suite-roles.ts';
+import { withoutClients, withSuiteRoles } from './suite-roles.ts';
+import { applyExclusions } from '../../nemesis/exclusions.ts';
 
 const EXCLUDED: Record<string, string> = {
   db2: 'kill',

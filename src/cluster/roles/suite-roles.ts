@@ -1,8 +1,6 @@
 /** Decides which faults reach which services of a test suite. */
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
-import { KINDS } from '../../nemesis/kinds.ts';
 import { nameStem } from './evidence.ts';
 
 /** Its value is a comma-separated list of words, each the `exclusionWord` of some kinds of faults. */
@@ -41,21 +39,4 @@ export function withSuiteRoles(
 export function withoutClients<T extends NodeGroups>(roles: T, clients: readonly NodeName[]): T {
   const aimed = roles.aimed.filter((node) => !clients.includes(node));
   return aimed.length === 0 || aimed.length === roles.aimed.length ? roles : { ...roles, aimed };
-}
-
-/** Removes the excluded services from each fault, and drops the faults that then affect nothing. */
-export function applyExclusions(
-  faults: readonly Fault[],
-  exclusions: NodeGroups['exclusions'],
-): readonly Fault[] {
-  if (exclusions === undefined) return faults;
-  return faults.flatMap((fault) => {
-    if (fault.nodes === 'leader' || fault.kind === 'custom') return fault;
-    const word = KINDS[fault.kind].exclusionWord ?? 'network';
-    const isAllowed = (node: NodeName): boolean => exclusions[node]?.includes(word) !== true;
-    const nodes = fault.nodes.filter(isAllowed);
-    const links = fault.links.filter((link) => link.every(isAllowed));
-    const remaining = fault.links.length > 0 ? links : nodes;
-    return remaining.length === 0 ? [] : { ...fault, nodes, links };
-  });
 }

@@ -7,6 +7,8 @@ import type { Results } from '../../runner/run/results.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 import type { TestExtension } from '../test-file/extension.ts';
 import { listRelayed, planSteps, withoutStepsWord } from './plan-steps.ts';
+import { given } from '../../base/given.ts';
+import { withSteps as addTraces } from '../../checkers/steps/check-steps.ts';
 
 export function withSteps(base: TestExtension): Extension {
   return {
@@ -26,12 +28,19 @@ export function withSteps(base: TestExtension): Extension {
       const { StepsRun } = await import('./steps-run.ts');
       return [new StepsRun(plan, plan.steps, test, options.run), test];
     },
-    async addResults({ plan, directory }, { results, history }) {
+    isSystematic: ({ steps }) => steps?.isAlone === true,
+    amendVerdict: addTraces,
+    async addResults(run, finished) {
+      const { plan, directory } = run;
+      const { results, history } = finished;
       const replayed = results.valid === false ? planReplay(plan, results) : undefined;
       if (replayed !== undefined)
-        await writeAtomically(directory.plan, [`${JSON.stringify(replayed, null, 2)}\n`]);
-      const steps = findCoverage(history);
-      return steps === undefined ? {} : { steps };
+        await writeAtomically(directory.replayPlan, [`${JSON.stringify(replayed, null, 2)}\n`]);
+      return {
+        ...(await base.addResults?.(run, finished)),
+        ...given({ steps: findCoverage(history) }),
+        ...(plan.steps?.isAlone && results.untested && { untested: ['any fault under load'] }),
+      };
     },
   };
 }
@@ -45,6 +54,7 @@ function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
     return {
       ...rest,
       faults: [],
+      owedFaults: [],
       nemesis: ['steps'],
       steps: { ...steps, isAlone: true, schedule: redactValue(schedule) },
     };

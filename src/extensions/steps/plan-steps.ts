@@ -56,7 +56,7 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
     : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
   const steps = {
     budgetMs: skipsOpening && !isAlone ? 0 : Math.round(budgetMs),
-    stallMs: Math.max(MIN_STALL_MS, 1500 * failoverS),
+    stallMs: Math.max(MIN_STALL_MS, Math.round(1500 * failoverS)),
     services: Object.fromEntries(selected) as Record<ScheduleKind, string[]>,
     isAlone,
   };

@@ -11,6 +11,9 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { planFailover } from '../../runner/plan/plan-nemesis.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 import { wrapTarget } from '../../runner/setup/resolve-subject.ts';
+import { given } from '../../base/given.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { HistoryHeader } from '../../history/event.ts';
 
 /** The short-lived commands of a suite may hold no connection that another kind could affect. */
 const DEFAULT_KINDS = ['partition', 'pause', 'kill'];
@@ -54,8 +57,16 @@ export function createSuiteExtension(request: PlanRequest): Extension | undefine
     amendPlan: (plan, flags, context) => ({
       ...plan,
       checks: [...(plan.checks ?? []), SUITE],
+      flags: { ...plan.flags, ...selectStoredFlags(flags) },
       suite: planSuite(mode, flags, planFailover(flags, context)),
     }),
+    amendHeader: (header) => ({
+      ...header,
+      checks: [...((header as HistoryHeader).checks ?? []), SUITE],
+      [SUITE]: mode,
+    }),
+    amendVerdict: listCommandsLast,
+    addResults: async () => ({ suite: mode }),
     async attach({ plan, options }) {
       const { suite } = plan;
       const { attachSuite } = await import('./open-suite.ts');
@@ -95,6 +106,17 @@ function rejectSuiteConflicts(request: PlanRequest): void {
       `--${PLAN_OPTIONS[unused].flag} does not apply to the commands of a suite.`,
       'Remove it, or add --address to run the clients of hermes beside the suite.',
     );
+}
+
+function selectStoredFlags({ suite, template, assertions }: PlanRequest): Plan['flags'] {
+  return given({ suite, template, assertions });
+}
+
+/** A crash makes the commands fail too, so it is reported before them. */
+function listCommandsLast(verdict: Verdict): Verdict {
+  if (verdict.valid !== false) return verdict;
+  const rank = ({ type }: Anomaly): number => Number(type === 'failed-command');
+  return { ...verdict, anomalies: verdict.anomalies.toSorted((a, b) => rank(a) - rank(b)) };
 }
 
 function withSuiteDefaults(request: PlanRequest): PlanRequest {

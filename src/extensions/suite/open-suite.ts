@@ -19,6 +19,7 @@ import {
   warnOfStrayFiles,
 } from './template.ts';
 import type { RunExtension } from '../../runner/run/run-extension.ts';
+import { withoutClients } from '../../cluster/roles/suite-roles.ts';
 
 /** Waits for a condition of the preparation, and returns false if it has timed out or a service has crashed. */
 type Wait = (isDone: () => boolean) => Promise<boolean>;
@@ -43,8 +44,11 @@ export function attachSuite(plan: SuiteParts['plan'], options: OpenOptions): Run
       const parts = await connect(system, plan, options, closed);
       suite = new SuiteRun(parts, await prepare(parts, wait, options.onPhase));
     },
-    get clientServices() {
-      return suite?.clients;
+    reviseRoles(before) {
+      const clients = plan.flags?.aim === undefined ? (suite?.clients ?? []) : [];
+      const roles = withoutClients(before, clients);
+      const note = `the clients of the suite (${clients.join(', ')}) lose links, but get no other faults unless --aim names them`;
+      return roles === before ? undefined : { roles, note };
     },
     get load() {
       return suite?.load;

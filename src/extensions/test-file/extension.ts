@@ -11,6 +11,7 @@ import { deployProcesses } from './processes/deploy.ts';
 import { classifySystem, type TestSystem } from './test-system.ts';
 import { planTest, type TestHooks } from './plan-test.ts';
 import { resolveTestSubject, resolveTestWorkload } from './resolve-test.ts';
+import { NO_RECOVERY } from '../../checkers/assertions/check-recovery.ts';
 
 export interface TestRequest extends PlanRequest {
   /** The test, if a program has passed it instead of its path. */
@@ -51,6 +52,10 @@ export async function createTestExtension(
       const { attachTest } = await import('./test-run.ts');
       return attachTest({ test: test.value, system, plan, signal, flags, services, proxies });
     },
+    addResults: async (_, { results, logTails }) => ({
+      isTest: true,
+      ...(results.anomalies.some(({ type }) => type === NO_RECOVERY) && { logs: logTails }),
+    }),
   };
 }
 

@@ -129,7 +129,7 @@ function planOwnFaults(
   const { context, nodes, random } = planning;
   if (request.nemesis !== undefined || request.upgradeTo !== undefined) return undefined;
   const { failoverS, nemesisIntervalS } = request;
-  const schedule = planTestFaults(test, {
+  const planned = planTestFaults(test, {
     services: context.services,
     nodes,
     capabilities: context.capabilities,
@@ -140,11 +140,12 @@ function planOwnFaults(
     draw: (word, source) =>
       planNemesis(
         ...withClientResets({ failoverS, nemesis: [word] }, { ...planning, random: source }),
-      ).schedule.faults,
+      ),
   });
-  if (schedule === undefined) return undefined;
+  if (planned === undefined) return undefined;
+  const { owed, ...schedule } = planned;
   const kinds = [...new Set(schedule.faults.map(({ kind }) => kind))];
-  return { schedule, words: kinds.length === 0 ? ['none'] : kinds };
+  return { schedule, owed, words: kinds.length === 0 ? ['none'] : kinds };
 }
 
 /** Lets the clients race without faults first, as they do before a test's own faults. */
@@ -154,12 +155,12 @@ function delayUsualFaults(request: PlanRequest, planning: FaultPlanning): DrawnF
     return planNemesis(request, planning);
   const delayS = openingMs(measureLoadMs(request)) / 1000;
   const timeLimitS = request.timeLimitS && request.timeLimitS - delayS;
-  const { words, schedule } = planNemesis({ ...request, timeLimitS }, planning);
+  const { words, schedule, owed } = planNemesis({ ...request, timeLimitS }, planning);
   const faults = awaitRestarts(schedule.faults).map((fault) => ({
     ...fault,
     atNs: fault.atNs + Math.round(delayS * 1e9),
   }));
-  return { words, schedule: { ...schedule, faults } };
+  return { words, owed, schedule: { ...schedule, faults } };
 }
 
 function measureLoadMs({ timeLimitS, ops, rate }: PlanRequest): number | undefined {

@@ -27,7 +27,7 @@ function plan(faults: Test['faults'], overrides: Partial<TestFaultOptions> = {})
       durationMs: undefined,
       intervalMs: undefined,
       random: random(1),
-      draw: () => [],
+      draw: () => ({ schedule: { faults: [], skipped: [] }, owed: [] }),
       ...overrides,
     },
   );

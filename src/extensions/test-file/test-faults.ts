@@ -11,6 +11,8 @@ import type { Capabilities } from '../../cluster/system.ts';
 import { listApplicationSteps, type Step } from './application-faults.ts';
 import { requireDuration } from './define-test.ts';
 import type { BuiltInFault, Test } from './test.ts';
+import { type OwedFault, oweKinds } from '../../runner/obligations/owed-faults.ts';
+import type { DrawnFaults } from '../../runner/plan/plan-context.ts';
 
 export interface TestFaultOptions {
   readonly services: NodeGroups | undefined;
@@ -23,7 +25,7 @@ export interface TestFaultOptions {
   readonly intervalMs: number | undefined;
   readonly random: Random;
   /** Draws the faults of a `--nemesis` word. */
-  draw(word: string, random: Random): readonly Fault[];
+  draw(word: string, random: Random): Omit<DrawnFaults, 'words'>;
 }
 
 /** The clients race without faults for this long, because many bugs need nothing else. */
@@ -37,7 +39,10 @@ const LISTED_FAULTS_MS = 30_000;
 const BUILDER_KINDS = ['pause', 'kill', 'restart', 'partition'];
 
 /** Returns undefined if the default schedule of the system applies, because it is not an application. */
-export function planTestFaults({ faults }: Test, options: TestFaultOptions): Schedule | undefined {
+export function planTestFaults(
+  { faults }: Test,
+  options: TestFaultOptions,
+): (Schedule & Pick<DrawnFaults, 'owed'>) | undefined {
   const { services, capabilities, durationMs } = options;
   if (faults !== undefined) {
     const listSteps = (turn: number): Step[] =>
@@ -49,7 +54,7 @@ export function planTestFaults({ faults }: Test, options: TestFaultOptions): Sch
     const firstTurn = listSteps(0).length;
     const deadlineNs = (durationMs ?? LISTED_FAULTS_MS) * 1e6;
     const limited = steps.map((step, i) => (i < firstTurn ? step : { ...step, deadlineNs }));
-    return { faults: toSequence(limited, options), skipped: [] };
+    return { faults: toSequence(limited, options), skipped: [], owed: oweListed(faults, options) };
   }
   if (services === undefined) return undefined;
   const listAll = (turn: number): Step[] =>
@@ -62,8 +67,39 @@ export function planTestFaults({ faults }: Test, options: TestFaultOptions): Sch
   const steps = isCut ? options.random.split('selection').shuffle(all) : all;
   return {
     faults: toSequence(steps, options),
+    owed: oweDefaults(listAll(0).filter(isSupported)),
     skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
   };
+}
+
+/** If a kind is listed for several services, it must take effect on each. */
+function oweListed(faults: NonNullable<Test['faults']>, options: TestFaultOptions): OwedFault[] {
+  const { services, nodes, random } = options;
+  const all = services === undefined ? nodes : listNodes(services);
+  const aimed = faults.filter((entry) => typeof entry === 'object' && 'services' in entry);
+  return faults.flatMap((entry, i): readonly OwedFault[] => {
+    if (typeof entry === 'string')
+      return options.draw(entry, random.split(`fault ${i}`).split('turn 0')).owed;
+    if ('start' in entry) return [{ kind: entry.name, origin: 'named' }];
+    const { kind, services: pattern } = entry;
+    const hasOthers = aimed.some((other) => other.kind === kind && other.services !== pattern);
+    const targets = hasOthers && pattern !== 'leader' && { nodes: matchNodes(kind, pattern, all) };
+    return [{ kind, ...targets, origin: 'named' }];
+  });
+}
+
+/** The default schedule restarts each service only once, so no other restart can replace that one. */
+function oweDefaults(steps: readonly Step[]): OwedFault[] {
+  const isRestart = ({ kind }: Step): boolean => kind === 'restart';
+  return [
+    ...oweKinds(
+      steps.filter((step) => !isRestart(step)),
+      'default',
+    ),
+    ...steps
+      .filter(isRestart)
+      .map(({ kind, nodes }): OwedFault => ({ kind, nodes: [nodes].flat(), origin: 'default' })),
+  ];
 }
 
 export function openingMs(durationMs = Infinity): number {
@@ -106,7 +142,7 @@ function toSteps(
 ): Step[] {
   const source = random.split(`turn ${turn}`);
   if (typeof entry === 'string') {
-    const byKind = Map.groupBy(options.draw(entry, source), ({ kind }) => kind);
+    const byKind = Map.groupBy(options.draw(entry, source).schedule.faults, ({ kind }) => kind);
     return Array.from(byKind.values(), (faults) => source.pick(faults));
   }
   const { duration = `${DEFAULT_FAULT_MS}ms` } = entry;

@@ -60,6 +60,7 @@ export async function attachTest(options: TestRunOptions): Promise<TestRun> {
 
 export class TestRun implements RunExtension {
   readonly recordsUserData = true;
+  readonly runsUserCode = true;
   readonly firstId: number | undefined;
   readonly #options: TestRunOptions;
   readonly #address: Address;

@@ -99,6 +99,7 @@ export async function simulatePlan(
       runRecord,
       {
         allowMissingFaults: options.allowMissingFaults ?? true,
+        owedFaults: plan.owedFaults,
         mustServe: mustServe(plan),
       },
     ),

@@ -166,7 +166,7 @@ class WorkerPool {
     const { kept, effective: effectiveFaults } = this.#sums;
     const interrupted = this.#options.interrupt.aborted;
     return {
-      ...this.#sums.overallVerdict(!this.#options.allowMissingFaults && !interrupted),
+      ...this.#sums.overallVerdict(!this.#options.allowMissingFaults),
       seeds: kept,
       bitten: effectiveFaults,
       totals: this.#totals(),

@@ -10,7 +10,8 @@ import {
 } from '../../runner/plan/plan-request.ts';
 
 /** The result of a seed. Its field names match those of `results.json`. */
-export interface SimulatedSeed extends RunOutcome, Pick<Results, 'bugs' | 'outcomes'> {
+export interface SimulatedSeed
+  extends RunOutcome, Pick<Results, 'bugs' | 'outcomes' | 'owedFaults'> {
   readonly traceHash: string;
   readonly figures: SimulationMetrics;
   /** The number of faults that took effect, by type. 0 means that the type was planned but never took effect. */
@@ -31,7 +32,7 @@ export function summarizeSeed(
     seed: plan.seed,
     valid,
     anomalies,
-    ...given({ reason, why }),
+    ...given({ reason, why, owedFaults: plan.owedFaults }),
     system: plan.system,
     workload: plan.workload.name,
     bugs: plan.bugs,

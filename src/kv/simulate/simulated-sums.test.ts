@@ -38,7 +38,7 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
     simulatedNs: 4 * (count + 1),
   });
   expect(sums.effective).toEqual({ kill: count / 2 + 1, clock: 0 });
-  expect(sums.ineffective).toEqual(['clock']);
+  expect(sums.overallVerdict(true).toothless).toEqual(['clock']);
   expect(sums.kept).toHaveLength(KEPT_SEEDS + 2);
   expect(sums.kept.slice(-2).map(({ seed }) => seed)).toEqual([unknownSeeds, count + 1]);
 });

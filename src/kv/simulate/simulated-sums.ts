@@ -4,6 +4,12 @@
  */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
+import {
+  type BatchVerdict,
+  findMissingFaults,
+  type OwedFault,
+  qualifyBatch,
+} from '../../runner/obligations/owed-faults.ts';
 
 const TOTAL_FIELDS = [
   'seeds',
@@ -79,22 +85,18 @@ export class SimulatedSums {
     return { ...this.#totals };
   }
 
-  /** The requested fault types that took effect in no seed. */
-  get ineffective(): readonly string[] {
-    return Object.keys(this.effective).filter((kind) => this.effective[kind] === 0);
-  }
-
   /** Returns the overall verdict. With `requireEffect`, every fault type must have taken effect in some seed. */
-  overallVerdict(requireEffect: boolean): {
-    valid: Verdict['valid'];
-    toothless: readonly string[];
-  } {
-    const { valid } = this;
-    const ineffectiveKinds = requireEffect ? this.ineffective : [];
-    return {
-      valid: valid === true && ineffectiveKinds.length > 0 ? 'unknown' : valid,
-      toothless: ineffectiveKinds,
-    };
+  overallVerdict(requireEffect: boolean): BatchVerdict {
+    const effects = Object.entries(this.effective).map(([kind, n]) => ({ kind, bitten: n > 0 }));
+    const listed = this.kept.flatMap(({ owedFaults = [] }) => owedFaults);
+    // The seeds of older versions list no faults, and a later seed may have drawn other kinds than the retained ones.
+    const others = effects
+      .filter(({ kind }) => !listed.some((each) => each.kind === kind))
+      .map(({ kind }): OwedFault => ({ kind, origin: 'drawn' }));
+    return qualifyBatch(
+      this.valid,
+      findMissingFaults(requireEffect ? [...listed, ...others] : [], effects),
+    );
   }
 
   /** The worst verdict of all seeds, or unknown if there are none. */

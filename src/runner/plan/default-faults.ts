@@ -16,21 +16,28 @@ export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'mes
 /** The default faults for a single durable node. */
 const SINGLE_NODE_NEMESIS = ['pause:all', 'kill:all'] as const;
 
-/** Also returns the `--nemesis` arguments that select the same faults. */
+/** Also returns the `--nemesis` arguments that select the same faults, and the supported kinds before any is left out for time. */
 export function selectDefaultFaults(
   names: readonly string[] | undefined,
   nodes: readonly NodeName[],
   { context, bugs, random }: FaultPlanning,
   options: GeneratorOptions,
-): SelectedFaults & { readonly words: readonly string[] } {
-  const mix =
+): SelectedFaults & { readonly words: readonly string[]; readonly wanted: readonly FaultChoice[] } {
+  const all =
     names === undefined
-      ? fitToDuration(defaultMix(bugs, context, nodes), options, random)
+      ? defaultMix(bugs, context, nodes)
       : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes));
-  const choices = context.services === undefined ? mix : mix.map(forServices);
-  const support = { ...context.capabilities, ...disableUnnamed(mix, context) };
-  const words = formatNemesis(mix);
-  return { ...partitionBySupport(choices, nodes, support, options.external), words };
+  const mix = names === undefined ? fitToDuration(all, options, random) : all;
+  const support = { ...context.capabilities, ...disableUnnamed(all, context) };
+  const select = (choices: readonly FaultChoice[]): SelectedFaults =>
+    partitionBySupport(
+      context.services === undefined ? choices : choices.map(forServices),
+      nodes,
+      support,
+      options.external,
+    );
+  const optional = all.filter(({ swarm }) => !swarm).map((each) => ({ ...each, asked: false }));
+  return { ...select(mix), words: formatNemesis(mix), wanted: select(optional).usable };
 }
 
 /**

@@ -12,11 +12,9 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import { copySorted } from '../../base/json.ts';
 import type { Plan } from './plan.ts';
-import { SUITE } from '../../checkers/suite/suite-events.ts';
+import type { PlanHooks, PlannedHeader } from './plan-context.ts';
 
-type Expectations = Pick<Plan, 'mode' | 'expect' | 'checkFlags'> & {
-  readonly suite?: Plan['suite'];
-};
+type Expectations = Pick<Plan, 'mode' | 'expect' | 'checkFlags'>;
 
 type Checks = Pick<HistoryHeader, 'checks' | 'consistencyModels'>;
 
@@ -27,17 +25,11 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
   'counter',
 ]);
 
-function selectChecks(plan: Expectations, workload: Workload): Checks {
-  const selected = selectWorkloadChecks(plan, workload);
-  if (plan.suite === undefined) return selected;
-  return { ...selected, checks: [...(selected.checks ?? []), SUITE] };
-}
-
 /**
  * Returns the workload's checks. A mode that is weaker than linearizability is checked only for what it promises:
  * consistency models for transactions, and checkers for single operations.
  */
-function selectWorkloadChecks(
+function selectChecks(
   { mode, expect, checkFlags }: Expectations,
   { checks: declared, needs, model }: Workload,
 ): Checks {
@@ -111,10 +103,14 @@ function allowsReadSkew({ mode, expect }: Plan, { checks }: Workload): boolean {
   return !models.some((model) => ATOMIC_READ_MODELS.some((weaker) => implies(model, weaker)));
 }
 
-export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader, 'hermes'> {
+export function buildHeader(
+  plan: Plan,
+  workload: Workload,
+  extensions: readonly PlanHooks[] = [],
+): PlannedHeader {
   const { name, model, initial, elementBytes } = workload;
   const checks = selectChecks(plan, workload);
-  return {
+  const header: PlannedHeader = {
     workload: name,
     ...checks,
     // Only the final reads wait for replication. A workload with its own final operations may not mark them.
@@ -122,8 +118,8 @@ export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader,
     ...given({ model: model && toHeaderName(model), initial: copySorted(initial), elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),
-    ...(plan.suite && { [SUITE]: plan.suite.mode }),
     seed: plan.seed,
     nodes: plan.nodes,
   };
+  return extensions.reduce((inner, each) => each.amendHeader?.(inner) ?? inner, header);
 }

@@ -92,6 +92,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...planOutlast(request, context),
     nemesis: nemesis.words,
     faults,
+    ...(nemesis.owed.length > 0 && { owedFaults: nemesis.owed }),
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
     skipped: nemesis.skipped,
     ...planSimulation(context, seed, nodes.length, nemesis.words),

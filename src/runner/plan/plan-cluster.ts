@@ -61,7 +61,6 @@ function parseOptionValue(name: string, text: string): boolean | number {
 export function planFlags(request: PlanRequest): Plan['flags'] {
   const { address, compose, profiles, setup, allowOutbound, aim, spare, dockerHost } = request;
   const { kubernetes, context, namespace, selector, agentImage } = request;
-  const { suite, template, assertions } = request;
   if (compose === undefined && context === undefined && !isUrl(address)) return undefined;
   return {
     ...(isUrl(address) ? toStoredFlags({ ...request, address }) : { address }),
@@ -78,9 +77,6 @@ export function planFlags(request: PlanRequest): Plan['flags'] {
       aim,
       spare,
       dockerHost,
-      suite,
-      template,
-      assertions,
     }),
   };
 }

@@ -9,6 +9,8 @@ import type { Capabilities } from '../../cluster/system.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Plan } from './plan.ts';
 import type { InjectableBug, Subject } from './subject.ts';
+import type { HistoryHeader } from '../../history/event.ts';
+import type { OwedFault } from '../obligations/owed-faults.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
@@ -71,7 +73,10 @@ export interface PlanHooks {
   /** Whether the load ends with the last fault, unless the user sets a limit. */
   readonly endsWithFaults?: boolean;
   amendPlan?(plan: Plan, request: PlanRequest, context: PlanContext): Plan;
+  amendHeader?(header: PlannedHeader): PlannedHeader;
 }
+
+export type PlannedHeader = Omit<HistoryHeader, 'hermes'>;
 
 export interface FaultPlanning {
   readonly context: PlanContext;
@@ -86,6 +91,8 @@ export interface DrawnFaults {
   /** The `--nemesis` arguments that describe the schedule. */
   readonly words: readonly string[];
   readonly schedule: Schedule;
+  /** The faults that the request calls for, whether or not the schedule has room for them. */
+  readonly owed: readonly OwedFault[];
 }
 
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */

@@ -1,15 +1,16 @@
 /** Plans the faults of a run, from an extension or the flags, and whether the load waits for them. */
-import { hasStepTriggers, numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import { type Fault, hasStepTriggers, numberFaults, type Schedule } from '../../nemesis/fault.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
-import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
+import { applyExclusions } from '../../nemesis/exclusions.ts';
 import type { Plan } from './plan.ts';
-import type { FaultPlanning, PlanContext } from './plan-context.ts';
+import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
+import type { OwedFault } from '../obligations/owed-faults.ts';
 
-export interface PlannedFaults extends Schedule {
+export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly words: readonly string[];
   /** Whether the load ends with the last fault, instead of after a number of operations or seconds. */
@@ -19,7 +20,7 @@ export interface PlannedFaults extends Schedule {
 export function planFaults(request: PlanRequest, planning: FaultPlanning): PlannedFaults {
   const { context } = planning;
   const { extensions } = context;
-  const { words, schedule } =
+  const { words, schedule, owed } =
     extensions.find((each) => each.planFaults)?.planFaults?.(request, planning) ??
     planNemesis(request, planning);
   const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
@@ -31,7 +32,14 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
   const faults = untilHealed && hasPods && !isTimed ? numberFaults(separateFaults(drawn)) : drawn;
-  return { words, faults, skipped: schedule.skipped, untilHealed };
+  const isExcluded = ({ kind, origin }: OwedFault): boolean =>
+    origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
+  const remaining = owed.filter((each) => !isExcluded(each));
+  return { words, faults, owed: remaining, skipped: schedule.skipped, untilHealed };
+}
+
+function hasKind(faults: readonly Fault[], kind: string): boolean {
+  return faults.some((fault) => fault.kind === kind);
 }
 
 /** Plans how long a fault should last on a real third-party system. */

@@ -3,7 +3,7 @@ import type { OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
-import { parseNemesis, splitNemesis } from '../../nemesis/nemesis.ts';
+import { type FaultChoice, parseNemesis, splitNemesis } from '../../nemesis/nemesis.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import {
   DEFAULT_SCHEDULE_NS,
@@ -21,6 +21,8 @@ import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import { selectStepFaults } from './step-faults.ts';
 import { holdsUserData, isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
 
 /** The word in `--nemesis` with which the leader may be upgraded before its followers. */
 const RANDOM_UPGRADE = 'upgrade:random';
@@ -65,7 +67,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const upgrade = planUpgrade(others.includes(RANDOM_UPGRADE), request, planning);
   const options = planGeneratorOptions(generator, request, planning);
   const nodes = context.services ? placeholderNodes(context.services) : planning.nodes;
-  const { words, ...selected } =
+  const { words, wanted, ...selected } =
     generator === 'default' || kinds === undefined
       ? selectDefaultFaults(kinds, nodes, planning, options)
       : {
@@ -73,6 +75,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
             ? selectStepFaults(parseNemesis(kinds), request, nodes, context, random)
             : selectFittedFaults(parseNemesis(kinds), request, nodes, context)),
           words: [generator, ...kinds],
+          wanted: [],
         };
   const schedule = drawSchedule(random, planning.nodes, {
     ...options,
@@ -85,7 +88,23 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     maintenance: planMaintenance(others.includes(MAINTENANCE), generator, context),
   });
   const hasOnlyOthers = others.length > 0 && words[0] === 'none';
-  return { words: [...(hasOnlyOthers ? [] : words), ...others], schedule };
+  const owed = listOwed(kinds, wanted, schedule.faults);
+  return { words: [...(hasOnlyOthers ? [] : words), ...others], schedule, owed };
+}
+
+/** `words` is undefined for the default faults. Each kind is listed once, with the first origin that applies. */
+function listOwed(
+  words: readonly string[] | undefined,
+  wanted: readonly FaultChoice[],
+  faults: readonly Fault[],
+): OwedFault[] {
+  const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
+  const all = [
+    ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
+    ...oweKinds(faults, words === undefined ? 'default' : 'drawn'),
+    ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
+  ];
+  return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));
 }
 
 /** Separates the generator, its kinds of faults, and the other words: the user's nemeses and the modifiers of a schedule. */

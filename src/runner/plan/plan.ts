@@ -12,6 +12,7 @@ import type { Regions } from '../../cluster/regions/regions.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
+import type { OwedFault } from '../obligations/owed-faults.ts';
 
 export interface Plan {
   readonly format: 'hermes-plan/1';
@@ -149,6 +150,8 @@ export interface Plan {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
+  /** The faults that must take effect, including those that did not fit into `faults`. Older plans lack them. */
+  readonly owedFaults?: readonly OwedFault[];
   /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */
   readonly adaptive?: true;
   readonly skipped: Schedule['skipped'];

@@ -50,3 +50,8 @@ export function describeMoment({
     maintenance: maintenance?.name,
   });
 }
+
+/** Returns how long a fault was in force, without the time that healing it took. */
+export function measureFaultMs({ startNs, endNs }: FaultRecord): number {
+  return startNs === undefined || endNs === undefined ? 0 : Math.round((endNs - startNs) / 1e6);
+}

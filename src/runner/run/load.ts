@@ -127,11 +127,12 @@ export class Load {
 }
 
 function selectWorkload(
-  { plan, workload, onMistake }: LoadOptions,
+  { plan, workload, extensions, onMistake }: LoadOptions,
   own: OwnLoad | undefined,
 ): Workload {
   if (own !== undefined) return { ...workload, next: (_, at) => own.next(at) };
-  const isBuiltIn = plan.workload.module === undefined && plan.workload.isTest === undefined;
+  const isBuiltIn =
+    plan.workload.module === undefined && !extensions.some((each) => each.runsUserCode);
   return isBuiltIn ? workload : guardWorkload(workload, onMistake);
 }
 

@@ -17,6 +17,7 @@ import { describeMoment, type FaultRecord } from './fault-record.ts';
 import { repeatMaintenance } from './maintenance.ts';
 import { Reactions } from './reactions.ts';
 import { StepTriggers } from './step-triggers.ts';
+import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 
 type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
@@ -116,6 +117,8 @@ export class NemesisRun {
   /** Whether the nodes are the user's running pods, which must recover from each fault before the next one. */
   readonly #outlivesRun: boolean;
   #startNs = 0;
+  /** The time of the run at which the schedule started. */
+  #fromNs = 0;
   #stopped = false;
   /** The number of current suspensions. It is undefined until the first one. */
   #suspensions: number | undefined;
@@ -173,6 +176,7 @@ export class NemesisRun {
   /** Starts the schedule. `fromNs` is the current time of the run, by which every fault is delayed. */
   start(fromNs = 0): void {
     this.#startNs = this.#options.system.nowNs() - fromNs;
+    this.#fromNs = fromNs;
     if (fromNs > 0) for (const entry of this.#entries) entry.fault = delay(entry.fault, fromNs);
     this.#steps?.start(this.#entries.flatMap(({ nodes }) => nodes));
     const started = new Set<number>();
@@ -509,7 +513,7 @@ export class NemesisRun {
     // A fault that spans an adaptive schedule ends with the others.
     if (
       this.#reactions &&
-      this.#entries.every(({ state, fault }) => state === 'off' || fault.atNs === 0)
+      this.#entries.every(({ state, fault }) => state === 'off' || fault.atNs === this.#fromNs)
     )
       for (const entry of this.#entries) this.#end(entry);
     const allFinished = this.#entries.every(
@@ -525,13 +529,12 @@ export class NemesisRun {
   /** Schedules one retry for each kind that never took effect, and returns whether there is any. */
   #scheduleRetries(): boolean {
     this.#retried = true;
-    const ineffective = [
-      ...Map.groupBy(this.#entries, ({ fault }) => nameKind(fault)).values(),
-    ].filter((entries) => !entries.some(({ bitten }) => bitten));
+    const faults = this.#entries.map(({ fault }) => fault);
+    const ineffective = findMissingFaults(oweKinds(faults), listEffects(this.#entries));
     let atNs = this.#now() + RETRY_DELAY_NS;
     let id = Math.max(0, ...this.#entries.map(({ fault }) => fault.id));
-    const retries = ineffective.map((entries) => {
-      const sameKind = entries.map(({ fault }) => fault);
+    const retries = ineffective.map(({ name }) => {
+      const sameKind = faults.filter((fault) => nameKind(fault) === name);
       // A disk fault takes effect only when its node writes, which may take long without other faults. `atOnce` forces
       // a write.
       const fault = sameKind.find(({ params }) => 'atOnce' in params) ?? (sameKind[0] as Fault);

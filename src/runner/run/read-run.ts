@@ -32,6 +32,15 @@ export async function readRun(argument: string | undefined, store: string): Prom
   return { directory, plan, results: await readDocument<Results>(directory.results) };
 }
 
+/** Like `readRun`, but with the reduced plan that repeats the run's failure, if it has one. */
+export async function readRunToRepeat(
+  argument: string | undefined,
+  store: string,
+): Promise<RecordedRun> {
+  const run = await readRun(argument, store);
+  return { ...run, plan: (await readDocument<Plan>(run.directory.replayPlan)) ?? run.plan };
+}
+
 /** Reads a JSON file of a run. Returns undefined if it is missing or corrupt. */
 export async function readDocument<T>(path: string): Promise<T | undefined> {
   try {

@@ -43,8 +43,8 @@ export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
     };
   readonly observer: RecordingObserver;
   readonly logWatcher: LogWatcher | undefined;
-  /** Leaves out the online check and the measurement of delays where possible, because emulation makes them expensive. */
-  readonly isGuest?: boolean;
+  /** Leaves out the online check and the measurement of delays where possible. */
+  readonly savesCpu?: boolean;
 }
 
 export interface Recording {
@@ -71,7 +71,7 @@ export async function recordRun(
   const hasUserData = extensions.some((each) => each.recordsUserData);
   const recorder = await openRecorder({
     path: directory.history,
-    header: buildHeader(plan, setup.context.workload),
+    header: buildHeader(plan, setup.context.workload, setup.context.extensions),
     nowNs: () => clock.nowNs(),
     toStored: hasUserData ? redactEvent : undefined,
     beforeEvent: run.beforeEvent,
@@ -87,7 +87,7 @@ export async function recordRun(
     clock,
     recorder,
     onlineChecker:
-      run.isGuest && !options.stopOnViolation
+      run.savesCpu && !options.stopOnViolation
         ? undefined
         : new OnlineChecker(recorder.history.header),
     warnings: run.warnings,
@@ -104,7 +104,7 @@ export async function recordRun(
     onViolation: (seen) => observer.onViolation?.(seen),
   });
   const delay = monitorEventLoopDelay({ resolution: 5 });
-  if (!run.isGuest) delay.enable();
+  if (!run.savesCpu) delay.enable();
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
   const attempts = new BestEffort();
   const removeAbortListener = onAbort(options, runner);

@@ -10,7 +10,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
-import { type FaultRecord, formatFaultRecord } from './fault-record.ts';
+import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
 import { given } from '../../base/given.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -27,7 +27,6 @@ import {
   verdictPart,
 } from '../../checkers/analyze/verdict-document.ts';
 import type { UpdateCounts } from './count-updates.ts';
-import { measureFaultMs } from './weak-run.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 
 export interface FaultResult
@@ -83,7 +82,8 @@ type PlanFields =
   | 'nodes'
   | 'regions';
 
-export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipped' | 'caveat'> {
+export interface Results
+  extends VerdictDocument, Pick<Plan, PlanFields | 'owedFaults' | 'skipped' | 'caveat'> {
   readonly workload: string;
   /** Set if the workload is a test file. */
   readonly isTest?: true;
@@ -184,7 +184,6 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
     seed: plan.seed,
     workload: plan.workload.name,
-    ...given({ isTest: plan.workload.isTest, suite: plan.suite?.mode }),
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
     protocol: plan.protocol,
@@ -209,7 +208,7 @@ export function makeResults(parts: ResultParts): Results {
       .sort((a, b) => b.count - a.count),
     faults: runRecord.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
     faultKinds: availabilityByKind(runRecord.faults, service),
-    ...given({ diskSteps: runRecord.diskSteps }),
+    ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
     ...listViewChanges(runRecord),

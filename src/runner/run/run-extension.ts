@@ -1,5 +1,5 @@
 /** The interface through which an extension takes part in one run. Its members are in the order in which they are used. */
-import type { NodeName, Op } from '../../base/operation.ts';
+import type { Op } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Session, System, SystemEvent } from '../../cluster/system.ts';
@@ -10,16 +10,21 @@ import type { Recorder } from '../../history/recorder.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Phase, Progress } from './run-record.ts';
+import type { Evidence, Obligation } from '../obligations/obligation.ts';
 
 export type Injector = Pick<System, 'inject' | 'undo'>;
+
+export type Roles = NonNullable<Plan['services']>;
 
 export interface RunExtension {
   wrapTarget?(target: Target): Target;
   readonly beforeStart?: RuntimeOptions['beforeStart'];
   /** Called once the system has started, and before the faults are final. */
   prepare?(system: System): Promise<void>;
-  /** The services that only exercise the system, which faults are not aimed at. */
-  readonly clientServices?: readonly NodeName[] | undefined;
+  /** Returns other roles for the services, if the started system shows them. The faults are then planned again. */
+  reviseRoles?(roles: Roles): { readonly roles: Roles; readonly note?: string } | undefined;
+  /** Whether the workload calls the user's code, whose exceptions are then reported as mistakes. */
+  readonly runsUserCode?: boolean;
   /** Whether the history holds arbitrary data of the system, whose secrets must be masked. */
   readonly recordsUserData?: boolean;
   /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
@@ -46,6 +51,9 @@ export interface RunExtension {
   conclude?(done: () => void): void;
   /** Called when the run ends, which may be in any phase. Nothing may be recorded afterwards. */
   finish?(): void;
+  /** Returns what the run must show in order to pass. That must not depend on how far the run got. */
+  listObligations?(): readonly Obligation[];
+  listEvidence?(): readonly Evidence[];
   /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
   explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
   /** Called before the system stops, or if it fails to start. Returns whatever could not be removed. It must be idempotent. */

@@ -13,6 +13,7 @@ import type { FaultRecord } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
 import type { UpdateCounts } from './count-updates.ts';
+import type { Evidence, Obligation } from '../obligations/obligation.ts';
 
 /** The unexpected exit of a replica, with its time. */
 export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
@@ -74,7 +75,7 @@ export interface RunRecord {
   readonly faults: readonly FaultRecord[];
   readonly diskSteps?: StepCoverage | undefined;
   readonly tally: Tally;
-  /** It is absent if the guest that performed the run was lost, or if the operations are the commands of a suite. */
+  /** It is absent if the guest that performed the run was lost, or if an extension performed the operations. */
   readonly updates?: UpdateCounts;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number | undefined;
@@ -104,4 +105,7 @@ export interface RunRecord {
   /** The time from the first operation to the end of the replica comparison. */
   readonly durationNs: number;
   readonly notes: readonly string[];
+  /** The obligations of the run's extensions, and the evidence for them. */
+  readonly obligations?: readonly Obligation[];
+  readonly evidence?: readonly Evidence[];
 }

@@ -175,11 +175,24 @@ describe('the verdict of a run', () => {
     expect(decideRunVerdict(VALID, some, strict)).toBe(VALID);
   });
 
-  test('ignores faults that an interrupted run did not reach', () => {
-    const faults = [record('pause', true), record('partition', false, false)];
-    expect(decideRunVerdict(VALID, { ...quiet, faults, interrupted: true }, strict)).toBe(VALID);
-    expect(decideRunVerdict(VALID, { ...quiet, faults }, strict).valid).toBe('unknown');
-  });
+  test.each([false, true])(
+    'owes the faults that it did not reach (interrupted: %s)',
+    (interrupted) => {
+      const late = record('kill', false, false);
+      const faults = [record('pause', true), { ...late, fault: { ...late.fault, sequence: 0 } }];
+      const decide = (origin: 'named' | 'default') =>
+        decideRunVerdict(
+          VALID,
+          { ...quiet, faults, interrupted },
+          { ...strict, owedFaults: [{ kind: 'kill', origin }] },
+        );
+      expect(decide('named')).toMatchObject({ valid: 'unknown', detail: { missing: ['kill'] } });
+      expect(decide('default')).toMatchObject({
+        valid: true,
+        weakReason: expect.stringMatching(/^kill never took effect .*--time-limit/),
+      });
+    },
+  );
 });
 
 test('failed final reads explain why a checker that needs them is inconclusive', () => {

@@ -1,7 +1,7 @@
 /**
  * Combines the verdict on a history with everything else that happened in the run. A node that crashed or panicked
- * makes the run invalid. An operation that never got a response, a cluster that lost its data or did not recover, or a
- * kind of fault that never took effect makes it unknown. Invalid outranks unknown, which outranks valid. If the
+ * makes the run invalid. An operation that never got a response, a cluster that lost its data or did not recover, or an
+ * unmet obligation makes it unknown. Invalid outranks unknown, which outranks valid. If the
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
 import { capitalize, formatSeconds } from '../../base/format.ts';
@@ -14,14 +14,11 @@ import type { InternalViolation, Crash } from './run-record.ts';
 import {
   allLost,
   checkersDisagree,
-  dataNotFaulted,
   type RunEvents,
   supervisorExited,
   livelock,
   lostItsPort,
   noResponse,
-  noStepCrashed,
-  notApplied,
   notRecovered,
   notReplicated,
   notServed,
@@ -34,11 +31,10 @@ import {
 } from './unknown-reasons.ts';
 import type { Panic } from './panics.ts';
 import { given } from '../../base/given.ts';
-import { qualifyPass, type Requirements } from './weak-run.ts';
+import { qualifyVerdict } from '../obligations/obligation.ts';
+import { listUnmet, type Requirements } from './run-obligations.ts';
 
 export interface RunVerdictOptions extends Requirements {
-  /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
-  readonly allowMissingFaults: boolean;
   /**
    * Whether a key that is not served after healing makes the run invalid rather than unknown. It is set for simulated
    * runs, in which only the replicas themselves can be the cause.
@@ -48,7 +44,6 @@ export interface RunVerdictOptions extends Requirements {
   readonly panics?: readonly Panic[];
   /** The anomaly of an outage that exceeds `--max-outage`. */
   readonly outage?: Anomaly | undefined;
-  readonly services?: Plan['services'];
 }
 
 /**
@@ -72,6 +67,14 @@ export function decideRunVerdict(
   run: RunEvents,
   options: RunVerdictOptions,
 ): Verdict {
+  return qualifyVerdict(addRunEvents(historyVerdict, run, options), listUnmet(run, options));
+}
+
+function addRunEvents(
+  historyVerdict: Verdict,
+  run: RunEvents,
+  options: RunVerdictOptions,
+): Verdict {
   const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } =
     historyVerdict;
   const optionalFields = given({ checkMs, consistency, properties, onlyProperties });
@@ -90,10 +93,7 @@ export function decideRunVerdict(
       : [internalAnomaly(run.broken)]),
     ...(options.outage === undefined ? [] : [options.outage]),
   ];
-  // A crash makes the commands of a suite fail too, so it is reported before them.
-  const rank = ({ type }: Anomaly): number => Number(type === 'failed-command');
-  if (anomalies.length > 0)
-    return { ...common, valid: false, anomalies: anomalies.toSorted((a, b) => rank(a) - rank(b)) };
+  if (anomalies.length > 0) return { ...common, valid: false, anomalies };
   if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };
   const dataLoss = allLost(run);
   const stuck =
@@ -117,12 +117,8 @@ export function decideRunVerdict(
     notRecovered(run) ??
     notWritable(run) ??
     notServed(run) ??
-    notReplicated(run) ??
-    (options.allowMissingFaults
-      ? undefined
-      : (noStepCrashed(run) ?? notApplied(run) ?? dataNotFaulted(run, options.services)));
-  if (reason !== undefined) return { ...common, valid: 'unknown', ...reason };
-  return historyVerdict.valid ? qualifyPass(historyVerdict, run, options) : historyVerdict;
+    notReplicated(run);
+  return reason === undefined ? historyVerdict : { ...common, valid: 'unknown', ...reason };
 }
 
 /** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */

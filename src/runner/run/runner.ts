@@ -289,6 +289,8 @@ export class Runner {
       violation: this.#violation,
       judgedLate: onlineChecker?.left ?? [],
       durationNs: clock.nowNs(),
+      obligations: this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
+      evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
       notes: [...this.#notes, ...this.#monitor.lost.all.map(lostText)],
     };
     this.#ended.resolve(excuseDamagedNodes(record, this.#monitor.stoppedByDamage));

@@ -2,8 +2,6 @@
 import { count, formatSeconds, joinList } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
-import { nameKind } from '../../nemesis/fault.ts';
-import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
 
 type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
@@ -11,7 +9,14 @@ type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
 /** The events of a run, other than its history, that affect the verdict. */
 export type RunEvents = Pick<
   RunRecord,
-  'broken' | 'crashes' | 'gone' | 'violation' | 'updates' | 'leaderChanges'
+  | 'broken'
+  | 'crashes'
+  | 'gone'
+  | 'violation'
+  | 'updates'
+  | 'leaderChanges'
+  | 'obligations'
+  | 'evidence'
 > &
   ClientEvents &
   RecoveryEvents &
@@ -150,66 +155,6 @@ export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason
     reason: 'not-served',
     why: `key ${first.key} was not served by ${first.node} after all faults were healed (${first.error})${moreFailures}. The values on these replicas are unknown. The nodes' logs may show why.`,
     detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
-  };
-}
-
-/**
- * Returns the kinds of faults that never took effect. Only the faults that started count in an interrupted run, and in a
- * sequence, whose last faults may be delayed beyond the time limit.
- */
-function missingKinds({ faults, interrupted }: FaultEvents): string[] {
-  const startedFaults = faults.filter(
-    ({ startNs, fault }) => startNs !== undefined || (!interrupted && fault.sequence === undefined),
-  );
-  const kinds = [...new Set(startedFaults.map(({ fault }) => nameKind(fault)))];
-  return kinds.filter(
-    (kind) => !startedFaults.some(({ fault, bitten }) => nameKind(fault) === kind && bitten),
-  );
-}
-
-export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
-  const missing = missingKinds(runRecord);
-  if (missing.length === 0) return undefined;
-  const error = runRecord.faults.find(
-    (record) => missing.includes(nameKind(record.fault)) && record.error !== undefined,
-  )?.error;
-  return {
-    reason: 'fault-not-applied',
-    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} requested but never took effect${error === undefined ? '' : ` (${error})`}, so the run did not test what it was meant to. Try another seed, a longer --time-limit, or --allow-missing-faults.`,
-    detail: { missing },
-  };
-}
-
-/** Without a step, the crashes were only those that a timer would have caused. */
-export function noStepCrashed({ faults, interrupted }: FaultEvents): UnknownReason | undefined {
-  const triggered = faults.filter(({ fault }) => fault.atStep !== undefined);
-  if (interrupted || triggered.length === 0 || triggered.some(({ step }) => step !== undefined))
-    return undefined;
-  return {
-    reason: 'fault-not-applied',
-    why: 'No node was crashed before a disk step, so the run did not test what it was meant to. Check that the nodes write to their data directories or volumes, or try a longer --time-limit.',
-    detail: { missing: ['steps'] },
-  };
-}
-
-/** Faults on coordinators and routers alone say little about the store. */
-export function dataNotFaulted(
-  { faults, interrupted }: FaultEvents,
-  roles: NodeGroups | undefined,
-): UnknownReason | undefined {
-  // The faults of an application's test are aimed at the application.
-  if (roles === undefined || roles.application !== undefined || faults.length === 0 || interrupted)
-    return undefined;
-  const data = roles.aimed.filter((node) => roles.data?.includes(node));
-  const unfaulted = listUnfaulted(
-    faults.filter(({ bitten }) => bitten),
-    roles,
-  );
-  if (data.length === 0 || !data.every((node) => unfaulted.includes(node))) return undefined;
-  return {
-    reason: 'fault-not-applied',
-    why: `No fault took effect on ${data.join(', ')}, where the data seems to be, so the run did not test what it was meant to. Try --aim, a longer --time-limit, or --allow-missing-faults.`,
-    detail: { missing: [], unfaulted: data },
   };
 }
 

@@ -17,11 +17,10 @@ const RESTARTS: ReadonlySet<FaultKind> = new Set([
 
 /** Returns the supported kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(
-  { services, steps }: Plan,
+  { services }: Plan,
   faults: readonly FaultRecord[],
   capabilities: Capabilities,
 ): string[] {
-  if (steps?.isAlone === true) return ['any fault under load'];
   const effective = faults.filter(({ bitten }) => bitten);
   const kinds = COMMON_KINDS.filter(
     (kind) => capabilities[kind] === true && !effective.some(({ fault }) => fault.kind === kind),

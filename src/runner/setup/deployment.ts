@@ -71,7 +71,7 @@ type SurveyedRequest = PlanRequest & DryRun & { readonly survey?: Survey };
 
 /** Adds the survey to a request for Kubernetes. It holds secrets, so such a request must never be stored. */
 export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequest> {
-  if (!isOnKubernetes(request) || request.exact || request.survey !== undefined) return request;
+  if (!isOnKubernetes(request) || request.survey !== undefined) return request;
   const { surveyDeployment } = await import('../../cluster/kubernetes/survey.ts');
   return { ...request, survey: await surveyDeployment(request) };
 }

@@ -11,6 +11,7 @@ import type { Results } from '../run/results.ts';
 import type { RunExtension } from '../run/run-extension.ts';
 import type { Deployment, OpenOptions } from './deployment.ts';
 import type { LoadedWorkload, WorkloadLoader } from './user-modules.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
 
 /** Returns the extension if the request asks for it. Throws a `UserError` if its options conflict with others. */
 export type ExtensionFactory = (
@@ -25,7 +26,7 @@ export interface Extension extends PlanHooks {
   readonly impliedOptions?: object;
   /** Whether each run needs a new cluster. */
   readonly needsOwnCluster?: boolean;
-  /** Whether it finds `clientServices` once the system runs. The faults and their warnings are final only then. */
+  /** Whether it finds the services that are only clients once the system runs. The warnings about faults are final only then. */
   readonly findsClients?: boolean;
   /** Replaces the system that `--target` and the related flags select. */
   resolveSubject?(request: PlanRequest): Promise<Subject>;
@@ -41,6 +42,10 @@ export interface Extension extends PlanHooks {
   attach?(run: Attachment): Promise<RunExtension | RunExtension[] | undefined>;
   /** Performs the run elsewhere, in place of starting its system and recording it here. */
   record?(run: RunToRecord): Promise<Recording>;
+  /** Returns whether a run enumerates its cases, so that the number of its updates says nothing about its strength. */
+  isSystematic?(plan: Plan): boolean;
+  /** Adds to the evidence of a run's verdict, or reorders it. */
+  amendVerdict?(verdict: Verdict, history: History): Verdict;
   /** Returns further members of a finished run's results. */
   addResults?(run: RunToRecord, finished: FinishedRun): Promise<Partial<Results>>;
 }
@@ -48,6 +53,8 @@ export interface Extension extends PlanHooks {
 export interface FinishedRun {
   readonly results: Results;
   readonly history: History;
+  /** The last lines of each node's log, from before the system was stopped. */
+  readonly logTails: NonNullable<Results['logs']>;
   /** Whether it is a failure worth confirming. */
   readonly needsReplay: boolean;
   readonly attempts: BestEffort;

@@ -5,7 +5,7 @@ import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
 import type { StepTrigger } from '../../nemesis/disk-steps.ts';
 import { type Fault, type Link, numberFaults } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { applyExclusions } from '../../cluster/roles/suite-roles.ts';
+import { applyExclusions } from '../../nemesis/exclusions.ts';
 import { listRepeated, overlaps, type Recipe, type Step, withDuration } from './recipe.ts';
 
 /** The clients run alone for this long, so that the first fault finds some data. */

@@ -139,6 +139,8 @@ export interface Coverage {
   readonly races?: number;
   /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
   readonly needsFaults?: boolean;
+  /** The kinds of faults that the user named, each of which must take effect in some run. Older results lack them. */
+  readonly namedFaults?: readonly string[];
   /** The number of runs that a pass needs, if it is not the usual one. */
   readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */

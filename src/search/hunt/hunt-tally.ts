@@ -137,6 +137,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     races: (a.races ?? 0) + (b.races ?? 0),
     ...given({
       needsFaults: a.needsFaults ?? b.needsFaults,
+      namedFaults: a.namedFaults ?? b.namedFaults,
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,

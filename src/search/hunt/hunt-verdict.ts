@@ -2,6 +2,7 @@
 import { plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
+import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
 
@@ -61,7 +62,21 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
   return counted < minRuns
     ? `${plural(counted, 'run')} finished, but a hunt needs ${minRuns} to pass. Allow more time with --for.`
-    : undefined;
+    : explainMissingFaults(coverage);
+}
+
+function explainMissingFaults({
+  namedFaults = [],
+  features,
+}: Tally['coverage']): string | undefined {
+  // A feature has the form `kind:shape`, and the shape of a custom fault is its name.
+  const effects = Object.keys(features.fault ?? {}).map((feature) => ({
+    kind: feature.replace(/^custom:|:.*/s, ''),
+    bitten: true,
+  }));
+  const owed = namedFaults.map((kind): OwedFault => ({ kind, origin: 'named' }));
+  const [missing] = findMissingFaults(owed, effects);
+  return missing && `${missing.problem}. Allow more time with --for, or request other faults.`;
 }
 
 function asSentence(text: string): string {

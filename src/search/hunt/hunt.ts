@@ -74,7 +74,11 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
   const space = request.exact ? limitToGuests(whole, random(seed)) : whole;
   // Planning one run reports invalid flags before anything starts.
   const trial = drawRequest(seed, space);
-  makePlan(trial, seed, (await prepareTest(trial)).context);
+  const { owedFaults = [] } = makePlan(trial, seed, (await prepareTest(trial)).context);
+  const isDrawn = request.nemesis === undefined && trial.nemesis !== undefined;
+  const namedFaults = owedFaults.flatMap(({ kind, origin }) =>
+    origin === 'named' && !isDrawn ? kind : [],
+  );
   const jobs = chooseJobs(options.jobs, setup);
   const initialJobs =
     space.simulated || request.exact
@@ -118,6 +122,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
         ...loop.tally.coverage,
         skipped,
         needsFaults,
+        namedFaults,
         ...(space.test && { minRuns: MIN_TEST_RUNS }),
       },
     });

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { buildInfo } from '../../runner/setup/build-info.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRunToRepeat } from '../../runner/run/read-run.ts';
 import type { Results } from '../../runner/run/results.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
@@ -43,7 +43,7 @@ export async function replayRun(
   options: Omit<FuzzRunOptions, 'plan' | 'store'>,
   observer: FuzzObserver,
 ): Promise<ReplayResult> {
-  const { directory, plan, results } = await readRun(request.run, request.store);
+  const { directory, plan, results } = await readRunToRepeat(request.run, request.store);
   requireReplayable(plan, request.system);
   const setup = await restoreSetup(plan, request.system, request.yes);
   const { store } = request;

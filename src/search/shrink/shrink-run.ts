@@ -15,7 +15,7 @@ import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
-import { readDocument, readRun } from '../../runner/run/read-run.ts';
+import { readDocument, readRunToRepeat } from '../../runner/run/read-run.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
@@ -25,7 +25,7 @@ import type { Presentation, ShrinkResult, Reproducer } from './shrink-result.ts'
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
-  const { directory, plan: stored, results } = await readRun(request.run, request.store);
+  const { directory, plan: stored, results } = await readRunToRepeat(request.run, request.store);
   requireReplayable(stored, request.system);
   const anomalies =
     results?.valid === false ? selectBySignature(results.anomalies, request.signature) : [];

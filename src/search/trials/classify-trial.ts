@@ -1,11 +1,13 @@
 /** Decides how a finished trial counts. This is the only definition of *inconclusive*. */
 import { getSignature } from '../../checkers/signature.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { hasStepTriggers, nameKind } from '../../nemesis/fault.ts';
+import { hasStepTriggers } from '../../nemesis/fault.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { makeExplicit, type PlanSize, sizeOf } from './explicit-plan.ts';
 import { selectAnomalies, type SoughtFailure } from './symptom.ts';
+import { findMissingFaults, listEffects, oweKinds } from '../../runner/obligations/owed-faults.ts';
+import { checkDiskSteps } from '../../runner/obligations/fault-targets.ts';
 
 export interface Expectation extends SoughtFailure {
   /** The trial cannot pass unless each kind among these faults has taken effect. */
@@ -39,18 +41,15 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
     return { outcome: 'failed', dir: directory.dir, signatures, durationMs, size };
   }
   const isCutShort = seen?.stopped === true || anomalies.some(({ type }) => type === 'crash');
-  const ineffective = expected.faults
-    .map(nameKind)
-    .find((kind) => !faults.some((fault) => fault.bitten && nameKind(fault) === kind));
-  const missedSteps =
-    hasStepTriggers(expected.faults) && !faults.some(({ step }) => step !== undefined);
+  const [ineffective] = findMissingFaults(oweKinds(expected.faults), listEffects(faults));
+  const missedSteps = hasStepTriggers(expected.faults) && checkDiskSteps(faults);
   const why =
     explainNoProgress(run) ||
     results.why ||
     (results.interrupted && 'The run was interrupted.') ||
     (isCutShort && 'Another failure ended the run.') ||
-    (missedSteps && 'No node was crashed before a disk step.') ||
-    (ineffective !== undefined && `The fault ${ineffective} never took effect.`);
+    (missedSteps && `${missedSteps.problem}.`) ||
+    (ineffective !== undefined && `The fault ${ineffective.name} never took effect.`);
   return why === false ? { outcome: 'passed' } : { outcome: 'inconclusive', why };
 }
 

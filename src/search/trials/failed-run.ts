@@ -6,7 +6,7 @@ import { readHistory } from '../../history/read.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRunToRepeat } from '../../runner/run/read-run.ts';
 
 export interface FailedRun {
   readonly directory: RunDirectory;
@@ -24,7 +24,7 @@ export type DrawFailure = (
 ) => Promise<{ why: string; diagram: string; files: Readonly<Record<string, string>> }>;
 
 export async function readFailedRun(dir: string): Promise<FailedRun> {
-  const { directory, plan, results } = await readRun(dir, dir);
+  const { directory, plan, results } = await readRunToRepeat(dir, dir);
   const { history } = await readHistory(directory.history);
   return { directory, plan, history, anomalies: results?.anomalies ?? [] };
 }

@@ -33,7 +33,7 @@ const never = new AbortController().signal;
 const onPhase = (text: string): void => send({ type: 'phase', text });
 const opening = { logDir: directory.nodes, trace: false, onPhase, signal: never, direct: true };
 const options = { interrupt: never, abort: never };
-const recording = { warnings: [], options, observer: {}, logWatcher: undefined, isGuest: true };
+const recording = { warnings: [], options, observer: {}, logWatcher: undefined, savesCpu: true };
 
 try {
   const { settings, disks, env } = readMessage() as BootMessage;

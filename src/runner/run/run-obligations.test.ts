@@ -2,10 +2,23 @@ import { expect, test } from 'vitest';
 import type { Valid } from '../../checkers/verdict.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultRecord } from './fault-record.ts';
-import { qualifyPass } from './weak-run.ts';
+import { decideRunVerdict } from './run-verdict.ts';
 
 const VALID: Valid = { valid: true, checker: 'zones', operations: 2000, keys: 10 };
 const BUSY = { responded: 1000, succeeded: 900, contended: 100 };
+
+function qualifyPass(
+  verdict: Valid,
+  run: { faults: FaultRecord[]; updates: typeof BUSY },
+  requirements: object,
+) {
+  const quiet = { crashes: [], notRecovered: [], notServed: [], interrupted: false };
+  return decideRunVerdict(
+    verdict,
+    { ...quiet, ...run },
+    { allowMissingFaults: false, ...requirements },
+  );
+}
 
 function fault(kind: Fault['kind'], ms: number, nodes: Fault['nodes'] = ['n1']): FaultRecord {
   return { fault: { kind, nodes }, bitten: true, startNs: 0, endNs: ms * 1e6 } as FaultRecord;

@@ -1,0 +1,129 @@
+/** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
+import { count, duration, plural } from '../../base/format.ts';
+import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
+import { findUnmet, type Obligation } from '../obligations/obligation.ts';
+import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
+import type { Plan } from '../plan/plan.ts';
+import { measureFaultMs } from './fault-record.ts';
+import type { RunEvents } from './unknown-reasons.ts';
+
+export interface Requirements {
+  /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
+  readonly allowMissingFaults: boolean;
+  /** By default, the run owes the kinds of the faults that it has recorded. */
+  readonly owedFaults?: Plan['owedFaults'];
+  readonly services?: Plan['services'];
+  /** Whether the run enumerates its cases, so that the number of updates says nothing about its strength. */
+  readonly isSystematic?: boolean | undefined;
+  readonly outlastMs?: Plan['outlastMs'];
+  /** Whether only concurrent updates of one key can violate the workload's checks. */
+  readonly needsContention?: boolean | undefined;
+  /** Whether another node can take over from the leader. */
+  readonly canFailOver?: boolean | undefined;
+}
+
+/** Fewer updates than this, or a smaller share of those that got a response, rarely expose a bug. */
+const MIN_UPDATES = 20;
+const MIN_SHARE = 0.05;
+const MIN_CONTENDED = 5;
+
+export function listUnmet(run: RunEvents, requirements: Requirements): Obligation[] {
+  const planned = run.faults.map(({ fault }) => fault);
+  const { owedFaults = oweKinds(planned) } = requirements;
+  const faults = [
+    hasStepTriggers(planned) ? checkDiskSteps(run.faults) : undefined,
+    ...findMissingFaults(owedFaults, listEffects(run.faults)),
+    checkDataFaulted(run.faults, requirements.services, run.interrupted),
+  ];
+  const exercise = [
+    checkVacuity(run, requirements) ?? checkUpdates(run, requirements),
+    checkFaultLength(run, requirements) ?? checkFailover(run, requirements),
+  ];
+  return [
+    ...(requirements.allowMissingFaults ? [] : faults),
+    ...(requirements.isSystematic === true ? [] : exercise),
+    ...findUnmet(run.obligations ?? [], run.evidence ?? []),
+  ].filter((unmet) => unmet !== undefined);
+}
+
+function checkVacuity(
+  { updates }: RunEvents,
+  { needsContention }: Requirements,
+): Obligation | undefined {
+  if (updates?.succeeded === 0)
+    return describeShortfall(
+      'No operation changed any data, so the check could not have failed',
+      'check that the updates match existing data, and that --mix includes them',
+      'requested',
+    );
+  if (needsContention !== true || updates?.contended !== 0) return undefined;
+  return describeShortfall(
+    `None of the ${plural(updates.succeeded, 'update')} overlapped with another on the same key, so no race was possible`,
+    'raise --concurrency, lower --keys, or pass --races',
+    'requested',
+  );
+}
+
+function checkUpdates(
+  { updates }: RunEvents,
+  { needsContention }: Requirements,
+): Obligation | undefined {
+  if (updates === undefined) return undefined;
+  const { responded, succeeded, contended } = updates;
+  if (succeeded < MIN_SHARE * responded)
+    return describeShortfall(
+      `only ${count(succeeded)} of ${count(responded)} updates changed any data`,
+      'a lower --ops-per-key supplies fresh keys',
+    );
+  if (succeeded < MIN_UPDATES)
+    return describeShortfall(
+      `only ${plural(succeeded, 'update')} succeeded`,
+      'raise --ops or --time-limit',
+    );
+  if (needsContention !== true || contended >= MIN_CONTENDED) return undefined;
+  return describeShortfall(
+    `only ${plural(contended, 'update')} overlapped with another on the same key`,
+    'raise --concurrency, or pass --races',
+  );
+}
+
+function checkFaultLength(
+  { faults }: RunEvents,
+  { outlastMs = 0 }: Requirements,
+): Obligation | undefined {
+  const stalls = faults.filter(
+    ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage === 'stall',
+  );
+  const longestMs = Math.max(0, ...stalls.map(measureFaultMs));
+  if (stalls.length === 0 || longestMs >= outlastMs) return undefined;
+  return describeShortfall(
+    `no pause or partition lasted longer than ${duration(longestMs)}, so no longer lease or timeout expired`,
+    'set --failover to its length, and allow for it in --time-limit',
+  );
+}
+
+function checkFailover(
+  { faults, leaderChanges }: RunEvents,
+  { canFailOver }: Requirements,
+): Obligation | undefined {
+  const outages = faults.filter(
+    ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage !== undefined,
+  );
+  if (canFailOver !== true || leaderChanges !== 0 || outages.length === 0) return undefined;
+  return describeShortfall(
+    'the leader never changed, so no failover was tested',
+    outages.some(({ fault }) => fault.nodes === 'leader')
+      ? 'a higher --failover makes the faults last longer'
+      : '--nemesis partition:leader aims at it',
+  );
+}
+
+function describeShortfall(
+  problem: string,
+  remedy: string,
+  level: Obligation['level'] = 'default',
+): Obligation {
+  return { name: 'a chance to fail', level, reason: 'nothing-to-check', problem, remedy };
+}
