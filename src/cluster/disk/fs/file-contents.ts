@@ -12,6 +12,8 @@ export class FileContents {
   #durableSize: number;
   /** The durable contents of each overwritten page by offset, with zeros beyond the durable size. */
   readonly #undo = new Map<number, Buffer>();
+  /** The overwritten pages that are in the device's cache, because they were written with `O_DIRECT`. */
+  readonly #inDeviceCache = new Set<number>();
 
   constructor(store: BackingStore, file: BackingFile, size: number) {
     this.#store = store;
@@ -31,10 +33,11 @@ export class FileContents {
     return this.#store.read(this.#file, offset, Math.max(0, Math.min(length, this.#size - offset)));
   }
 
-  write(offset: number, bytes: Buffer): void {
+  write(offset: number, bytes: Buffer, isDirect = false): void {
     const overwrittenEnd = Math.min(offset + bytes.length, this.#durableSize);
     if (offset < overwrittenEnd)
       for (let page = startOfPage(offset); page < overwrittenEnd; page += PAGE) {
+        if (isDirect) this.#inDeviceCache.add(page);
         if (this.#undo.has(page)) continue;
         this.#undo.set(page, this.#store.read(this.#file, page, PAGE));
         this.#clearUndoTail(page);
@@ -58,7 +61,14 @@ export class FileContents {
     this.#size = size;
   }
 
+  /** Appended data stays volatile, because the new size is in the journal and not in the device's cache. */
+  flushDeviceCache(): void {
+    for (const page of this.#inDeviceCache) this.#undo.delete(page);
+    this.#inDeviceCache.clear();
+  }
+
   sync(): void {
+    this.#inDeviceCache.clear();
     this.#undo.clear();
     this.#durableSize = this.#size;
   }

@@ -157,16 +157,19 @@ describe('file contents', () => {
     expect(disk.texts()).toEqual({ rewritten: 'new', replaced: 'new', renamed: '', created: '' });
   });
 
-  test('that were written directly become durable with the next sync of any file', () => {
+  test('that were overwritten directly become durable with the next sync of any file', () => {
     const disk = new Fixture();
-    const writeDirectly = (name: string): void =>
-      disk.fs.write(disk.file(name, ''), 0, Buffer.from('new'), { isDirect: true });
-    writeDirectly('before');
-    disk.file('buffered', 'new');
+    const file = disk.file('data', 'o'.repeat(3 * PAGE));
+    const write = (page: number, isDirect: boolean): void =>
+      disk.fs.write(file, page * PAGE, Buffer.alloc(PAGE, 'n'), { isDirect });
+    disk.fs.sync(file);
+    write(0, true);
+    write(1, false);
+    write(3, true);
     disk.fs.sync(disk.file('log', 'new'));
-    writeDirectly('after');
+    write(2, true);
     disk.cut('unsynced');
-    expect(disk.texts()).toEqual({ before: 'new', buffered: '', log: 'new', after: '' });
+    expect(disk.texts()).toEqual({ data: 'n'.repeat(PAGE) + 'o'.repeat(2 * PAGE), log: 'new' });
   });
 });
 

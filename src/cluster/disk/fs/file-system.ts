@@ -125,7 +125,7 @@ export class FileSystem {
     this.writeBackExpired();
     if (!this.#dirty.has(inode)) this.#dirty.set(inode, this.#now());
     if (isDirect) this.#writtenDirectly.add(inode);
-    this.#modify(inode, (contents) => contents.write(offset, bytes));
+    this.#modify(inode, (contents) => contents.write(offset, bytes, isDirect));
     this.bytesWritten += bytes.length;
     inode.touch();
     for (const oldest of this.#dirty.keys()) {
@@ -153,7 +153,9 @@ export class FileSystem {
     if (inode.isDirectory) this.#log.commitDirectory(inode);
     else this.#syncContents(inode);
     // A direct write is already in the device's cache, which ext4 and XFS flush as a whole.
-    for (const file of this.#writtenDirectly) this.#syncContents(file);
+    for (const file of this.#writtenDirectly)
+      this.#modify(file, (contents) => contents.flushDeviceCache());
+    this.#writtenDirectly.clear();
   }
 
   flush(): void {
