@@ -102,6 +102,13 @@ test.skipIf(nats === undefined)('a direct get of NATS returns an older revision'
   expect(revisions[3]).toBeLessThan(2001);
 });
 
+test.skipIf(nats === undefined)('NATS 2.9 deletes the latest value', RETRY_ONCE, async () => {
+  const { stdout } = await promisify(execFile)('bash', [docPath('reports/nats-block-order.sh')]);
+  const [version = '', control, trial] = stdout.split('\n');
+  expect(control).toBe('blocks 8 and 9: new; after restart 1: new; after restart 2: new');
+  expect(trial).toContain(`after restart 2: ${version.includes('v2.9.') ? 'old' : 'new'}`);
+});
+
 test.skipIf(!canTrace('nats-server'))('NATS does not load a partly updated stream', async () => {
   const { stdout } = await promisify(execFile)('bash', [docPath('reports/nats-stream-update.sh')]);
   expect(stdout.trim().split('\n').slice(1)).toEqual([
