@@ -19,7 +19,7 @@ import {
   Gateway,
   keyName,
   runRange,
-  decodeValue,
+  decodeRange,
 } from './etcd/client.ts';
 import { etcdSetting } from './etcd/flags.ts';
 import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
@@ -99,6 +99,8 @@ export function etcdClient(mode: string, access: Access): Target {
       'watch',
       'compact',
     ],
+    // A compare-and-set carries two values, and `--max-request-bytes` is 1.5 MiB by default.
+    maxValueBytes: 780_000,
     storeWide: ['compact'],
     modes: MODES,
     failoverMs: 3_000,
@@ -122,7 +124,7 @@ export function etcdClient(mode: string, access: Access): Target {
     leader: (nodes) => leader(nodes, access),
     async peek(node, key, signal) {
       const range = { key: keyName(node, key), serializable: true };
-      return { value: decodeValue(await call(node, 'kv/range', range, signal, access)) };
+      return { value: decodeRange(await call(node, 'kv/range', range, signal, access)) };
     },
     async connect(node) {
       const gateway = new Gateway(node, access);
@@ -202,7 +204,7 @@ class Request {
   async invoke({ f, key: number, value }: Op): Promise<Value> {
     const key = this.#key(number);
     if (f === 'txn') return this.#transact(value as readonly Micro[]);
-    if (f === 'read') return decodeValue(await this.#call('kv/range', this.#range(key)));
+    if (f === 'read') return decodeRange(await this.#call('kv/range', this.#range(key)));
     if (f === 'put') return this.#change(key, value);
     if (f === 'compact') return this.#compact(value);
     if (f === 'cas') return this.#cas(key, value as readonly [Value, Value]);
@@ -211,7 +213,7 @@ class Request {
       value: encodeValue(value),
       prev_kv: f === 'getset',
     });
-    return f === 'getset' ? decodeValue({ kvs: put.prev_kv && [put.prev_kv] }) : value;
+    return f === 'getset' ? decodeRange({ kvs: put.prev_kv && [put.prev_kv] }) : value;
   }
 
   /**
@@ -254,7 +256,7 @@ class Request {
       failure: [{ request_range: { key } }],
     });
     if (succeeded === true) return [expected, next];
-    throw new Definite('mismatch', decodeValue(responses?.[0]?.response_range ?? {}));
+    throw new Definite('mismatch', decodeRange(responses?.[0]?.response_range ?? {}));
   }
 
   /** Reads all keys at one revision, and then writes only if none of them has changed. */
@@ -263,7 +265,7 @@ class Request {
     const reads = keys.map((key) => ({ request_range: this.#range(this.#key(key)) }));
     const { responses = [] } = await this.#call('kv/txn', { success: reads }).catch(asDefinite);
     const ranges = keys.map((_, i) => responses[i]?.response_range ?? {});
-    const values = new Map(keys.map((key, i) => [key, decodeValue(ranges[i] ?? {})]));
+    const values = new Map(keys.map((key, i) => [key, decodeRange(ranges[i] ?? {})]));
     const results = micros.map(([f, key, value]): Micro => {
       if (f === 'r') return [f, key, values.get(key) ?? null];
       const list = (values.get(key) ?? []) as readonly Value[];

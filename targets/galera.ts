@@ -21,6 +21,7 @@ import type {
   Target,
 } from '../src/cluster/target-api.ts';
 import { INNODB_KNOBS, mariadbProgram } from './mariadb.ts';
+import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const LIBRARY = 'libgalera_smm.so';
 /** Debian's package, RHEL's, and those of MariaDB's own repositories install the library in these directories. */
@@ -104,6 +105,7 @@ function galera(mode: string): Target {
       { program: 'rsync', package: 'rsync' },
     ],
     operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: galera,
     usualNodes: 3,

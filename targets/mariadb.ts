@@ -12,6 +12,7 @@ import {
 } from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { LONG_FORK_CAVEAT, sqlAccess } from './sql/operations.ts';
+import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const faultCaveats = underFaults(
   CRASHES,
@@ -74,6 +75,7 @@ function mariadb(mode: string): Target {
       { program: 'mariadb-install-db', package: 'mariadb-server' },
     ],
     operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: mariadb,
     usualNodes: 1,

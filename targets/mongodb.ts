@@ -23,6 +23,7 @@ import {
   OPERATIONS,
 } from './mongodb/modes.ts';
 import { isExternal, onAnyNode, runNamespace } from './shared/run-namespace.ts';
+import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const REPLICA_SET = 'hermes';
 /** The database name in a cluster that hermes started. */
@@ -52,6 +53,7 @@ function mongodb(mode: string): Target {
     name: 'mongodb',
     needs: [{ program: 'mongod', package: 'mongodb', from: 'conda-forge', version: ['--version'] }],
     operations: OPERATIONS,
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: mongodb,
     usualNodes: 3,

@@ -23,6 +23,7 @@ import {
   sqlClient,
   type SqlKeys,
 } from './sql/operations.ts';
+import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 /** Debian, PostgreSQL's own RPMs and Homebrew keep each major version in a directory outside the PATH. */
 const BIN_DIRECTORIES = [
@@ -144,6 +145,7 @@ function postgres(mode: string): Target {
       { program: 'pg_basebackup', package: 'postgresql', folders: BIN_DIRECTORIES },
     ],
     operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: postgres,
     usualNodes: 3,
@@ -159,7 +161,7 @@ function postgres(mode: string): Target {
     ready: async (node, signal) => (await PostgresClient.open(node, signal)).close(),
     async setup(nodes, signal) {
       const primary = nodes[0] as NodeInfo;
-      const create = `CREATE TABLE IF NOT EXISTS ${sqlKeys(primary).table} ${SQL_COLUMNS}`;
+      const create = `CREATE TABLE IF NOT EXISTS ${sqlKeys(primary).table} ${SQL_COLUMNS.postgres}`;
       await execute(primary, create, signal);
       await settled(nodes, signal);
     },

@@ -27,6 +27,7 @@ import {
   request,
   flattenReply,
 } from './redis/operations.ts';
+import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const QUERY_TIMEOUT_MS = 300;
 /** Sentinel's `down-after-milliseconds`. */
@@ -53,6 +54,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     name,
     needs: [{ program: server, package: server, version: ['--version'] }],
     operations: OPERATIONS,
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: [...MODES, NO_FAILOVER],
     inMode: (other) => withSentinel(name, other),
     usualNodes: 3,

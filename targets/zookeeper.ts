@@ -13,6 +13,7 @@ import {
   type Target,
   type Value,
 } from '../src/cluster/target-api.ts';
+import { decodeValue } from './shared/decode-value.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 import { onServerError, ZooKeeper } from './zookeeper/client.ts';
@@ -51,6 +52,8 @@ const MODES: readonly Mode[] = [
 
 const QUERY_TIMEOUT_MS = 1_000;
 const SESSION_OPEN_TIMEOUT_MS = 2_000;
+/** A server keeps its last 500 transactions in memory, each of which may have a value of 1 MB. */
+const HEAP_FLAGS = ['-Xms192m', '-Xmx1536m'];
 /**
  * The JVM flags that enable logging. Debian's package has no logging backend on its class path, so the node's log would
  * otherwise be empty.
@@ -93,6 +96,8 @@ function zookeeper(mode: string): Target {
       { program: 'java', package: 'default-jre-headless' },
     ],
     operations: ['read', 'write', 'cas'],
+    // `jute.maxbuffer` limits a whole request to just under 1 MiB.
+    maxValueBytes: 1_000_000,
     modes: MODES,
     inMode: zookeeper,
     usualNodes: 3,
@@ -161,9 +166,12 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
       BASH_ENV: `${dataDir}/args.sh`,
       JMXDISABLE: 'true',
       ZOO_LOG_DIR: dataDir,
-      JVMFLAGS: ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...LOGGING_FLAGS].join(
-        ' ',
-      ),
+      JVMFLAGS: [
+        ...HEAP_FLAGS,
+        '-XX:+UseSerialGC',
+        '-XX:TieredStopAtLevel=1',
+        ...LOGGING_FLAGS,
+      ].join(' '),
     },
   };
 }
@@ -226,7 +234,7 @@ class Registers {
   /** Reads the server's own copy. An absent register has the value null and no version. */
   get(key: number): Promise<{ readonly value: Value; readonly version?: number }> {
     return this.#zk.get(this.#path(key)).then(
-      ({ data, version }) => ({ value: JSON.parse(data) as Value, version }),
+      ({ data, version }) => ({ value: decodeValue(data), version }),
       onServerError('NoNode', () => ({ value: null })),
     );
   }

@@ -20,6 +20,7 @@ const append: Workload<State> = {
   name: 'append',
   about: 'appends of unique elements, and reads of whole lists',
   needs: ['read', 'append'],
+  opaqueValues: true,
   checks: ['linearizable'],
   model: 'append-list',
   elementBytes: WIDTH,

@@ -14,6 +14,7 @@ const crud: Workload<UniqueValuesState> = {
   name: 'crud',
   about: 'reads, writes, deletes, and compare-and-set on present and absent keys',
   needs: OPERATIONS,
+  opaqueValues: true,
   checks: ['linearizable'],
   model: 'cas-register',
   optIn: true,

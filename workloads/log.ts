@@ -13,6 +13,7 @@ const log: Workload<MessagesState> = {
   name: 'log',
   about: 'sends to logs and polls of them, as in Kafka; checks for lost and reordered messages',
   needs: ['send', 'poll'],
+  opaqueValues: true,
   checks: ['kafka', 'stats'],
   header: { finalReads: true },
   mix: { send: 60, poll: 40 },

@@ -17,6 +17,7 @@ const longFork: Workload<State> = {
   name: 'long-fork',
   about: 'single writes and multi-key reads; checks that all readers see the writes in one order',
   needs: ['txn'],
+  opaqueValues: true,
   checks: ['long-fork'],
   mix: {},
   init: () => ({ group: 0, written: 0, reads: 0 }),

@@ -1,4 +1,4 @@
-/** Generates the unique messages of the `queue` and `log` workloads, and pads them to `--value-size`. */
+/** Generates the unique messages of the `queue` and `log` workloads, and pads them in plans without payloads. */
 import type { Value } from '../src/base/operation.ts';
 import type { WorkloadOptions } from '../src/runner/clients/workload.ts';
 

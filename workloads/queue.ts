@@ -13,6 +13,7 @@ const queue: Workload<MessagesState> = {
   name: 'queue',
   about: 'enqueues, dequeues and a final drain; checks that every element is delivered',
   needs: ['enqueue', 'dequeue'],
+  opaqueValues: true,
   checks: ['total-queue', 'stats'],
   header: { finalReads: true, allowDuplicates: true, lossyDequeues: true },
   // Enqueues outnumber dequeues, so that the queue holds elements when a fault starts.

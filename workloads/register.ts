@@ -9,6 +9,7 @@ const register: Workload<UniqueValuesState> = {
   name: 'register',
   about: 'reads and blind writes of unique values',
   needs: ['read', 'write'],
+  opaqueValues: true,
   checks: ['linearizable'],
   model: 'register',
   mix: { read: 50, write: 50 },

@@ -18,6 +18,7 @@ const rmw: Workload<UniqueValuesState> = {
   name: 'rmw',
   about: 'reads, writes, compare-and-set, get-and-set, and adds on counter keys',
   needs: ['read', 'write', 'cas', 'getset', 'add'],
+  opaqueValues: true,
   checks: ['linearizable'],
   model: 'cas-register',
   mix: { read: 30, write: 20, cas: 20, getset: 10, add: 20 },

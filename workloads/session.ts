@@ -14,6 +14,7 @@ const session: Workload<State> = {
   name: 'session',
   about: 'clients that revisit their keys; checks session guarantees and causal consistency',
   needs: ['read', 'write'],
+  opaqueValues: true,
   checks: ['linearizable', 'session-guarantees', 'stats'],
   model: 'register',
   mix: { read: 60, write: 40 },

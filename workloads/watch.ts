@@ -29,6 +29,7 @@ const watch: Workload<State> = {
   name: 'watch',
   about: 'updates and watches; checks that every change is delivered once and in order',
   needs: ['put', 'watch', 'compact'],
+  opaqueValues: true,
   checks: ['watch', 'stats'],
   mix: { put: 30, compact: 1 },
   init: ({ mix }) => ({

@@ -103,6 +103,10 @@ custom
 A fault that runs the start and stop functions of a test file. The summary lists it by its name, and it counts as effective if start returned a value.
 { name: 'flush', start: ({ exec }) => exec('cache', 'redis-cli flushall') }
 
+damaged-value, payload
+An anomaly in which a response differs from the payload that was written. With --value-size, clients send a payload of random text in place of each integer, and verify every byte that comes back.
+damaged value: the payload of 12 differs at byte 4096 of 25000
+
 delete
 A fault that deletes pods on Kubernetes, which their controller replaces. Unlike a kill, it lets the server shut down gracefully. The new pod has another address and keeps only its persistent volumes.
 faults  4 of 4 took effect: delete, rollout

@@ -24,6 +24,11 @@ export interface Target<V = Value> {
   readonly usualNodes?: number;
   /** The workload to run if the user does not pass `--workload`. The default is `rmw`. */
   readonly usualWorkload?: string;
+  /**
+   * The length of the longest ASCII string that the client can write in place of an integer, even in a compare-and-set,
+   * which has two. Declaring it enables `--value-size` and the heavy rounds of `hermes hunt`.
+   */
+  readonly maxValueBytes?: number | undefined;
   /** Replaces the defaults of the flags with these names, unless the workload does. */
   readonly defaults?: Readonly<Partial<Record<'keys' | 'opsPerKey' | 'concurrency', number>>>;
   /** Returns a sentence for each part of a workload that the client cannot perform. `mix` holds the planned weights. */

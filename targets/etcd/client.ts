@@ -8,6 +8,7 @@ import {
   Unavailable,
   type Value,
 } from '../../src/cluster/target-api.ts';
+import { decodeValue } from '../shared/decode-value.ts';
 import { excerpt, HttpClient, readBody } from '../shared/http-client.ts';
 import { keyPrefix } from '../shared/key-prefix.ts';
 
@@ -24,7 +25,7 @@ export interface EtcdResponse {
 }
 
 interface KeyValue {
-  readonly value: string;
+  readonly value?: string;
   readonly mod_revision: string;
 }
 
@@ -169,11 +170,11 @@ export function runRange(node: NodeInfo): { readonly key: string; readonly range
 }
 
 /** Decodes the value of the first key in a range response, or returns null if the range is empty. */
-export function decodeValue({ kvs }: EtcdResponse): Value {
+export function decodeRange({ kvs }: EtcdResponse): Value {
   const entry = kvs?.[0];
   return entry === undefined
     ? null
-    : (JSON.parse(Buffer.from(entry.value, 'base64').toString()) as Value);
+    : decodeValue(Buffer.from(entry.value ?? '', 'base64').toString());
 }
 
 export function encodeValue(value: Value): string {

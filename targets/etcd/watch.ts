@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Definite, Unavailable, type Value } from '../../src/cluster/target-api.ts';
 import { type Gateway, runRange } from './client.ts';
+import { decodeValue } from '../shared/decode-value.ts';
 
 /** How long a watch operation waits for the first change, and then for further changes. */
 const FIRST_CHANGE_TIMEOUT_MS = 500;
@@ -143,6 +144,6 @@ function parseChanges({ result, error }: WatchResponse): readonly Change[] {
 function parseChange({ type, kv }: Event): Change {
   const text = (field = ''): string => Buffer.from(field, 'base64').toString();
   const key = Number(text(kv.key).split('/').at(-1));
-  const value = type === 'DELETE' ? null : (JSON.parse(text(kv.value)) as Value);
+  const value = type === 'DELETE' ? null : decodeValue(text(kv.value));
   return [Number(kv.mod_revision), key, value];
 }

@@ -38,7 +38,7 @@ export async function createTable(nodes: readonly NodeInfo[], signal: AbortSigna
     await client.query(`CREATE DATABASE IF NOT EXISTS ${databaseName(node)}`);
     // The default engine of an external server might not support transactions.
     await client.query(
-      `CREATE TABLE IF NOT EXISTS ${sqlKeys(node).table} ${SQL_COLUMNS} ENGINE = InnoDB`,
+      `CREATE TABLE IF NOT EXISTS ${sqlKeys(node).table} ${SQL_COLUMNS.mysql} ENGINE = InnoDB`,
     );
   });
 }

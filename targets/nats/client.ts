@@ -80,6 +80,8 @@ export function natsClient(
   return {
     name: 'nats',
     operations: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'send', 'poll'],
+    // `max_payload` is 1 MiB by default, and includes the headers.
+    maxValueBytes: 1_000_000,
     modes: MODES,
     forOperations(operations) {
       const needsConsumer = operations.includes('dequeue') || operations.includes('enqueue');

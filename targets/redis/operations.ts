@@ -7,6 +7,7 @@ import {
   Unavailable,
   type Value,
 } from '../../src/cluster/target-api.ts';
+import { decodeValue } from '../shared/decode-value.ts';
 
 /** `processCommand` in Redis' `server.c` returns these errors in place of executing the command. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([
@@ -124,5 +125,5 @@ export function flattenReply(reply: RespReply): readonly string[] {
 function decode(reply: RespReply): Value {
   if (reply.type === 'array') return reply.items.map(decode);
   const [text] = flattenReply(reply);
-  return text === undefined ? null : (JSON.parse(text) as Value);
+  return text === undefined ? null : decodeValue(text);
 }

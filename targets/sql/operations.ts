@@ -1,5 +1,5 @@
 /**
- * Implements the operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds a number. A
+ * Implements the operations in SQL, on a table `(id varchar(99) primary key, val text)`. A register holds JSON. A
  * list holds its elements with a comma after each, so that an append needs no read.
  */
 import {
@@ -11,6 +11,7 @@ import {
   Unavailable,
   type Value,
 } from '../../src/cluster/target-api.ts';
+import { decodeValue } from '../shared/decode-value.ts';
 import { type SqlConnection, SqlError, type SqlSession } from './connection.ts';
 
 /** Identifies the table and the key prefix of a run. */
@@ -33,7 +34,11 @@ export interface Dialect extends SqlKeys {
 
 /** The table name in a cluster that hermes started. */
 export const SQL_TABLE = 'hermes_kv';
-export const SQL_COLUMNS = '(id varchar(99) PRIMARY KEY, val text NOT NULL)';
+/** MySQL's `text` holds only 64 KiB. */
+export const SQL_COLUMNS = {
+  postgres: '(id varchar(99) PRIMARY KEY, val text NOT NULL)',
+  mysql: '(id varchar(99) PRIMARY KEY, val longtext NOT NULL)',
+};
 
 /** The caveat of a mode that runs at READ COMMITTED. */
 export const LONG_FORK_CAVEAT =
@@ -192,7 +197,7 @@ export async function selectKey(
   const { rows } = await session.query(
     `${routing}SELECT val FROM ${table} WHERE id = ${rowId(run, key)}`,
   );
-  return decodeValue(rows[0]?.[0]);
+  return decodeColumn(rows[0]?.[0]);
 }
 
 /** Returns the key and the value of each of the run's registers that has this value. */
@@ -206,7 +211,7 @@ async function selectWhere(
   );
   return rows
     .filter(([id]) => id?.startsWith(`${run}:`))
-    .map(([id, text]) => [Number(id?.slice(run.length + 1)), decodeValue(text)]);
+    .map(([id, text]) => [Number(id?.slice(run.length + 1)), decodeColumn(text)]);
 }
 
 async function perform(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
@@ -260,7 +265,7 @@ function encodeValue(value: Value): string {
   return JSON.stringify(value);
 }
 
-function decodeValue(text: string | null | undefined): Value {
+function decodeColumn(text: string | null | undefined): Value {
   if (text === null || text === undefined) return null;
-  return text.endsWith(',') ? text.slice(0, -1).split(',').map(Number) : Number(text);
+  return text.endsWith(',') ? text.slice(0, -1).split(',').map(decodeValue) : decodeValue(text);
 }

@@ -32,6 +32,7 @@ import {
   openWritable,
   type SqlServer,
 } from './primary.ts';
+import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
   readonly name: 'postgres' | 'mysql';
@@ -118,6 +119,7 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
   return {
     name: system.name,
     operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: system.modes,
     inMode: (name) => sqlUrlTarget(system, name),
     ...(system.failoverMs !== undefined && { failoverMs: system.failoverMs }),
@@ -131,7 +133,9 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
         // The first and last statements check the privileges that the teardown and the workload need.
         await session.query(`DROP TABLE IF EXISTS ${table}`);
         runsWithTable.add(node.run);
-        await session.query(`CREATE TABLE ${table} ${SQL_COLUMNS} ${system.tableOptions ?? ''}`);
+        await session.query(
+          `CREATE TABLE ${table} ${SQL_COLUMNS[system.name]} ${system.tableOptions ?? ''}`,
+        );
         await checkTable(session, table, node);
         const { onConflictIgnore } = system.dialect('', false);
         await session.query(`INSERT INTO ${table} VALUES ('setup', '') ${onConflictIgnore}`);

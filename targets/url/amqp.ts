@@ -8,6 +8,7 @@ import { onAnyNode } from '../shared/run-namespace.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { openConnection, withChannel } from './amqp/connection.ts';
 import { type Queue, QueueClient } from './amqp/queue-client.ts';
+import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 const MODES: readonly Mode[] = [
   {
@@ -82,6 +83,7 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
   return {
     name: 'amqp',
     operations: ['enqueue', 'dequeue'],
+    maxValueBytes: LARGE_VALUE_BYTES,
     usualWorkload: 'queue',
     modes: MODES,
     // The failure detector of quorum queues needs one or two of its 5 s polling intervals.

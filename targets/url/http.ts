@@ -76,6 +76,7 @@ function templateClient(template: Template, settings: UrlSettings, unready?: str
   return {
     name: 'http',
     operations,
+    maxValueBytes: template.maxValueBytes,
     modes: [MODE],
     // A key can be created only once, so testing that needs many keys and clients that meet on them.
     ...(create && { defaults: { keys: 2, opsPerKey: 'cas' in entries ? 40 : 8 } }),

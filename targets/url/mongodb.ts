@@ -24,6 +24,7 @@ import { withConnection } from '../shared/message-client.ts';
 import { runNamespace } from '../shared/run-namespace.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { findLeader, openAnyWritable, whileUnavailable } from '../shared/writable-node.ts';
+import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 const BOOLEAN = ['true', 'false'];
 const X509 = 'MONGODB-X509';
@@ -116,6 +117,7 @@ function createTarget(deployment: Deployment, mode: string): Target {
   return {
     name: 'mongodb',
     operations: OPERATIONS,
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: (name) => createTarget(deployment, name),
     failoverMs: 12_000, // The default `electionTimeoutMillis` is 10 s, and the election follows it.

@@ -25,6 +25,7 @@ import { rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { findLeader } from '../shared/writable-node.ts';
 import { Discovery, keyName } from './redis/discovery.ts';
+import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 const MODES: readonly Mode[] = [
   ...PRIMARY_MODES,
@@ -50,6 +51,7 @@ export default function redis(given: UrlSettings, mode = 'primary'): Target {
   return {
     name: 'redis',
     operations: OPERATIONS,
+    maxValueBytes: LARGE_VALUE_BYTES,
     modes: MODES,
     inMode: (other) => redis(settings, other),
     ready: (node, signal) => ready(node, settings, mode, signal).catch(rethrowCertificateAlert),

@@ -14,6 +14,7 @@ import { retry } from '../shared/retry.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
 import { Bucket, type BucketSettings, type Condition, S3Error } from './s3/bucket.ts';
 import { invoke } from './s3/operations.ts';
+import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 const MANUAL =
   'https://docs.aws.amazon.com/AmazonS3/latest/userguide/Welcome.html#ConsistencyModel';
@@ -81,6 +82,7 @@ function s3Client(settings: BucketSettings, operations: readonly string[]): Targ
   return {
     name: 's3',
     operations: OPERATIONS,
+    maxValueBytes: LARGE_VALUE_BYTES,
     usualWorkload: 'crud',
     modes: [MODE],
     forOperations: (used) => s3Client(settings, used),

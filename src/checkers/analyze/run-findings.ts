@@ -20,6 +20,7 @@ const RUN_ANOMALIES: ReadonlySet<string> = new Set([
   'invariant',
   'stuck',
   'outage',
+  'damaged-value',
 ]);
 
 /** These reasons concern the run's own check, which the new check replaces. */

@@ -20,6 +20,7 @@ import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { Peek, Target } from '../../cluster/target.ts';
 import type { Program, StartOptions } from '../../cluster/target/program.ts';
 import { FRAME_FORMAT } from '../../cluster/wire/frames.ts';
+import { MAX_BULK_BYTES } from '../../cluster/wire/resp.ts';
 import { disableOrder } from '../resp/disable-order.ts';
 import { toRespArgs, parseResult } from '../resp/resp-command.ts';
 import { withSpec } from '../../cluster/target/target-spec.ts';
@@ -74,6 +75,7 @@ export function replicaTarget(
   const target: Target = {
     name: options.protocol,
     operations: protocol?.operations ?? [],
+    maxValueBytes: MAX_BULK_BYTES,
     frames: FRAME_FORMAT,
     program: (node, start) => replicaProgram(node, start, options, identity),
     ready: async (node, signal) => {

@@ -18,7 +18,7 @@ export interface WorkloadOptions {
   readonly ops: number;
   /** The relative weight of each operation, such as `{ read: 50, write: 30, cas: 20 }`. */
   readonly mix: Readonly<Record<string, number>>;
-  /** The size in bytes to which values are padded, or 0 for no padding. */
+  /** The size in bytes to which the workload may pad its values. It is 0 if hermes replaces them with payloads. */
   readonly valueBytes: number;
   /**
    * Whether written values are 1, 2, 3 and so on. Plans stored before this option existed omit it and use longer
@@ -49,6 +49,8 @@ export interface Workload<S = unknown, V = Value> {
   readonly elementBytes?: number;
   /** Whether the elements appended to a key are numbers, zero-padded to `elementBytes`. */
   readonly numbered?: boolean;
+  /** Whether the system only stores and compares the written integers, so that `--value-size` may replace them with text. */
+  readonly opaqueValues?: boolean;
   /** Whether the workload can group operations into transactions (`txn`) on systems that support them. */
   readonly transactions?: boolean;
   /** Whether simulated hunts run it only if it is named, so that their seeds stay unchanged. */

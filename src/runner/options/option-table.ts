@@ -14,6 +14,7 @@ import {
   QUANTITY,
   REPEATED,
   TEXT,
+  VALUE_SIZE,
   WORDS,
 } from './option.ts';
 
@@ -374,9 +375,9 @@ export const PLAN_OPTIONS = {
   },
   valueBytes: {
     flag: 'value-size',
-    type: INTEGER,
+    type: VALUE_SIZE,
     group: 'WORKLOAD',
-    help: 'pad values to this many bytes',
+    help: 'write self-verifying values of this many bytes, or mixed for sizes up to the limit of the system',
   },
   maxTxnLength: {
     flag: 'max-txn-length',

@@ -82,6 +82,15 @@ export const INTEGER: OptionType<number, number, 'integer'> = {
 
 export const NUMBER: OptionType<number, number, 'text'> = { form: 'text', parse: parseNumber };
 
+export const VALUE_SIZE: OptionType<number | 'mixed', number | 'mixed', 'text'> = {
+  form: 'text',
+  parse(given, name) {
+    if (given === 'mixed') return given;
+    const isCount = /^\d+$/.test(String(given));
+    return isCount ? Number(given) : reject(name, given, 'a number of bytes, or mixed');
+  },
+};
+
 /** A number of megabytes, or text such as `512m` or `8g`. */
 export const MEGABYTES: OptionType<number, number | string, 'text'> = {
   form: 'text',

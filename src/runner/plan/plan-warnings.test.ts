@@ -8,7 +8,7 @@ function warn(nemesis: string, groups: string[][], roles: Partial<NodeGroups> = 
   const faults = groups.map((nodes) => ({ kind: 'pause', nodes, links: [] }));
   const services = { groups, aimed: groups.flat(), spared: [], ...roles };
   return listWarnings(
-    { nemesis: [nemesis], faults, services } as unknown as Plan,
+    { nemesis: [nemesis], faults, services, workload: {} } as unknown as Plan,
     { target: {} } as Subject,
   );
 }

@@ -2,6 +2,7 @@ import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import type { Subject } from './subject.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
+import { warnOfReducedSize } from './plan-payloads.ts';
 import type { Plan } from './plan.ts';
 import { holdsUserData } from '../../base/deployment-facts.ts';
 
@@ -13,6 +14,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
   return [
     ...(services?.warnings ?? []),
     ...warnOfRestarts(plan, subject),
+    ...warnOfReducedSize(plan),
     ...(unfaulted.length > 0
       ? [
           `no fault of this run is aimed at ${unfaulted.join(', ')}; use --aim, --spare or a longer --time-limit`,

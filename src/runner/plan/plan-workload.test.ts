@@ -1,12 +1,13 @@
-/** Tests how plans choose and validate the transaction length. */
+/** Tests how plans choose and validate the transaction length and the size of values. */
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import listAppend from '../../../workloads/list-append.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { PlanContext } from './plan-context.ts';
+import { warnOfNoPayloads } from './plan-payloads.ts';
 import { formatRepeatCommand } from './plan-request.ts';
-import { planMix, planTxnLength } from './plan-workload.ts';
+import { planMix, planTxnLength, planWorkload } from './plan-workload.ts';
 
 const lists = listAppend as Workload;
 const hermes = {
@@ -56,5 +57,28 @@ describe('--max-txn-length', () => {
     expect(formatRepeatCommand({ workload: 'list-append', maxTxnLength: 3 }, 7)).toBe(
       'hermes fuzz --workload list-append --max-txn-length 3 --seed 7',
     );
+  });
+});
+
+describe('--value-size', () => {
+  const on = (workload: object, maxValueBytes?: number): PlanContext =>
+    ({ ...bank, workload, subject: { target: { maxValueBytes } } }) as PlanContext;
+
+  test.each([
+    [500, rmw, { valueBytes: 500, payloads: { bytes: 500 } }],
+    [9000, rmw, { valueBytes: 9000, payloads: { bytes: 8000 } }],
+    ['mixed', rmw, { valueBytes: 8000, payloads: { bytes: 8000, mixed: true } }],
+    [500, lists, { valueBytes: 500, payloads: { bytes: 100 }, opsPerKey: 20 }],
+  ] as const)('%s stays within the limit of the target', (valueBytes, workload, expected) => {
+    expect(planWorkload({ valueBytes }, on(workload, 8000), {})).toMatchObject(expected);
+    expect(warnOfNoPayloads({ valueBytes }, on(workload, 8000))).toEqual([]);
+  });
+
+  test.each([
+    ['maxValueBytes', on(rmw)],
+    ['opaqueValues', on({ ...rmw, opaqueValues: false }, 8000)],
+  ])('only warns without %s', (member, context) => {
+    expect(planWorkload({ valueBytes: 500 }, context, {}).payloads).toBeUndefined();
+    expect(warnOfNoPayloads({ valueBytes: 500 }, context).join()).toContain(member);
   });
 });

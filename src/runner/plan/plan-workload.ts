@@ -7,6 +7,7 @@ import type { Target } from '../../cluster/target.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import { requireInteger } from './plan-numbers.ts';
+import { planPayloads } from './plan-payloads.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const DEFAULT_KEYS = 10;
@@ -20,17 +21,16 @@ export function planWorkload(
   const { workload, module, subject } = context;
   const defaults = { ...subject.target.defaults, ...workload.defaults };
   const opsPerKey = request.opsPerKey ?? defaults.opsPerKey ?? DEFAULT_OPS_PER_KEY;
-  return {
+  const planned = {
     name: workload.name,
     ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
     keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
     opsPerKey: requireInteger('--ops-per-key', opsPerKey, 0, 1_000_000),
     distribution: planDistribution(request.keyDistribution ?? 'uniform'),
     mix,
-    valueBytes: requireInteger('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
-    shortValues: true,
     ...planTxnLength(request.maxTxnLength, workload, context),
   };
+  return { ...planned, ...planPayloads(request, context, planned), shortValues: true };
 }
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */

@@ -13,6 +13,7 @@ import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
+import type { PayloadSizes } from '../payloads/payload-codec.ts';
 
 export interface Plan {
   readonly format: 'hermes-plan/1';
@@ -107,6 +108,8 @@ export interface Plan {
     readonly sha256?: string;
     readonly mix: Readonly<Record<string, number>>;
     readonly valueBytes: number;
+    /** If set, clients send payloads in place of integers. Otherwise, the workload or the store may pad to `valueBytes`. */
+    readonly payloads?: PayloadSizes;
     /** If set, written values are 1, 2, 3, …; older plans use long values. */
     readonly shortValues?: true;
     /** The maximum number of micro-operations in a transaction, if the run uses transactions. */

@@ -55,7 +55,7 @@ export class Load {
       ops: plan.ops,
       firstId,
       mix,
-      valueBytes,
+      valueBytes: plan.workload.payloads === undefined ? valueBytes : 0,
       txnLength,
       shortValues,
       revision,

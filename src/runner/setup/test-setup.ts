@@ -17,6 +17,8 @@ import { CLIENT_OPERATIONS, withClientProgram } from './client-program.ts';
 import { resolveWorkload } from './resolve-workload.ts';
 import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
 import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
+import { withPayloads } from '../payloads/with-payloads.ts';
+import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
@@ -114,7 +116,9 @@ async function createSetup(
   const { workload, subject, deployment, client, clusterFlags, extensions } = resolved;
   const { starter } = deployment;
   const upgrade = await resolveUpgrade(request, subject, starter);
-  const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
+  const built = await buildContext(request, resolved);
+  const warnings = [...(built.warnings ?? []), ...warnOfNoPayloads(request, built)];
+  const context = { ...built, warnings, ...given({ upgrade }) };
   return {
     request,
     context,
@@ -160,7 +164,7 @@ async function createSetup(
       const log = join(options.logDir, 'clients.log');
       const clientTarget =
         plan.client === undefined
-          ? runTarget
+          ? withPayloads(runTarget, plan.seed, plan.workload.payloads)
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
       const settings = { ...options, run, sharedWith, upgrade: replacement };
       const flags = { ...clusterFlags, ...given(request) };

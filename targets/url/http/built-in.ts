@@ -60,6 +60,8 @@ const consul: BuiltInTemplate = {
     const mismatch = { status: 200, body: 'false' };
     const get = mode === 'default' ? path : `${path}?${mode}`;
     const entries = {
+      // `kv_max_value_size` is 512 KiB by default.
+      maxValueBytes: 500_000,
       rejected: NO_LEADER,
       read: { get, value: '0.Value', encoding: 'base64', version: '0.ModifyIndex', absent: 404 },
       write: { put: path, ...update },
@@ -85,6 +87,8 @@ const nomad: BuiltInTemplate = {
     const get = mode === 'default' ? path : `${path}?${mode}`;
     const absent = { status: 404, body: 'variable not found' };
     const entries = {
+      // The items of a variable are limited to 64 KiB.
+      maxValueBytes: 65_000,
       rejected: NO_LEADER,
       read: { get, value: 'Items.value', version: 'ModifyIndex', absent },
       write: { put: path, body },
@@ -112,6 +116,8 @@ const vault: BuiltInTemplate = {
     // The response for a missing mount has the same status, but names an error.
     const absent = { status: 404, body: '"errors":[]' };
     const entries = {
+      // An entry is limited to 1 MiB in integrated storage, and to 512 KiB in Consul.
+      maxValueBytes: 500_000,
       // A standby also redirects after forwarding has failed, when the leader may have applied the request.
       redirects: false,
       rejected: { status: 500, body: 'active cluster node not found' },

@@ -62,6 +62,7 @@ export interface Template {
   readonly entries: Readonly<Partial<Record<EntryName, Entry>>>;
   /** Whether a redirect proves that the request had no effect, so that it may be followed. */
   readonly redirects: boolean;
+  readonly maxValueBytes: number;
   /** The values of the environment variables that the entries use. */
   readonly variables: Readonly<Record<string, string>>;
 }
@@ -115,9 +116,16 @@ class TemplateParser {
 
   parse(document: unknown): Template {
     const names = Object.keys(ENTRIES) as EntryName[];
-    const root = this.#fields('', document, [...names, ...SHARED_FIELDS, 'redirects']);
-    const { redirects = true } = root;
+    const root = this.#fields('', document, [
+      ...names,
+      ...SHARED_FIELDS,
+      'redirects',
+      'maxValueBytes',
+    ]);
+    const { redirects = true, maxValueBytes = 0 } = root;
     if (typeof redirects !== 'boolean') this.#fail('redirects', 'must be true or false');
+    if (typeof maxValueBytes !== 'number' || !(maxValueBytes >= 0))
+      this.#fail('maxValueBytes', 'must be a number of bytes');
     const present = names.filter((name) => name in root);
     const entries = Object.fromEntries(present.map((name) => [name, this.#entry(name, root)]));
     if (!('read' in root)) this.#fail('read', 'is missing');
@@ -129,7 +137,7 @@ class TemplateParser {
         versioned === 'write' ? 'create' : 'write',
         'is missing, and no other entry can create a key',
       );
-    return { entries, redirects, variables: this.#variables };
+    return { entries, redirects, maxValueBytes, variables: this.#variables };
   }
 
   #entry(name: EntryName, root: Fields): Entry {

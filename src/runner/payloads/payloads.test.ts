@@ -1,0 +1,140 @@
+import { deflateSync } from 'node:zlib';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
+import { checkHistory } from '../../checkers/check.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { Client } from '../../cluster/target/client.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { History } from '../../history/event.ts';
+import { recordInMemory } from '../../history/recorder.ts';
+import { buildHeader } from '../plan/history-header.ts';
+import type { Plan } from '../plan/plan.ts';
+import { loadWorkload } from '../setup/user-modules.ts';
+import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
+import { addDamage, excuseExhaustion } from './payload-verdict.ts';
+import { withPayloads } from './with-payloads.ts';
+
+const SIZES = { bytes: 100 };
+const PLAN = { workload: { payloads: SIZES }, faults: [] } as unknown as Plan;
+const { encode, decode } = new PayloadCodec(1, SIZES);
+const { signal } = new AbortController();
+
+function connect(invoke: Client['invoke']): Promise<Client> {
+  const target = { connect: async () => ({ invoke }) } as unknown as Target;
+  return withPayloads(target, 1, SIZES).connect({} as NodeInfo, signal);
+}
+
+describe('the codec', () => {
+  test('restores every integer', () => {
+    fc.assert(
+      fc.property(fc.maxSafeInteger(), fc.nat(5000), fc.boolean(), (id, size, mixed) => {
+        const codec = new PayloadCodec(7, { bytes: size + 1, ...(mixed && { mixed }) });
+        expect(codec.decode(codec.encode(id))).toBe(id);
+      }),
+    );
+  });
+
+  test('detects any change', () => {
+    const payload = encode(12) as string;
+    fc.assert(
+      fc.property(fc.nat(100), fc.nat(100), fc.string(), (from, length, text) => {
+        const changed = payload.slice(0, from) + text + payload.slice(from + length);
+        if (changed !== payload) expect(decode(changed)).toMatch(/^damaged value: [\w ()-]*$/);
+      }),
+    );
+  });
+
+  test('says where a payload differs', () => {
+    const payload = encode(12) as string;
+    const b64 = Buffer.from(payload).fill(0xff, 64, 65).toString('base64');
+    expect(decode({ b64 })).toContain('12 differs at byte 64 of 100');
+    expect(decode(`"${payload.slice(0, 40)}`)).toContain('byte 40 of 100 (40 were returned)');
+  });
+
+  test('draws sizes up to the limit, with a bounded mean and no repetition', () => {
+    const codec = new PayloadCodec(1, { bytes: 1_000_000, mixed: true });
+    const payloads = Array.from({ length: 500 }, (_, id) => codec.encode(id) as string);
+    const largest = Math.max(...payloads.map(({ length }) => length));
+    expect(Math.ceil(largest / 1000)).toBe(1000);
+    expect(payloads.join('').length).toBeLessThan(500 * MIXED_MEAN_BYTES);
+    expect(deflateSync(payloads.join('').slice(0, 100_000)).length).toBeGreaterThan(74_000);
+  });
+});
+
+describe('a client with payloads', () => {
+  test.each<[string, Value, Value]>([
+    ['write', 5, encode(5)],
+    ['cas', [null, 5], [null, encode(5)]],
+    ['cas', ['text', 5], ['text', encode(5)]],
+    ['txn', [['w', 3, 5]], [['w', 3, encode(5)]]],
+    ['put', [[3, 5]], [[3, encode(5)]]],
+    ['add', 5, 5],
+    ['poll', 5, 5],
+  ])('converts only the stored values of %s %j', async (f, value, sent) => {
+    const client = await connect(async (op) => {
+      expect(op.value).toEqual(sent);
+      return { type: 'ok', value: op.value };
+    });
+    expect(await client.invoke({ f, key: 3, value }, signal)).toEqual({ type: 'ok', value });
+  });
+
+  test('restores the value that a failed compare-and-set observed', async () => {
+    const client = await connect(() => Promise.reject(new Definite('mismatch', encode(4))));
+    const attempt = client.invoke({ f: 'cas', key: 0, value: [1, 2] }, signal);
+    await expect(attempt).rejects.toMatchObject({ name: 'Definite', observed: 4 });
+  });
+
+  const cut = (encode(1) as string).slice(0, 40);
+  test.each<[string, string, Value]>([
+    ['register', 'linearizable', cut],
+    ['register', 'monotonic-reads', cut],
+    ['list-append', 'read-committed', [cut]],
+    ['list-append', 'read-committed', cut],
+  ])('makes damage a violation in %s under %s', async (name, promise, stored) => {
+    const { value: workload } = await loadWorkload(name);
+    const plan = {
+      nodes: ['n1'],
+      faults: [],
+      workload,
+      clients: {},
+      mode: { promises: [promise] },
+    };
+    const header = buildHeader(plan as unknown as Plan, workload);
+    let clock = 0;
+    const recorder = recordInMemory({ header, nowNs: () => ++clock });
+    const client = await connect(async ({ f }) => (f === 'read' ? stored : undefined));
+    const update: Op = { f: workload.needs[1] as string, key: 0, value: 1 };
+    for (const op of [update, { f: 'read', key: 0, value: null }])
+      recorder.complete(recorder.invoke(0, op, 'n1'), (await client.invoke(op, signal)) as Outcome);
+    expect(addDamage(checkHistory(recorder.history), PLAN, recorder.history)).toMatchObject({
+      valid: false,
+      anomalies: expect.arrayContaining([
+        { type: 'damaged-value', why: expect.stringContaining('byte 40 of 100'), operations: [2] },
+      ]),
+    });
+  });
+});
+
+describe('running out of space', () => {
+  const fail = (operations: number[]): Verdict =>
+    ({ valid: false, anomalies: [{ operations }] }) as unknown as Verdict;
+  const withError = (error: string): History => ({ events: [{ error }] }) as unknown as History;
+  const quota = withError('etcdserver: mvcc: database space exceeded');
+  const excused = { valid: 'unknown', reason: 'beyond-promise' };
+
+  test('excuses a crash and a failed recovery', () => {
+    const logs = { n1: ['write: No space left on device'] };
+    const outage = { valid: 'unknown', reason: 'not-recovered' } as Verdict;
+    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), logs)).toMatchObject(excused);
+    expect(excuseExhaustion(outage, PLAN, quota, {})).toMatchObject(excused);
+  });
+
+  test('does not excuse a wrong response, another crash or an injected fault', () => {
+    const injected = { ...PLAN, faults: [{ kind: 'disk', shape: 'full' }] } as unknown as Plan;
+    expect(excuseExhaustion(fail([1]), PLAN, quota, {}).valid).toBe(false);
+    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), {}).valid).toBe(false);
+    expect(excuseExhaustion(fail([]), injected, quota, {}).valid).toBe(false);
+  });
+});
