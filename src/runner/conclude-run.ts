@@ -19,6 +19,8 @@ import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
+import { addDamage, excuseExhaustion } from './payloads/payload-verdict.ts';
+import { nameDiskSteps } from './run/name-disk-steps.ts';
 import { readSamples } from './run/read-samples.ts';
 import { makeResults, type Results } from './run/results.ts';
 import { listUntestedFaults } from './run/untested-faults.ts';
@@ -52,8 +54,11 @@ export async function concludeRun(
     checked.valid === false && explained !== undefined
       ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
       : checked;
-  const decide = (logs: readonly Verdict[]): Verdict =>
-    decideVerdict(joinVerdicts([historyVerdict, ...logs]), recorded, panics ?? [], run);
+  const decide = (logs: readonly Verdict[]): Verdict => {
+    const joined = addDamage(joinVerdicts([historyVerdict, ...logs]), plan, history);
+    const decided = decideVerdict(joined, recorded, panics ?? [], run);
+    return nameDiskSteps(excuseExhaustion(decided, plan, history, tails), runRecord, history);
+  };
   // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
   const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;
   if (early !== undefined) observer.onVerdict?.(early);

@@ -1,0 +1,54 @@
+/** Adds to the evidence of a failure the disk steps at which nodes were crashed just before it. */
+import { formatSeconds } from '../../base/format.ts';
+import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { History } from '../../history/event.ts';
+import { formatMoment } from '../../nemesis/fault-text.ts';
+import { describeMoment, type FaultRecord } from './fault-record.ts';
+import type { RunRecord } from './run-record.ts';
+
+/** The last crash often only reveals what an earlier one of its chain has left behind. */
+const MAX_NAMED = 3;
+
+export function nameDiskSteps(
+  verdict: Verdict,
+  { faults, crashes, notRecovered }: Pick<RunRecord, 'faults' | 'crashes' | 'notRecovered'>,
+  { events }: Pick<History, 'events'>,
+): Verdict {
+  const atSteps = faults.filter(({ step }) => step !== undefined);
+  if (verdict.valid === true || atSteps.length === 0) return verdict;
+  if (verdict.valid === 'unknown') {
+    if (verdict.reason !== 'not-recovered' && verdict.reason !== 'not-served') return verdict;
+    return { ...verdict, why: appendSteps(verdict.why, atSteps, notRecovered[0]?.node) };
+  }
+  const ends = new Map(
+    sortByTime(verdict.anomalies, events).map((each) => [each.anomaly, each.endNs]),
+  );
+  const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
+    const node = anomaly.operations.length === 0 ? anomaly.detail?.['node'] : undefined;
+    const endNs = crashes.find((crash) => crash.node === node)?.timeNs ?? ends.get(anomaly);
+    return { ...anomaly, why: appendSteps(anomaly.why, atSteps, node, endNs) };
+  });
+  return { ...verdict, anomalies };
+}
+
+/** If the failure is that of one node, only the crashes of that node are named. */
+function appendSteps(
+  why: string,
+  faults: readonly FaultRecord[],
+  node: unknown,
+  endNs = Infinity,
+): string {
+  const named = faults
+    .filter(({ startNs = 0, nodes }) => startNs <= endNs && (node ?? nodes[0]) === nodes[0])
+    .slice(-MAX_NAMED)
+    .map(describeCrash);
+  if (named.length === 0) return why;
+  return `${why.replace(/(?<![.)])$/, '.')} This followed ${named.join(', then ')}.`;
+}
+
+function describeCrash(record: FaultRecord): string {
+  const { fault, nodes, startNs = 0 } = record;
+  const kind = fault.kind === 'power' ? 'a power loss' : 'a kill';
+  return `${kind} of ${nodes[0]} ${formatMoment(describeMoment(record))} (at ${formatSeconds(startNs, 1)})`;
+}
