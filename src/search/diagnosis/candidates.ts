@@ -65,8 +65,9 @@ function amplify(recipe: Recipe, level: number): Recipe {
   const { plan } = recipe;
   const { pacing } = plan.clients;
   const rate = (plan.ops * 1000) / plan.timeLimitMs;
-  const factor =
-    pacing === 'max' ? 1 : Math.max(1, Math.min(LOAD_FACTOR, MAX_OPS_PER_SECOND / rate));
+  // The rate of a run with payloads is what bounds its data.
+  const isFixed = pacing === 'max' || plan.workload.payloads !== undefined;
+  const factor = isFixed ? 1 : Math.max(1, Math.min(LOAD_FACTOR, MAX_OPS_PER_SECOND / rate));
   const clients = {
     ...plan.clients,
     pacing:

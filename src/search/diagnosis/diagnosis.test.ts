@@ -83,6 +83,20 @@ test('finds the pair of faults that a flaky defect needs, and confirms both', as
   expect(result.recipes[0]).toMatchObject({ confirmed: true, tries: 9, matches: 1 });
 });
 
+test.each([
+  [true, 'values of 25,000 bytes', ['large values', 'kill:one']],
+  [false, 'size does not matter', ['kill:one']],
+])('says whether a defect needs large values: %s', async (needsSize, text, needed) => {
+  const run = createRun(parseFaults('kill:one n1'));
+  const workload = { ...run.plan.workload, payloads: { bytes: 25_000 } };
+  const result = await diagnose(
+    cutRun({ ...run, plan: { ...run.plan, workload } }),
+    (plan) => has(plan, 'kill') && (!needsSize || plan.workload.payloads !== undefined),
+  );
+  expect(listClaims(result)).toEqual([['kill:one', needed]]);
+  expect(result.recipes[0]?.workload).toContain(text);
+});
+
 test('tries more pairs than there are kinds of faults, and those on one node first', () => {
   const cut = createCut('kill:one n1', 'power:one n1', 'kill:one n2', 'kill:one n3');
   const titles = listCandidates(cut, 0).map((recipe) => describeRecipe(recipe).title);

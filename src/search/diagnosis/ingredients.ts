@@ -1,4 +1,4 @@
-/** Removes or weakens one ingredient of a recipe at a time: a fault, its trigger, the uncited operations or a knob. */
+/** Removes or weakens one ingredient of a recipe at a time: a fault, its trigger, the payloads, the uncited operations or a knob. */
 import { joinList } from '../../base/format.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
@@ -28,6 +28,7 @@ export function listControls(recipe: Recipe): Variant[] {
   });
   const timed = { name: 'the disk steps', recipe: { ...recipe, steps: steps.map(withoutTrigger) } };
   return [
+    ...withoutPayloads(recipe),
     ...(hasStepTriggers(steps) ? [timed] : []),
     ...faults,
     ...withoutUncited(recipe),
@@ -57,6 +58,7 @@ export function listWeakenings(recipe: Recipe): Variant[] {
     })),
   );
   return [
+    ...withoutPayloads(recipe),
     ...fewer,
     ...withoutUncited(recipe),
     ...(knobs.length > 1 ? [withoutKnobs(recipe, knobs)] : []),
@@ -102,6 +104,13 @@ function withoutFaults(steps: readonly Step[], removed: readonly Step[]): Step[]
 
 function withoutTrigger({ atStep: _, ...step }: Step): Step {
   return step;
+}
+
+function withoutPayloads(recipe: Recipe): Variant[] {
+  const { payloads, ...workload } = recipe.plan.workload;
+  if (payloads === undefined) return [];
+  const plan = { ...recipe.plan, workload: { ...workload, valueBytes: 0 } };
+  return [{ name: 'large values', recipe: { ...recipe, plan, isSizeIrrelevant: true } }];
 }
 
 function withoutUncited(recipe: Recipe): Variant[] {

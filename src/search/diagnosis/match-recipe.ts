@@ -16,6 +16,7 @@ export function matchesRecipe(recipe: Recipe, cut: Recipe): boolean {
     recipe.symptom === cut.symptom &&
     (recipe.plan.mode?.name === cut.plan.mode?.name || isInternal(recipe.symptom)) &&
     hasOperations &&
+    (recipe.plan.workload.payloads === undefined || cut.plan.workload.payloads !== undefined) &&
     recipe.knobs.every((knob) => cut.knobs.includes(knob)) &&
     needed.every((step) => cut.steps.some((other) => covers(other, step))) &&
     containsSequence(cut.steps, listRepeated(needed))

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { count, duration, plural } from '../../base/format.ts';
 import { formatMoment } from '../../nemesis/fault-text.ts';
+import { describePayloads } from '../../runner/plan/plan-payloads.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
 import { findCommonNode, listRepeated, overlaps, type Recipe, type Step } from './recipe.ts';
@@ -69,7 +70,7 @@ function describeStep(step: Step, { steps }: Recipe): string {
   return `${nameStep(step)}${target}${torn} ${length}${trigger}${moment && `, ${moment}`}`;
 }
 
-function describeWorkload({ plan }: Recipe): string {
+function describeWorkload({ plan, isSizeIrrelevant }: Recipe): string {
   const { workload, clients, nodes, services, suite, ops, timeLimitMs } = plan;
   const length = `for up to ${timeLimitMs / 1000} s`;
   if (suite?.mode === 'commands')
@@ -79,6 +80,8 @@ function describeWorkload({ plan }: Recipe): string {
     `${workload.name}${mix.length > 1 ? ` (${mix.map((entry) => entry.join('=')).join(',')})` : ''}`,
     `${plural(clients.count, 'client')}${services ? '' : ` on ${plural(nodes.length, 'node')}`}`,
     plural(workload.keys, 'key'),
+    ...describePayloads(plan),
+    ...(isSizeIrrelevant ? ['small values (size does not matter)'] : []),
     `${count(Math.round((ops * 1000) / timeLimitMs))} operations per second ${length}`,
   ].join(', ');
 }

@@ -21,6 +21,8 @@ export interface Recipe {
   readonly knobs: readonly string[];
   /** The operations of the workload that the evidence did not cite. */
   readonly uncited: readonly OpName[];
+  /** Set if the failure was found with payloads, and the recipe does without them. */
+  readonly isSizeIrrelevant?: true;
   /** Whether a trial stops at its first violation. It does not if another symptom is known to occur. */
   readonly stopsEarly: boolean;
   readonly logPatterns?: readonly string[];

@@ -7,6 +7,7 @@ import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/ve
 import type { History } from '../../history/event.ts';
 import { countRaces } from '../../runner/clients/count-races.ts';
 import { findCaveat } from '../../runner/plan/caveat.ts';
+import { describePayloads } from '../../runner/plan/plan-payloads.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
@@ -94,7 +95,7 @@ export function classifyRun(
       operation: unique(successes.map(({ f }) => f)),
       mode: plan.mode === undefined ? [] : [plan.mode.name],
       nodes: [String(plan.nodes.length)],
-      knob: knobs,
+      knob: [...knobs, ...describePayloads(plan)],
       fault: unique(effective.map(({ kind, shape }) => `${kind}:${shape}`)),
       trigger: unique([
         ...effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),

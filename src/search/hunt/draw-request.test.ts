@@ -19,6 +19,7 @@ import {
   type Round,
   withoutDiskFaults,
 } from './draw-round.ts';
+import { isHeavy } from './heavy-load.ts';
 import { surveySystem } from './search-space.ts';
 import { createSqlExtension } from '../../extensions/sql/extension.ts';
 
@@ -254,6 +255,7 @@ test('the first faults use the extreme knobs, repeat crashes and follow store-wi
     .map(([first]) => first)
     .filter(({ nemesis }) => nemesis?.[0] !== 'none');
   expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
+  expect(firsts.shift()).toMatchObject({ nemesis: ['sweep', 'kill'], valueBytes: 100_000 });
   expect(firsts.pop()).toMatchObject({
     nemesis: ['combined', 'kill', 'power', 'disk:slow'],
     args: ['--snapshot-count=77'],
@@ -328,4 +330,32 @@ test.each([
     Array.from({ length: 60 }, (_, seed) => drawRound(seed, space)[0].nemesis).flat(),
   );
   expect(['maintenance', 'steps'].filter((word) => words.has(word))).toEqual(expected);
+});
+
+describe('heavy rounds', () => {
+  const listRounds = (space: SearchSpace): Round[] => [
+    ...listFirstRounds(1, space),
+    ...Array.from({ length: 20 }, (_, seed) => drawRound(seed, space)),
+  ];
+
+  test.each(TARGETS)('of %s are bounded, and have no caveat', async (system) => {
+    const { space, context } = await draw({ system, valueBytes: 200_000 }, 0);
+    for (const [seed, round] of listRounds(space).entries()) {
+      const { value: workload } = await loadWorkload(round[0].workload as string);
+      const plan = makePlan(round[0], seed, { ...context, workload });
+      const { payloads, txnLength = 1 } = plan.workload;
+      expect([round.length, payloads?.bytes, plan.caveat]).toEqual([1, 200_000, undefined]);
+      expect(plan.ops * txnLength * 200_000).toBeLessThanOrEqual(300e6);
+    }
+  });
+
+  test.each([
+    [{}, 'netns', true],
+    [{ valueBytes: 0 }, 'netns', false],
+    [{ address: 'db:2379' }, 'address db:2379', false],
+    [{ cluster: 'mine' }, 'cluster mine', false],
+  ])('with %j on %s: %s', async (flags, runtime, expected) => {
+    const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
+    expect(listRounds(space).flat().some(isHeavy)).toBe(expected);
+  });
 });

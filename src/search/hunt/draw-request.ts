@@ -29,6 +29,8 @@ export interface SearchSpace {
   /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
   readonly steps?: Pick<SearchSpace, 'nodeCounts'>;
   readonly hasMaintenance?: boolean;
+  /** The workloads of heavy rounds, if the hunt has any. */
+  readonly heavy?: readonly WorkloadChoice[];
   readonly test?: TestSpace;
   /** The default kinds of faults, if the hunt runs a suite on its own. */
   readonly suiteFaults?: readonly string[];
@@ -42,6 +44,7 @@ export interface WorkloadChoice {
   /** The default weights of the operations that may be used. */
   readonly mix: Readonly<Record<string, number>>;
   readonly transactional: boolean;
+  readonly supportsPayloads?: boolean;
   /** The modes whose guarantees the workload can check. A mode without a name needs no `--mode`. */
   readonly modes: readonly ModeChoice[];
 }
@@ -138,7 +141,7 @@ export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): P
 }
 
 /** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */
-function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): WorkloadChoice {
+export function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): WorkloadChoice {
   if (workloads.length === 1) return workloads[0] as WorkloadChoice;
   const operation = source.pick([...new Set(workloads.flatMap(({ operations }) => operations))]);
   return source.pick(workloads.filter(({ operations }) => operations.includes(operation)));

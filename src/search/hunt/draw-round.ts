@@ -10,6 +10,7 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
   applyKnobs,
   drawRequest,
+  drawWorkload,
   MIN_ROUND_S,
   type ModeChoice,
   type SearchSpace,
@@ -17,6 +18,7 @@ import {
 } from './draw-request.ts';
 import { listFirstSuiteRequests } from './draw-suite.ts';
 import { listFirstTestRequests } from './draw-test.ts';
+import { drawHeavyLoad, HEAVY_SIZES, isHeavy } from './heavy-load.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -40,6 +42,8 @@ const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
 /** A round with disk steps lasts this many failovers, which is enough for several chains of crashes. */
 const STEP_FAILOVERS = 8;
 const MAX_STEP_ROUND_S = 40;
+/** Size matters most when a node recovers its data or catches up. */
+const CATCH_UP = ['sweep', 'kill'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
@@ -51,6 +55,7 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   if (space.test !== undefined)
     return listFirstTestRequests(fixed, space.test).map((request) => [request]);
   if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
+  if (isHeavy(fixed) && space.heavy?.length) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
   const contended = [...modes.keys()].flatMap((mode) => {
@@ -68,7 +73,15 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const steps = (space.steps?.nodeCounts.length ? space.steps.nodeCounts : [undefined])
     .map((count, i) => drawStepRound(seed + i, withFlags(defaults, given({ nodes: count }))))
     .filter((round) => round !== undefined);
-  return [...contended, ...steps, ...listBasicRounds(random(seed), space, mode, nodes)];
+  const catchUp = tolerates(mode, CATCH_UP) && { nemesis: CATCH_UP };
+  const flags = { ...given({ nodes }), valueBytes: HEAVY_SIZES[0], ...catchUp };
+  const heavy = drawHeavyRound(seed, withFlags(defaults, flags));
+  return [
+    ...contended,
+    ...steps,
+    ...(heavy ? [heavy] : []),
+    ...listBasicRounds(random(seed), space, mode, nodes),
+  ];
 }
 
 /**
@@ -124,6 +137,10 @@ function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boo
 export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
   if (hasSingleRuns(space)) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
+  const wantsHeavy =
+    isHeavy(space.fixed) || (previous === undefined && source.split('heavy').chance(1, 5));
+  const heavy = wantsHeavy ? drawHeavyRound(seed, space) : undefined;
+  if (heavy !== undefined) return heavy;
   const cluster = previous === undefined ? space : onCluster(space, previous);
   const { nemesis } = space.fixed;
   const wantsSteps =
@@ -137,6 +154,28 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
   return mayMaintain && source.split('maintenance').chance(1, 4)
     ? withRoundFlags(round, { nemesis: [...(first.nemesis ?? []), MAINTENANCE] })
     : round;
+}
+
+/** Draws a round with large values. It has a single run, which uses the whole budget of data. */
+function drawHeavyRound(seed: number, space: SearchSpace): Round | undefined {
+  const { workloads } = withFlags({ ...space, workloads: space.heavy ?? [] }, {});
+  if (workloads.length === 0) return undefined;
+  const source = random(seed).split('heavy round');
+  const workload = drawWorkload(source, workloads);
+  // Large values cause snapshots and log rotation by themselves, and a knob could make every write copy all the data.
+  const cluster = { ...space, workloads: [workload], knobs: {} };
+  const request = drawRequest(
+    seed,
+    withFlags(cluster, drawHeavyLoad(source, workload, space.fixed)),
+  );
+  if (space.fixed.nemesis !== undefined) return [request];
+  const mode = findMode(request, space);
+  const schedules = BASIC_FAULTS.map((kind) => ['sweep', kind]).filter((each) =>
+    tolerates(mode, each),
+  );
+  if (space.steps !== undefined && tolerates(mode, CATCH_UP))
+    schedules.push(CATCH_UP, ['steps'], ['steps']);
+  return [schedules.length === 0 ? request : { ...request, nemesis: source.pick(schedules) }];
 }
 
 function namesSteps(nemesis: readonly string[]): boolean {

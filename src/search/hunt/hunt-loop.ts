@@ -17,6 +17,7 @@ import {
   type Round,
   withoutDiskFaults,
 } from './draw-round.ts';
+import { isHeavy } from './heavy-load.ts';
 import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import {
   addTallies,
@@ -262,8 +263,10 @@ export class HuntLoop {
       );
     const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
     const requests = fitFailover(seed, usable, space, this.#reactionMs);
-    const outcome = await this.#perform({ seed, requests, limitMs, fresh: false }, stop);
-    if (outcome?.warm === true && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
+    // The data of a heavy round is removed together with its cluster.
+    const fresh = drawn.length === 1 && isHeavy(drawn[0]);
+    const outcome = await this.#perform({ seed, requests, limitMs, fresh }, stop);
+    if (outcome?.warm === true && !fresh && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
       this.#warm = { request: drawn[0], rounds: rounds + 1 };
   }
 

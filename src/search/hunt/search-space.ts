@@ -9,7 +9,8 @@ import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import { listMaintenance, planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
+import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
   planMix,
   supportsWorkload,
@@ -21,11 +22,12 @@ import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
 import { selectKnobs } from '../diagnosis/knobs.ts';
+import { isHeavy } from './heavy-load.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';
 import { isSqlFile } from '../../extensions/sql/extension.ts';
-import { isSimulated } from '../../base/deployment-facts.ts';
+import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -92,6 +94,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       workloads,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
       ...given({ steps: surveySteps(nodeCounts, context) }),
+      heavy: surveyHeavy(workloads, request, context, skipped),
       hasMaintenance: listMaintenance(context).length > 0,
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
@@ -149,6 +152,27 @@ function surveySteps(
     nodeCounts:
       subject.protocol !== undefined && nodeCounts.length > 0 ? [1, 3] : nodeCounts.slice(0, 1),
   };
+}
+
+/** A deployment that the user has configured may have lower limits, so it gets heavy rounds only with `--value-size`. */
+function surveyHeavy(
+  workloads: readonly WorkloadChoice[],
+  request: PlanRequest,
+  context: PlanContext,
+  skipped: Skipped[],
+): WorkloadChoice[] {
+  const usable = workloads.filter(({ supportsPayloads }) => supportsPayloads);
+  if (request.valueBytes && usable.length === 0)
+    skipped.push({
+      what: 'payloads',
+      reason: explainNoPayloads(context) ?? 'no workload has them',
+    });
+  const isWanted =
+    request.valueBytes === undefined ? ownsNodes(context) && !request.exact : isHeavy(request);
+  if (!isWanted || isAlreadyRunning(request) || holdsUserData(context)) return [];
+  // Within the same amount of data, lists allow far fewer operations.
+  const withoutLists = usable.filter(({ mix }) => !('append' in mix));
+  return withoutLists.length > 0 ? withoutLists : usable;
 }
 
 function selectModes(
@@ -243,6 +267,7 @@ function surveyWorkload(
     operations: usedOperations(workload, mix, transactional).filter((f) => operations.includes(f)),
     mix,
     transactional,
+    supportsPayloads: explainNoPayloads(context) === undefined,
     modes: (modes.length > 0 ? modes : allModes).map(
       ({ mode: _, skipped: __, ...choice }) => choice,
     ),
