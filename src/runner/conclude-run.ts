@@ -19,7 +19,7 @@ import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
-import { addDamage, excuseExhaustion } from './payloads/payload-verdict.ts';
+import { addDamage, excuseExhaustion } from './run/payload-verdict.ts';
 import { nameDiskSteps } from './run/name-disk-steps.ts';
 import { readSamples } from './run/read-samples.ts';
 import { makeResults, type Results } from './run/results.ts';

@@ -13,7 +13,7 @@ import { buildHeader } from '../plan/history-header.ts';
 import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../setup/user-modules.ts';
 import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
-import { addDamage, excuseExhaustion } from './payload-verdict.ts';
+import { addDamage, excuseExhaustion } from '../run/payload-verdict.ts';
 import { withPayloads } from './with-payloads.ts';
 
 const SIZES = { bytes: 100 };

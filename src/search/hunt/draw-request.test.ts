@@ -300,7 +300,9 @@ test('the clients of a single node that crashes at its steps mostly read one key
     return Array.from({ length: 40 }, (_, seed) => drawRound(seed, space)[0]);
   };
   const readsOneKey = ({ keys, mix }: PlanRequest) => keys === 1 && mix === 'read=400,write=50';
-  expect((await listFirsts({ nodes: 1 })).filter(readsOneKey).length).toBeGreaterThan(20);
+  expect(
+    (await listFirsts({ nodes: 1, valueBytes: 0 })).filter(readsOneKey).length,
+  ).toBeGreaterThan(20);
   for (const flags of [{ nodes: 3 }, { nodes: 1, keys: 5 }, { nodes: 1, mix: 'write=1' }])
     expect((await listFirsts(flags)).some(readsOneKey)).toBe(false);
 });

@@ -2,7 +2,7 @@
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
-import { DAMAGE } from './payload-codec.ts';
+import { DAMAGE } from '../payloads/payload-codec.ts';
 
 const EXHAUSTION =
   /ENOSPC|EDQUOT|no space left|(?:disk|table \S+) (?:is )?full|(?:quota|space|resource limits) ?exceeded|insufficient (?:storage|resources)|OOM command|out ?of ?memory/i;
