@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lastLines, NodeProcess, processState } from './node-process.ts';
-import { findDescendants } from './process-tree.ts';
+import { findDescendants, formatMarkCommand, MARKER_VARIABLE } from './process-tree.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
 const PARENT = `require('node:child_process').spawn(process.execPath, ['-e', '${CHILD}'], { detached: true }); ${CHILD}`;
@@ -34,4 +34,25 @@ test('a program that keeps running after SIGTERM gets SIGINT before it is killed
   await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
   await node.stop(1500);
   expect(lastLines(node.logFile)).toEqual(['ready', 'TERM', 'INT']);
+});
+
+test.runIf(process.platform === 'linux').each([
+  ['sh', 'is stopped'],
+  ['bash', 'exits'],
+])('a daemon without the environment gets SIGTERM when %s %s', async (shell, ending) => {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const exited = Promise.withResolvers();
+  const node = new NodeProcess('n1', join(dir, 'n1.log'), exited.resolve);
+  const daemon = `trap 'kill $!; echo TERM; exit' TERM; sleep 60 & echo ready; wait`;
+  const script = `${formatMarkCommand(dir)}; (setsid env -i /bin/sh -c "$0" &); exec sleep 60`;
+  const env = { [MARKER_VARIABLE]: dir };
+  await node.start([shell, '-c', script, daemon], { command: '', args: [], env });
+  await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
+  if (ending === 'exits') {
+    process.kill(node.pid as number);
+    await exited.promise;
+  }
+  await node.stop(500);
+  expect(lastLines(node.logFile)).toEqual(['ready', 'TERM']);
 });

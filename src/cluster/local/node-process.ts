@@ -19,6 +19,8 @@ const POLL_INTERVAL_MS = 2;
 const STATE_TIMEOUT_MS = 1_000;
 /** Some init processes reap orphans only every few seconds, and that of a container may never do so. */
 const REAP_TIMEOUT_MS = 5_000;
+/** A daemon may keep its data outside of the run, so it gets enough time for a clean shutdown. */
+const DAEMON_GRACE_MS = 3_000;
 const TAIL_LINES = 20;
 const TAIL_BYTES = 16_384;
 
@@ -32,6 +34,7 @@ export class NodeProcess {
   #marker: string | undefined;
   /** The descendants of a marked program that have been killed. */
   readonly #killed = new Set<number>();
+  #daemonsStopped: Promise<void> = Promise.resolve();
   #paused = false;
   #expected = false;
   #stoppingGroup: number | undefined;
@@ -94,9 +97,16 @@ export class NodeProcess {
 
   /**
    * Closes stdin and sends SIGTERM. After `graceMs`, it sends SIGINT, without which PostgreSQL waits for its clients to
-   * disconnect. It kills whatever remains after half as long again.
+   * disconnect. It kills whatever remains after half as long again. Daemons are stopped last, because the program may
+   * need them while it shuts down.
    */
   async stop(graceMs: number): Promise<boolean> {
+    const wasRunning = await this.#stopGroup(graceMs);
+    await this.#daemonsStopped;
+    return wasRunning;
+  }
+
+  async #stopGroup(graceMs: number): Promise<boolean> {
     const child = this.#child;
     // The cleanup must not leave the rest of a node whose graceful stop is still in progress.
     if (child === undefined && this.#stoppingGroup !== undefined)
@@ -117,8 +127,10 @@ export class NodeProcess {
     this.#stoppingGroup = pid;
     if (!(await terminate('SIGTERM', graceMs))) await terminate('SIGINT', graceMs / 2);
     this.#stoppingGroup = undefined;
-    if (this.#child === child) await this.kill();
-    else if (this.#child === undefined) this.#killRest(pid);
+    if (this.#child === child) {
+      this.#signal('SIGKILL', []);
+      await this.#gone;
+    } else if (this.#child === undefined) this.#killRest(pid);
     return true;
   }
 
@@ -127,6 +139,7 @@ export class NodeProcess {
    * refuses to start, even if that process is a zombie.
    */
   async waitUntilReaped(): Promise<void> {
+    await this.#daemonsStopped;
     const pids = [...this.#killed];
     this.#killed.clear();
     await waitUntil(() => pids.every((pid) => !sendSignal(pid, 0)), {
@@ -135,11 +148,11 @@ export class NodeProcess {
     });
   }
 
-  /** Sends a signal to the process group and to any descendants in other groups. */
-  #signal(signal: NodeJS.Signals): boolean {
+  /** Sends a signal to the process group, to any descendants in other groups, and to `daemons`. */
+  #signal(signal: NodeJS.Signals, daemons: readonly number[] = this.#findMarked()): boolean {
     const { pid } = this;
     if (pid === undefined) return false;
-    const descendants = [...findDescendants(pid), ...this.#findMarked()];
+    const descendants = [...findDescendants(pid), ...daemons];
     const sent = sendSignal(-pid, signal);
     for (const each of descendants) sendSignal(each, signal);
     if (signal === 'SIGKILL' && this.#marker !== undefined)
@@ -164,7 +177,23 @@ export class NodeProcess {
   /** The children of an exited node must not outlive it. */
   #killRest(pid: number): void {
     sendSignal(-pid, 'SIGKILL');
-    for (const each of this.#findMarked()) sendSignal(each, 'SIGKILL');
+    this.#daemonsStopped = this.#daemonsStopped.then(() => this.#stopDaemons());
+  }
+
+  async #stopDaemons(): Promise<void> {
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGKILL'] as const) {
+      const pids = this.#findMarked();
+      if (pids.length === 0) return;
+      // A server stops its own workers in the right order.
+      const workers = signal === 'SIGKILL' ? [] : pids.flatMap(findDescendants);
+      for (const pid of pids) if (!workers.includes(pid)) sendSignal(pid, signal);
+      const polling = {
+        intervalMs: POLL_INTERVAL_MS,
+        maxIntervalMs: 50,
+        timeoutMs: DAEMON_GRACE_MS,
+      };
+      await waitUntil(async () => !(await isAnyAlive(pids)), polling);
+    }
   }
 
   async #waitForState(matches: (state: string) => boolean): Promise<boolean> {

@@ -1,5 +1,6 @@
 /** Finds the processes that a node has started, which its process group may not contain. */
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** If a program's environment has this variable, its value identifies even the descendants that have become daemons. */
@@ -30,12 +31,30 @@ function childrenFromPs(): (pid: number) => readonly number[] {
   return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
 }
 
-/** Returns the processes whose environment has this marker. Only Linux reveals them. */
+/**
+ * Returns a shell command that marks the shell's descendants in a second way, because servers such as Redis and nginx
+ * overwrite their environment. The limit on file locks is inherited, and Linux does not enforce it (getrlimit(2)).
+ * Unlike a cgroup, it needs no privileges. The option is -x in bash, and -w in dash.
+ */
+export function formatMarkCommand(marker: string): string {
+  if (process.platform !== 'linux') return ':';
+  const limit = toLockLimit(marker);
+  return `{ ulimit -S -x ${limit} || ulimit -S -w ${limit}; } 2>/dev/null`;
+}
+
+function toLockLimit(marker: string): number {
+  return 2 ** 48 + createHash('sha256').update(marker).digest().readUIntBE(0, 6);
+}
+
+/** Returns the processes that have this marker. Only Linux reveals them. */
 export function findMarked(marker: string): number[] {
   const entry = `${MARKER_VARIABLE}=${marker}\0`;
+  const limit = ` ${toLockLimit(marker)} `;
+  const isMarked = (pid: number): boolean =>
+    readProc(`${pid}/limits`).includes(limit) || readProc(`${pid}/environ`).includes(entry);
   return listProc('')
     .map(Number)
-    .filter((pid) => pid > 0 && readProc(`${pid}/environ`).includes(entry));
+    .filter((pid) => pid > 0 && isMarked(pid));
 }
 
 /** Returns nothing if the process has just exited, or belongs to another user. The same holds for `readProc`. */

@@ -8,6 +8,8 @@ import { type HostPort, parseAddressList } from '../../../cluster/target/address
 import type { Instance } from './instances.ts';
 
 const LOCAL_HOSTS: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+const CONTAINER_COMMAND =
+  /\b(?:docker|podman|nerdctl)(?:[ -]compose\b[^;&|]*| container)? (?:run|up|start)\b/;
 
 /** Completes the address of a test. Without one, the clients use the only part of the application that listens. */
 export function completeAddress(address: string | undefined, all: readonly Instance[]): string {
@@ -41,7 +43,11 @@ export function planLayout(all: readonly Instance[], address: string, scope: Fau
   };
   const names = new Set(parseAddressList(address).hosts.flatMap((host) => match(host, all)));
   const endpoints = Array.from(names, (name) => ({ name, host: name, port: 0 }));
-  return { ...applyScope(roles, scope), endpoints, jobs: [], images: [], warnings: [] };
+  const warnings = select(({ command }) => CONTAINER_COMMAND.test(command)).map(
+    (name) =>
+      `${name} starts a container, which pauses and kills do not reach and which may outlive the run; use "compose" instead of "processes"`,
+  );
+  return { ...applyScope(roles, scope), endpoints, jobs: [], images: [], warnings };
 }
 
 function match({ host, port }: HostPort, all: readonly Instance[]): string[] {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import type { System } from '../../../cluster/system.ts';
 import { promisify } from 'node:util';
-import { MARKER_VARIABLE } from '../../../cluster/local/process-tree.ts';
+import { formatMarkCommand, MARKER_VARIABLE } from '../../../cluster/local/process-tree.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { Program } from '../../../cluster/target/program.ts';
 import type { Instance } from './instances.ts';
@@ -26,10 +26,11 @@ export function createProgram(
   const own = Object.entries(env).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, expand(value)] as const],
   );
+  const marker = getMarker(node);
   return {
     command: '/bin/sh',
-    args: ['-c', `${PROLOGUE} ${command}`, node.name, directory],
-    env: { ...provided, ...Object.fromEntries(own), [MARKER_VARIABLE]: getMarker(node) },
+    args: ['-c', `${formatMarkCommand(marker)}; ${PROLOGUE} ${command}`, node.name, directory],
+    env: { ...provided, ...Object.fromEntries(own), [MARKER_VARIABLE]: marker },
   };
 }
 
