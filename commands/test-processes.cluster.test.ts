@@ -165,11 +165,19 @@ describe.concurrent('processes', () => {
     expect(output).toMatch(/\(code 0\)\. Its command must stay in the foreground\. $/);
   });
 
-  test('get an error that names the port on which they listen', async () => {
+  test('get a hint if they listen on another port, and more time', async ({ expect }) => {
     const [port] = await freePorts(LOOPBACK, 1);
     const command = `command: 'PORT=${port} node counter.cjs'`;
-    const { output } = await run(`processes: { api: { ${command} } }`);
-    expect(output).toContain(`api listens on port ${port}, but not on $PORT`);
+    const slow = `PORT=${port} node counter.cjs & until [ -e go ]; do sleep 0.2; done; node counter.cjs`;
+    const { directory, argv } = save(`processes: { api: { command: '${slow}' } }, faults: []`);
+    const { child } = start(argv);
+    let stderr = '';
+    child.stderr?.on('data', (chunk: Buffer) => (stderr += String(chunk)));
+    await expect
+      .poll(() => stderr, { timeout: 60_000 })
+      .toContain(`api listens on port ${port}, but not on $PORT`);
+    writeFileSync(join(directory, 'go'), '');
+    expect(await once(child, 'exit')).toEqual([0, null]);
     const fixed = await run(
       `processes: { api: { ${command}, port: ${port} } }, address: 'http://localhost:${port}', faults: []`,
     );

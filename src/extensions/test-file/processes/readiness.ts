@@ -1,8 +1,8 @@
 /** Decides whether a test's process is ready, and explains why one never opens its port. */
 import { readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { logToStderr } from '../../../cluster/create-runtime.ts';
 import { findMarked, listProc, readProc } from '../../../cluster/local/process-tree.ts';
-import { LoginError } from '../../../cluster/target/login-error.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { openSocket } from '../../../cluster/target/open-socket.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -14,20 +14,30 @@ import { getMarker } from './program.ts';
 const WORKER_START_MS = 1000;
 /** A search for other ports reads the environment of every process. */
 const SEARCH_INTERVAL_MS = 1000;
-const HTTP_TIMEOUT_MS = 500;
+/** Build tools and debuggers open ports long before the application does, so other ports only cause a hint. */
+const SEARCHES_BEFORE_HINT = 5;
 const LISTEN_STATE = '0A';
 
 export function createProbe(
   instance: Instance,
 ): (node: NodeInfo, signal: AbortSignal) => Promise<void> {
-  let search = { atMs: 0, error: Promise.resolve<Error | undefined>(undefined) };
+  let searchedMs = 0;
+  let hint: string | undefined;
+  let searchesWithHint = 0;
+  const search = (node: NodeInfo): void => {
+    searchedMs = performance.now();
+    hint = explainOtherPorts(instance, node);
+    if (hint !== undefined && ++searchesWithHint === SEARCHES_BEFORE_HINT)
+      logToStderr(`  still waiting: ${hint}`);
+  };
   return async (node, signal) => {
     if (instance.listens === false) return sleep(WORKER_START_MS, undefined, { signal });
     if (!(await isListening(node.port, signal))) {
-      if (performance.now() - search.atMs > SEARCH_INTERVAL_MS)
-        search = { atMs: performance.now(), error: explainOtherPorts(instance, node) };
-      throw (await search.error) ?? new Error(`nothing listens on port ${node.port}`);
+      if (performance.now() - searchedMs > SEARCH_INTERVAL_MS) search(node);
+      throw new Error(hint ?? `nothing listens on port ${node.port}`);
     }
+    // The port has proved to be right, so a slow restart needs no hint.
+    searchesWithHint = SEARCHES_BEFORE_HINT;
     if (instance.ready === undefined) return;
     const status = await fetchStatus(node.port, instance.ready, signal);
     // A server that redirects or demands a login is running.
@@ -48,8 +58,12 @@ export async function requireFreePorts(
       );
 }
 
-export function isListening(port: number, signal: AbortSignal): Promise<boolean> {
-  return openSocket({ host: LOCALHOST, port }, signal, () => new Error('timeout')).then(
+export function isListening(
+  port: number,
+  signal: AbortSignal,
+  host: string = LOCALHOST,
+): Promise<boolean> {
+  return openSocket({ host, port }, signal, () => new Error('timeout')).then(
     (socket) => socket.destroy().destroyed,
     () => false,
   );
@@ -64,20 +78,13 @@ async function fetchStatus(port: number, path: string, signal: AbortSignal): Pro
   return response.status;
 }
 
-/** Build tools and debuggers open ports long before the application does, so only one that serves HTTP ends the wait. */
-async function explainOtherPorts(instance: Instance, node: NodeInfo): Promise<Error | undefined> {
+function explainOtherPorts(instance: Instance, node: NodeInfo): string | undefined {
   const ports = listListeningPorts(findMarked(getMarker(node)));
   if (ports.length === 0 || ports.includes(node.port)) return undefined;
   const expected =
     instance.port === undefined ? `$PORT (${node.port})` : `its "port" (${node.port})`;
-  const explain = (port: string): [string, string] => [
-    `${node.name} listens on port ${port}, but not on ${expected}.`,
-    `Pass $PORT to it in "command" or "env", or give the process port: ${port}.`,
-  ];
-  for (const port of ports)
-    if (await fetchStatus(port, '/', AbortSignal.timeout(HTTP_TIMEOUT_MS)).catch(() => 0))
-      return new LoginError(...explain(String(port)));
-  return new Error(explain(ports.join(' or ')).join(' '));
+  const port = ports.join(' or ');
+  return `${node.name} listens on port ${port}, but not on ${expected}. Unless it is still starting, pass $PORT to it in "command" or "env", or give the process port: ${port}.`;
 }
 
 function listListeningPorts(pids: readonly number[]): number[] {
