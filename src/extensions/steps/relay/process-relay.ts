@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
+import type { Address } from '../../../cluster/driver.ts';
 import { LOOPBACK, portOf } from '../../../cluster/ports.ts';
 import type { PreparedCluster } from '../../../cluster/runtime.ts';
 import type { Target } from '../../../cluster/target.ts';
@@ -58,28 +59,32 @@ export class ProcessRelay implements Relay {
     );
     const group = this.#groups.find((each) => each.includes(node.name)) ?? [];
     const ownPorts = all.map(({ port }) => port);
-    const found = new Set<number>();
-    rewriteEnv(outbound, ownPorts, (port) => void found.add(port));
-    const relayed = new Map<number, number>();
-    for (const port of found) {
+    const found = new Map<string, Address>();
+    rewriteEnv(
+      outbound,
+      ownPorts,
+      (port, host) => void found.set(`${host}:${port}`, { host, port }),
+    );
+    const relayed = new Map<string, number>();
+    for (const [address, { host, port }] of found) {
       const peer = all.find((each) => each.port === port)?.name;
       // The process may be about to listen on a port that nothing listens on yet.
       const isDependency =
         peer === undefined
-          ? await isListening(port, AbortSignal.timeout(PROBE_MS))
+          ? await isListening(port, AbortSignal.timeout(PROBE_MS), host)
           : !group.includes(peer);
       const route = { from: node.name, to: peer ?? `${LOCALHOST}:${port}` };
-      if (isDependency) relayed.set(port, await this.#listen(route, port));
+      if (isDependency) relayed.set(address, await this.#listen(route, { host, port }));
     }
     this.#variables.set(
       node.name,
-      rewriteEnv(outbound, ownPorts, (port) => relayed.get(port)),
+      rewriteEnv(outbound, ownPorts, (port, host) => relayed.get(`${host}:${port}`)),
     );
   }
 
-  async #listen(route: Route, port: number): Promise<number> {
+  async #listen(route: Route, to: Address): Promise<number> {
     const accept = (client: Socket): void => {
-      const server = connect({ ...SOCKET_OPTIONS, host: LOCALHOST, port });
+      const server = connect({ ...SOCKET_OPTIONS, ...to });
       for (const socket of [client, server]) socket.unref();
       this.#options.onConnection(route, client, server);
     };
@@ -88,7 +93,10 @@ export class ProcessRelay implements Relay {
     this.#servers.push(ipv4, ipv6);
     await once(ipv4.listen(0, LOOPBACK).unref(), 'listening');
     // A client may resolve `localhost` to either address, if the machine has both.
-    await once(ipv6.listen(portOf(ipv4), '::1').unref(), 'listening').catch(() => {});
-    return portOf(ipv4);
+    const isTaken = await once(ipv6.listen(portOf(ipv4), '::1').unref(), 'listening').then(
+      () => false,
+      ({ code }: NodeJS.ErrnoException) => code === 'EADDRINUSE',
+    );
+    return isTaken ? this.#listen(route, to) : portOf(ipv4);
   }
 }

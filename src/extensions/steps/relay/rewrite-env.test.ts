@@ -114,3 +114,16 @@ test.each([
 ])('decides on the port in %j with the own ports %j', (env, ownPorts, isRewritten) => {
   expect(Object.values(rewrite(env, ownPorts)).at(-1)).toBe(isRewritten ? '1111' : '5432');
 });
+
+test.each([
+  [{ A: '[::1]:1,127.0.0.1:1,LOCALHOST:1' }, ['::1', '127.0.0.1', 'localhost']],
+  [{ A: 'redis://[::1]', B: 'postgres://127.0.0.1/shop?port=1' }, ['::1', '127.0.0.1']],
+  [{ A: 'host=localhost hostaddr=::1 port=1' }, ['::1']],
+  [{ A: 'Server=tcp:127.0.0.1,1' }, ['127.0.0.1']],
+  [{ DB_HOST: '::1', DB_PORT: '1' }, ['::1']],
+  [{ DB_HOST: '::1', DB_ADDR: '127.0.0.1', DB_PORT: '1' }, []],
+])('finds the hosts of the ports in %j', (env, expected) => {
+  const hosts: string[] = [];
+  rewriteEnv(env, [], (_, host) => void hosts.push(host));
+  expect(hosts).toEqual(expected);
+});

@@ -2,7 +2,7 @@
 import { isSecretName } from '../../../base/secrets.ts';
 import { findDefaultPort } from '../../../cluster/target/address.ts';
 
-type Replace = (port: number) => number | undefined;
+type Replace = (port: number, host: string) => number | undefined;
 
 const LOCAL_HOST = String.raw`(?:localhost|127\.0\.0\.1|\[::1\])`;
 const IS_LOCAL = new RegExp(String.raw`^(?:tcp:)?(?:${LOCAL_HOST}|::1)(?:[:,]\d+)?$`, 'i');
@@ -46,7 +46,7 @@ export function rewriteEnv(
     const hosts = HOST_SUFFIXES.flatMap((suffix) => variables.get(prefix + suffix) ?? []);
     const isLocal =
       hosts.length === 0 ? ownPorts.includes(Number(value)) : hosts.every(isLocalHost);
-    return isLocal ? swapPort(value, replace) : value;
+    return isLocal ? swapPort(value, hosts, replace) : value;
   };
   return Object.fromEntries(
     Object.entries(env).map(([name, value]) => [name, rewrite(name, value)]),
@@ -69,19 +69,26 @@ function rewriteValue(value: string, replace: Replace): string {
       host,
       port = '',
     } = groups;
-    if (start !== undefined) return start + rewriteUrl(scheme, hosts, rest, replace);
-    if (setting !== undefined && named.length > 0) return setting + swapPort(settingPort, replace);
-    return host === undefined ? part : host + swapPort(port, replace);
+    if (start !== undefined) return start + rewriteUrl(scheme, hosts, rest, named, replace);
+    if (setting !== undefined && named.length > 0)
+      return setting + swapPort(settingPort, named, replace);
+    return host === undefined ? part : host + swapPort(port, [`${host}${port}`], replace);
   });
 }
 
-/** Returns the part of a URL that starts with its hosts. A parameter may override their port. */
-function rewriteUrl(scheme: string, list: string, rest: string, replace: Replace): string {
+/** Returns the part of a URL that starts with its hosts. Parameters may override them (`named`) and their port. */
+function rewriteUrl(
+  scheme: string,
+  list: string,
+  rest: string,
+  named: readonly string[],
+  replace: Replace,
+): string {
   const hosts = list.split(',');
   const parameter = /(?<=[?&]port=)\d+/.exec(rest);
   if (parameter !== null) {
     const isLocal = list === '' ? /[?&]host=/.test(rest) : hosts.every(isLocalHost);
-    const port = isLocal ? swapPort(parameter[0], replace) : parameter[0];
+    const port = isLocal ? swapPort(parameter[0], [...hosts, ...named], replace) : parameter[0];
     return (
       list +
       rest.slice(0, parameter.index) +
@@ -92,8 +99,9 @@ function rewriteUrl(scheme: string, list: string, rest: string, replace: Replace
   const rewritten = hosts.map((each) => {
     const [, host, given] = URL_HOST.exec(each) ?? [];
     const port = given === undefined ? findDefaultPort(scheme) : Number(given);
-    const replaced = host === undefined || port === undefined ? undefined : replace(port);
-    return replaced === undefined ? each : `${host}:${replaced}`;
+    if (host === undefined || port === undefined) return each;
+    const replaced = swapPort(String(port), [host, ...named], replace);
+    return replaced === String(port) ? each : `${host}:${replaced}`;
   });
   return rewritten.join(',') + rest;
 }
@@ -102,6 +110,11 @@ function isLocalHost(host: string): boolean {
   return IS_LOCAL.test(host);
 }
 
-function swapPort(port: string, replace: Replace): string {
-  return String(replace(Number(port)) ?? port);
+/** Two servers may share a port on the two loopback addresses, so a port that is named with both stays as it is. */
+function swapPort(port: string, hosts: readonly string[], replace: Replace): string {
+  const addresses = ['127.0.0.1', '::1'].filter((each) =>
+    hosts.some((host) => host.includes(each)),
+  );
+  if (addresses.length > 1) return port;
+  return String(replace(Number(port), addresses[0] ?? 'localhost') ?? port);
 }
