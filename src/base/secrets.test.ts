@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
+import { cases, TEST_SEED } from './cases.case.ts';
+import { random } from './random.ts';
 import {
   isSecretName,
   redact,
   redactAddresses,
   redactArguments,
   redactFlags,
+  redactLog,
   redactValue,
   rememberCredentials,
+  rememberLikelySecrets,
   rememberSecrets,
 } from './secrets.ts';
 
@@ -104,4 +108,43 @@ test('masked values are equal only if the real ones are', () => {
   expect(new Set(masked).size).toBe(values.length);
   expect(redactValue(values)).toEqual(masked);
   expect(masked).not.toContain('4001');
+});
+
+const SETTINGS = [
+  ['APP_KEY', '%'],
+  ['VAULT_SECRET_ID', '%'],
+  ['STRIPE_SECRET_KEY', '%'],
+  ['MYSQL_DSN', 'app:%@tcp(db:3306)/shop'],
+  ['PG_DSN', "host=db password='%' user=app"],
+  ['ConnectionStrings__Default', 'Host=db;Password=%;User Id=app'],
+  ['ODBC', 'UID=app;PWD=%;'],
+  ['DATABASE_URL', 'postgres://app:%@db/shop'],
+];
+
+test.each(SETTINGS)('masks %s in a log by its name, and later by its value', (name, value) => {
+  const secret = `made-up-${name}-1`;
+  for (const line of [`Error: ${name}=${value}`, JSON.stringify({ [name]: value, n: 1 })])
+    expect(redactLog(line.replace('%', secret))).toBe(line.replace('%', '***'));
+  expect(redact(secret)).toBe(secret);
+  rememberSecrets({ [name]: value.replace('%', secret) });
+  expect(redact(secret)).toBe('***');
+});
+
+test('leaves ordinary values alone', () => {
+  rememberLikelySecrets({ DB_PASSWORD: 'postgres', MAIL_PASSWORD: 'null', SHARD_KEY: 'user_id' });
+  const text = `postgres null SHARD_KEY=user_id token=expired auth=trust pass=12 password=null PWD=/srv/app
+    QUEUE_KEY=jobs:pending:high order_key=fuzz-abcdef-12 TLS_KEY=/etc/ssl/server.key password: too short`;
+  expect(redactLog(text)).toBe(text);
+  expect(redactLog('DB_PASSWORD=postgres')).toBe('DB_PASSWORD=***');
+});
+
+/** A pattern that backtracks exponentially would exceed the timeout of the test. */
+test('masks a setting after repetitions of any tokens', () => {
+  const source = random(TEST_SEED);
+  const tokens = String.raw`password|A_KEY|key|=|:|'|"|\|;|,|/|a|1| |@|@tcp(|$`.split('|');
+  for (let i = 0; i < cases(300); i++) {
+    const noise = Array.from({ length: source.between(1, 6) }, () => source.pick(tokens)).join('');
+    const text = `${noise.repeat(source.pick([1, 3, 200]))}\nAPI_TOKEN=made-up-7`;
+    expect(redactLog(text)).toMatch(/\nAPI_TOKEN=\*{3}$/);
+  }
 });

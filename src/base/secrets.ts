@@ -35,6 +35,24 @@ const ADDRESS_SEPARATOR = /(?<=:\d{1,5}(?:\/[^,@]*)?),|,(?=\s*[\w+.-]+:\/\/)/;
 const KEY_FILE = /^\.{0,2}\/\S*\.(?:pem|key)$/;
 const WORD = /[a-z\d]+/gi;
 
+/** These endings denote a secret only in a variable. In JSON, `order_key` is the application's data. */
+const KEY_VARIABLE =
+  /(?:(?<!PUBLIC|CACHE|QUEUE|LOCK|PARTITION|ROUTING|SORT|IDEMPOTENCY)_KEY|SECRET_ID)$/;
+const MIN_KEY_LENGTH = 12;
+const PASSWORD_NAME = /(?:passw(?:or)?d|pwd)$/i;
+/** A value that stands for a secret or for its absence: a literal, a mask, a reference to a variable, or a path. */
+const PLACEHOLDER =
+  /^(?:true|false|none|null|undefined|\*{3}\d*|\$\{.*|\$[a-z_]+|\.{0,2}(?:\/[\w.-]{1,20})+)$/i;
+/** Words and numbers such as `postgres` or `expired` occur in other text too. */
+const ORDINARY_VALUE = /^(?:[a-z]{1,11}|\d{1,7}|.{0,5})$/i;
+/** The start of `NAME=value`, or of a string member in a printed object. */
+const ASSIGNED_NAME = /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["']))/g;
+const ASSIGNED_VALUE =
+  /(\\?["'])((?:\\.|[^\\\n]){0,8192}?)\1|((?:Basic |Bearer )?(?:[^\s;&,'"]|[;&,](?![\w ]+=|[\s'"]|$)){1,8192})/y;
+const MENTIONS_SECRET = /pass|pw|secret|key|token|auth|cookie|credential|jwt|signature|sess/i;
+/** Go's MySQL driver takes `user:password@tcp(host)/database`. */
+const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]?|unix)\()/g;
+
 /** The secrets of the configuration. They are few, so every text is searched for each of them. */
 const knownSecrets = new Set<string>();
 /** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
@@ -53,6 +71,14 @@ export function isSecretName(name: string): boolean {
 /** Masks the known secrets, and the password of every URL, in free text. */
 export function redact(text: string): string {
   return replaceSecrets(text, () => MASK);
+}
+
+/**
+ * Like `redact`, but also masks the values that a program prints under secret names. It may have read them from a source
+ * that hermes cannot see.
+ */
+export function redactLog(text: string): string {
+  return replaceAssignedSecrets(redact(text), () => MASK);
 }
 
 /**
@@ -107,6 +133,51 @@ export function rememberSecrets(env: Readonly<Record<string, string | undefined>
     if (isSecretName(name) && !/^(?:true|false|none)$/i.test(value))
       // Logs are masked line by line, and a private key has several lines.
       for (const part of [value, ...value.split(/\r?\n/)]) remember(part);
+  rememberLikelySecrets(env);
+}
+
+/**
+ * Remembers the keys, the passwords and the passwords in connection strings among an application's settings. It skips
+ * ordinary values, because development settings have passwords such as `test`.
+ */
+export function rememberLikelySecrets(env: Readonly<Record<string, string | undefined>>): void {
+  const learn = (secret: string): string => {
+    if (!ORDINARY_VALUE.test(secret) && !PLACEHOLDER.test(secret)) remember(secret);
+    return secret;
+  };
+  for (const [name, given = ''] of Object.entries(env)) {
+    const value = String(given);
+    if (isSecretSetting(name, value)) value.split(/\r?\n/).forEach(learn);
+    replaceAssignedSecrets(value, learn);
+    for (const [, , password = ''] of value.matchAll(URL_PASSWORD)) learn(password);
+  }
+}
+
+function isSecretSetting(name: string, value: string): boolean {
+  if (value.length < MIN_LENGTH || PLACEHOLDER.test(value)) return false;
+  // `PWD` is a password in ODBC, but the working directory in a shell.
+  if (PASSWORD_NAME.test(name)) return isSecretName(name) || !value.startsWith('/');
+  if (isSecretName(name)) return !ORDINARY_VALUE.test(value);
+  return KEY_VARIABLE.test(name) && value.length >= MIN_KEY_LENGTH;
+}
+
+function replaceAssignedSecrets(text: string, replace: (secret: string) => string): string {
+  let replaced = '';
+  let end = 0;
+  const names = MENTIONS_SECRET.test(text) ? text.matchAll(ASSIGNED_NAME) : [];
+  for (const { 0: head, 1: name = '', index } of names) {
+    if (index < end || !MENTIONS_SECRET.test(name)) continue;
+    ASSIGNED_VALUE.lastIndex = index + head.length;
+    const [, quote = '', quoted = '', value = quoted] = ASSIGNED_VALUE.exec(text) ?? [];
+    if (!isSecretSetting(name, value)) continue;
+    const start = index + head.length + quote.length;
+    replaced += text.slice(end, start) + replace(value);
+    end = start + value.length;
+  }
+  replaced += text.slice(end);
+  return text.includes('@')
+    ? replaced.replaceAll(DSN_PASSWORD, (_, user: string, secret: string) => user + replace(secret))
+    : replaced;
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { raceAbort } from '../base/aborted.ts';
+import { redactLog } from '../base/secrets.ts';
 import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
@@ -331,7 +332,8 @@ export class ClusterSystem implements System {
       if (this.#notes.has(event.text)) return;
       this.#notes.add(event.text);
     }
-    for (const fn of this.#listeners) fn(event);
+    const masked = 'log' in event ? { ...event, log: event.log.map(redactLog) } : event;
+    for (const fn of this.#listeners) fn(masked);
   }
 }
 

@@ -2,7 +2,7 @@
 import { describeError } from '../../base/client-error.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
 import { Definite } from '../../base/operation.ts';
-import { redact, rememberCredentials } from '../../base/secrets.ts';
+import { redact, redactLog, rememberCredentials } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import { findRequestLine, isHttpFailure } from './http-client.ts';
 
@@ -44,7 +44,9 @@ export function describeFailure(error: unknown): string {
   const { body = null } = findResponse(error) ?? {};
   if (body === null) return describeError(error);
   rememberCredentials(body);
-  const text = redact(typeof body === 'string' ? stripMarkup(body) : JSON.stringify(body)).trim();
+  const text = redactLog(
+    typeof body === 'string' ? stripMarkup(body) : JSON.stringify(body),
+  ).trim();
   return `${describeError(error)}: ${truncate(text.replaceAll(/\s+/g, ' '), MAX_BODY_LENGTH)}`;
 }
 

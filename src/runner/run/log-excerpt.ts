@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { printable } from '../../base/printable.ts';
-import { redact } from '../../base/secrets.ts';
+import { redactLog } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
@@ -88,7 +88,7 @@ export async function readLogExcerpt(
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */
 function sanitize(line: string): string {
   const plain = stripVTControlCharacters(line.slice(0, MAX_LINE_LENGTH * 16).trimEnd());
-  return truncate(printable(redact(plain)), MAX_LINE_LENGTH);
+  return truncate(printable(redactLog(plain)), MAX_LINE_LENGTH);
 }
 
 /**

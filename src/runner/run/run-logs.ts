@@ -2,7 +2,7 @@
 import { createReadStream, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
-import { MASK, redact } from '../../base/secrets.ts';
+import { MASK, redact, redactLog } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { lastLines } from '../../cluster/local/node-process.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
@@ -40,7 +40,10 @@ export function logTails(directory: string): Record<NodeName, string[]> {
   const tails = nodeLogs(directory).map(([node, file]) => {
     const all = lastLines(file, SCANNED_LINES).filter((line) => !/^\s*$|^\s+at /.test(line));
     const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
-    return [node, lines.slice(-TAIL_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH))];
+    return [
+      node,
+      lines.slice(-TAIL_LINES).map((line) => redactLog(line).slice(0, MAX_LINE_LENGTH)),
+    ];
   });
   return Object.fromEntries(tails) as Record<NodeName, string[]>;
 }
@@ -68,7 +71,7 @@ export async function redactLogs(directory: string): Promise<void> {
 }
 
 async function hasSecret(file: string): Promise<boolean> {
-  for await (const line of readLines(file)) if (redact(line) !== line) return true;
+  for await (const line of readLines(file)) if (redactLog(line) !== line) return true;
   return false;
 }
 
@@ -76,7 +79,7 @@ async function* redactedLines(
   file: string,
   format: (line: string) => string,
 ): AsyncGenerator<string> {
-  for await (const line of readLines(file)) yield format(redact(line));
+  for await (const line of readLines(file)) yield format(redactLog(line));
 }
 
 /**

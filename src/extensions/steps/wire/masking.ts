@@ -6,6 +6,8 @@ const SENSITIVE_WORD =
   /(?:^|[^a-z])(?:sess|sessions?|sid|(?:auth)?tokens?|salt|otp|credentials?)(?![a-z])/i;
 /** The quotes of a name are escaped if a string holds JSON in turn, and a form may put a name in brackets. */
 const MEMBER_NAME = /(?<![\w.-])([\w.-]+)(?:\\{0,7}["']|\]|%5D)?\s{0,4}(?:=>|[:=])\s{0,4}/g;
+/** PHP serializes a member as `s:4:"name";VALUE`, and a variable of a session as `name|VALUE`. */
+const PHP_MEMBER_NAME = /(?<![\w.-])([\w.-]+)(?:\\{0,7}";|\|)(?=[saOid]:\d)/g;
 /** A structured value is taken to extend to the end of the text. */
 const MEMBER_VALUE =
   /^(?:(\\*["'])[^]*?(?:(?<!\\)\1|$)|[{[][^]*|(?:(?:Basic|Bearer) )?[^\s&,;'"}\]]*)/;
@@ -15,7 +17,8 @@ export function isSensitiveName(name: string): boolean {
 }
 
 /** Masks the sensitive members of a value that is itself JSON, a query string or a list of settings. */
-export function maskMembers(text: string): string {
+export function maskMembers(whole: string): string {
+  const text = maskPhpMembers(whole);
   let masked = '';
   let end = 0;
   for (const { 0: head, 1: name = '', index } of text.matchAll(MEMBER_NAME)) {
@@ -26,6 +29,13 @@ export function maskMembers(text: string): string {
     end = start + value.length;
   }
   return masked + text.slice(end);
+}
+
+/** PHP does not escape the quotes in a string, so everything after the first sensitive name is masked. */
+function maskPhpMembers(text: string): string {
+  for (const { 0: head, 1: name = '', index } of text.matchAll(PHP_MEMBER_NAME))
+    if (isSensitiveName(name)) return text.slice(0, index + head.length) + MASK;
+  return text;
 }
 
 /** Masks the words that look generated, such as the id in `session_5f3a9c1e`. */

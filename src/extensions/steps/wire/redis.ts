@@ -57,7 +57,8 @@ export class RedisDecoder implements Decoder {
       // A client may load a script in advance, and from then on send only its hash.
       if (name === 'SCRIPT' && /^load$/i.test(words[0] ?? '')) nameScript('EVAL', values[2]);
       const isControl = CONTROLS.test(name);
-      this.#enqueue(name, isControl, isControl || words.some(isSensitiveKey));
+      // The reply to HVALS lacks the names of the fields, by which a secret would be recognized.
+      this.#enqueue(name, isControl, isControl || name === 'HVALS' || words.some(isSensitiveKey));
       return isControl ? CONTROL : labelCommand(name, words, values[1]);
     });
   }

@@ -475,6 +475,7 @@ describe.runIf(REDIS)('Redis', () => {
         await run(
           `HSET u name a password ${PASSWORD}`,
           'HGETALL u',
+          'HVALS u',
           `SET sess:${PASSWORD} ${PASSWORD}`,
           'MULTI',
           `GET sess:${PASSWORD}`,
@@ -483,6 +484,7 @@ describe.runIf(REDIS)('Redis', () => {
       ).toEqual([
         'write durable: HSET u name a password *** ⇒ 2',
         'read: HGETALL u ⇒ [name a password ***]',
+        'read: HVALS u ⇒ [*** ***]',
         'write durable: SET sess:*** *** ⇒ OK',
         'read open: GET sess:*** ⇒ QUEUED',
         'commit: EXEC ⇒ [***]',

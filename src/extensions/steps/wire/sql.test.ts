@@ -87,10 +87,17 @@ test.each([
   ['{"credentials":{"a":"x"}}', '{"credentials":***'],
   ['http://h/a?next=/b?token=x&c=1', 'http://h/a?next=/b?token=***&c=1'],
   ['user[password]=x&user%5Bpassword%5D=y', 'user[password]=***&user%5Bpassword%5D=***'],
+  ['a:2:{s:1:"n";i:1;s:8:"password";s:3:"x"y";}', 'a:2:{s:1:"n";i:1;s:8:"password";***'],
+  ['n|i:1;token|s:1:"x";', 'n|i:1;token|***'],
   ['Authorization: Bearer x', 'Authorization: ***'],
   ['{"author":"x","key":"y"}', '{"author":"x","key":"y"}'],
 ])('masks the members of %s', (text, masked) => {
   expect(maskMembers(text)).toBe(masked);
+});
+
+test.each(["'(1,ann,hunter2)'", `'{"(1,hunter2)"}'`])('masks the row value %s', (value) => {
+  const rows = { columns: ['u'], first: [value], count: 1 };
+  expect(describeRows(rows, labelStatement('SELECT u FROM users u', 'postgres'))).toBe('***');
 });
 
 /** A pattern that backtracks exponentially on one of these would exceed the timeout of the test. */

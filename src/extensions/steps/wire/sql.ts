@@ -49,6 +49,8 @@ const WRITING_READ =
 /** A query that only calls a function of the application, such as `add_job`, usually does so for its side effects. */
 const FUNCTION_CALL =
   /^select (?:\* from )?(?!(?:exists|now|coalesce|database|last_insert_id|set_config|(?:pg|current|generate)_\w+)\()[\w."]+\((?!.*\bfrom\b)/i;
+/** PostgreSQL prints a row value, or an array of them, without the names of its columns. */
+const ROW_VALUE = /^'(?:\{+")?\([^]*,/;
 
 /** `parameters` are the formatted values of the placeholders. */
 export function labelStatement(
@@ -93,7 +95,7 @@ export function describeRows({ columns, first, count }: Rows, statement: Stateme
   if (columns.length !== first?.length || statement.isPrivate === true || !isTraceable)
     return plural(count, 'row');
   const values = first.map((value, i) =>
-    isSensitiveName(columns[i] ?? '') ? MASK : maskMembers(value),
+    isSensitiveName(columns[i] ?? '') || ROW_VALUE.test(value) ? MASK : maskMembers(value),
   );
   const list = values.join(', ').slice(0, MAX_TEXT_LENGTH);
   const row = values.length === 1 ? list : `(${list})`;

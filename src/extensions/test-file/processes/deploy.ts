@@ -1,11 +1,12 @@
 /** Runs the `processes` of a test on the local runtime, with the names and roles of services. */
-import { rememberSecrets, redactAddresses } from '../../../base/secrets.ts';
+import { redactAddresses, rememberLikelySecrets, rememberSecrets } from '../../../base/secrets.ts';
 import { createRuntime } from '../../../cluster/create-runtime.ts';
 import { probeLocalMachine } from '../../../cluster/local/machine-support.ts';
 import type { Target } from '../../../cluster/target.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
 import type { PlanRequest } from '../../../runner/plan/plan-request.ts';
 import { type Deployment, deployLayout } from '../../../runner/setup/deployment.ts';
+import { readEnvFiles } from './env-files.ts';
 import type { Instance } from './instances.ts';
 import { planLayout } from './layout.ts';
 import { createProgram } from './program.ts';
@@ -23,7 +24,8 @@ export function withProcesses(
   directory: string,
   isDatabase: boolean,
 ): Target {
-  for (const { env = {} } of all) {
+  for (const { command, env = {} } of all) {
+    [{ command }, ...readEnvFiles(command, directory)].forEach(rememberLikelySecrets);
     rememberSecrets(env);
     for (const value of Object.values(env)) if (value?.includes?.('://')) redactAddresses(value);
   }

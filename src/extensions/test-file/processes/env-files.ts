@@ -1,0 +1,34 @@
+/** Reads the environment files that an application may load by itself, so that their secrets can be masked. */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
+
+const ENV_FILE = /^\.env|\.env$/;
+
+type Variables = Record<string, string | undefined>;
+
+/** Looks in the command's directory, and at the paths that it names, as in `cd api` or `--env-file=../test.env`. */
+export function readEnvFiles(command: string, directory: string): Variables[] {
+  const words = new Set(['', ...command.split(/[\s=;&|()'"]+/)]);
+  return Array.from(words, (word) => resolve(directory, word))
+    .flatMap(listFiles)
+    .filter((path) => ENV_FILE.test(basename(path)))
+    .map(readEnvFile);
+}
+
+function listFiles(path: string): string[] {
+  try {
+    return readdirSync(path).map((name) => join(path, name));
+  } catch {
+    return [path];
+  }
+}
+
+function readEnvFile(path: string): Variables {
+  try {
+    // A password manager may provide the file as a named pipe, which would block.
+    return statSync(path).isFile() ? (parseEnv(readFileSync(path, 'utf8')) as Variables) : {};
+  } catch {
+    return {};
+  }
+}
