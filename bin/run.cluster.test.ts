@@ -56,11 +56,25 @@ const COMMANDS: Readonly<Record<string, string>> = {
     this.log(String(process.pid));
   }`,
   talks: `async run() {
+    this.exitWhenOutputCloses();
     for (;;) { this.log("line"); await new Promise((resolve) => setTimeout(resolve, 1)); }
   }`,
-  verdicttalks: `async run() {
+  fuzz: `async run() {
+    setInterval(() => this.log("line"), 1);
+    await new Promise((resolve) => process.stdout.once("error", resolve));
+    this.log("invalid".repeat(100_000));
     this.exitWith(false);
-    for (;;) { this.log("line"); await new Promise((resolve) => setTimeout(resolve, 1)); }
+  }`,
+  resets: `async run() {
+    const { connect, createServer } = await import("node:net");
+    const { once } = await import("node:events");
+    const server = createServer((socket) => socket.on("error", () => {}).unref()).unref();
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const socket = connect(server.address().port, "127.0.0.1").on("error", () => {});
+    await once(socket, "connect");
+    socket.unref().end();
+    process.nextTick(() => socket.resetAndDestroy());
+    this.exitWith(false);
   }`,
   environment:
     'async run() { this.log(JSON.stringify([process.version, process.env.HERMES_HANDED_OVER ?? null])); }',
@@ -112,6 +126,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
     ['an invalid verdict', ['invalid'], 1],
     ['an invalid verdict as JSON', ['invalid', '--json'], 1],
     ['an unknown verdict', ['unknown'], 2],
+    ['a verdict after the reset of a closing socket', ['resets'], 1],
     ['a user error', ['usererror'], 254],
     ['a full disk', ['disk'], 254],
     ['an unknown flag', ['done', '--flag'], 254],
@@ -172,7 +187,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
 
   test.each([
     ['talks', 0],
-    ['verdicttalks', 1],
+    ['fuzz', 1],
   ])('exits quietly from %s with code %i when stdout is closed', async (command, code) => {
     const child = spawn(node, [join(root, 'bin/run.js'), command], {
       stdio: ['ignore', 'pipe', 'pipe'],

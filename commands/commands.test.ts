@@ -1,4 +1,4 @@
-/** Checks that every command's examples parse and that the command reference is up to date. */
+/** Checks that the commands in the help, the manual and the findings parse, and that the command reference is up to date. */
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Parser, type Command } from '@oclif/core';
@@ -6,6 +6,8 @@ import { describe, expect, test } from 'vitest';
 import { sourceConfig } from '../scripts/docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
+import { escapeValues, withUnescaping } from '../src/cli/flag-values.ts';
+import { FINDINGS } from '../src/kv/bugs/findings.ts';
 import { ROOT_EXAMPLES } from '../src/cli/help/root-help.ts';
 import { commandsPage } from '../scripts/docs/commands-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';
@@ -45,6 +47,31 @@ describe('examples in the root help and the glossary', () => {
   });
 });
 
+test('the commands in the manual and the examples parse', async () => {
+  const pages = globSync(['*.md', '{docs,examples,histories,bench,docker}/**/*.md'], {
+    cwd: root,
+    exclude: (path) => path.endsWith('node_modules'),
+  });
+  const calls = pages.flatMap((page) =>
+    listCalls(readFileSync(root + page, 'utf8')).map((call) => ({ page, call })),
+  );
+  expect(calls.length).toBeGreaterThan(200);
+  const errors: string[] = [];
+  for (const { page, call } of calls)
+    await parse(words(call)).catch((error: Error) =>
+      errors.push(`${page}: ${call}: ${error.message}`),
+    );
+  expect(errors).toEqual([]);
+});
+
+test.each(FINDINGS)(
+  'the commands of the finding $name parse',
+  async ({ by = 'fuzz', run, holds }) => {
+    for (const line of [run, holds])
+      await expect(parse([by, ...words(line)])).resolves.toBeUndefined();
+  },
+);
+
 test('no glossary term has the name of a command, which would hide it in hermes help', () => {
   const spellings = WORDS.flatMap(({ word, also }) => [word, ...(also ?? [])]);
   expect(spellings.filter((s) => config.findCommand(s.replaceAll(' ', ':')) !== undefined)).toEqual(
@@ -78,6 +105,27 @@ function listExamples(command: Command.Class): string[] {
     .map((line) => line.replaceAll('<%= command.id %>', (command.id ?? '').replaceAll(':', ' ')));
 }
 
+/** Returns the arguments of each call in a page's code. A span with at most one flag may only name it. */
+function listCalls(markdown: string): string[] {
+  const BLOCK = /^```(\w*).*\n([^]*?)^```$/gm;
+  const text = markdown.replaceAll(/\\\n\s*/g, '');
+  const prose = text.replaceAll(BLOCK, '');
+  const lines = [
+    ...[...text.matchAll(BLOCK)].flatMap(([, language = '', body = '']) =>
+      /^(?:sh|ya?ml)$/.test(language) ? body.split('\n') : [],
+    ),
+    ...(prose.match(/^ {4}.*/gm) ?? []),
+    ...Array.from(prose.matchAll(/`([^`]+)`/g), ([, span = '']) =>
+      span.replaceAll('\n', ' '),
+    ).filter((span) => / -\S+[ =]/.test(span)),
+  ];
+  const CALL =
+    /(?:^\s*|[&|;$] |run: )(?:\w+=\S+ )*(?:npx (?:--no -- )?)?hermes ([a-z](?:'[^']*'|"[^"]*"|[^&|;'])*)/g;
+  return lines.flatMap((line) =>
+    Array.from(line.replace(/ # .*/, '').matchAll(CALL), ([, call = '']) => call.trim()),
+  );
+}
+
 /** zsh rejects a command whose glob pattern matches no file. */
 function expectQuoted(line: string): void {
   const bare = line.replaceAll(/'[^']*'|"[^"]*"/g, '');
@@ -93,12 +141,14 @@ async function parseEach(line: string): Promise<void> {
   const calls = ours.filter((part) => part.startsWith('hermes '));
   expect(calls.length, `no call of hermes in: ${line}`).toBeGreaterThan(0);
   for (const call of calls) await parse(words(call).slice(1));
+  for (const path of calls
+    .flatMap(words)
+    .filter((word) => /^(\.\/)?(examples|histories\/examples)\//.test(word))) {
+    expect(globSync(path, { cwd: root }), `${path} is not there`).not.toEqual([]);
+  }
 }
 
 async function parse(argv: readonly string[]): Promise<void> {
-  for (const path of argv.filter((word) => /^(\.\/)?(examples|histories\/examples)\//.test(word))) {
-    expect(globSync(path, { cwd: root }), `${path} is not there`).not.toEqual([]);
-  }
   const plain = argv.findIndex((word) => word.startsWith('-'));
   for (let n = plain === -1 ? argv.length : plain; n > 0; n--) {
     const command = config.findCommand(argv.slice(0, n).join(':'));
@@ -109,8 +159,8 @@ async function parse(argv: readonly string[]): Promise<void> {
       ...found.flags,
       ...(found.enableJsonFlag ? JSON_FLAG : {}),
     };
-    await Parser.parse(argv.slice(n), {
-      flags,
+    await Parser.parse(escapeValues(argv.slice(n), flags), {
+      flags: withUnescaping(flags),
       args: found.args,
       strict: found.strict,
       '--': true,
@@ -124,10 +174,9 @@ const JSON_FLAG = { json: (await import('@oclif/core')).Flags.boolean() };
 
 /** Splits a shell line into words, honouring quotes and dropping redirections. */
 function words(line: string): string[] {
-  const all = Array.from(
-    line.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g),
-    (m) => m[1] ?? m[2] ?? m[3] ?? '',
+  const all = Array.from(line.matchAll(/(?:'[^']*'|"[^"]*"|\S)+/g), ([word]) =>
+    word.replaceAll(/(['"])(.*?)\1/g, '$2'),
   );
-  const end = all.findIndex((word) => /^\d?>/.test(word) || word === '#');
+  const end = all.findIndex((word) => /^\d?[<>]/.test(word) || word === '#');
   return end === -1 ? all : all.slice(0, end);
 }

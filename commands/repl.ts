@@ -19,6 +19,7 @@ export default class ReplCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ReplCommand);
+    this.exitWhenOutputCloses();
     const { runRepl } = await import('../src/cli/repl/repl.ts');
     const result = await runRepl({
       cluster: flags.name,

@@ -25,6 +25,7 @@ export default class ClusterLogsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterLogsCommand);
+    this.exitWhenOutputCloses();
     const { tailLogs, followLogs } = await import('../../src/cli/cluster/logs.ts');
     const logs = await tailLogs(flags.name, args.node, flags.lines);
     const prefix = (node: string): string => (args.node === undefined ? `${node}  ` : '');

@@ -17,6 +17,7 @@ export default class ClusterStatusCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterStatusCommand);
+    this.exitWhenOutputCloses();
     const { fetchReports, watchReports } = await import('../../src/cli/cluster/watch.ts');
     if (this.jsonEnabled()) {
       const reports = await fetchReports(flags.name);

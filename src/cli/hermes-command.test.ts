@@ -98,3 +98,20 @@ test('exits with 255 after an internal error', async () => {
   expect(code).toBe(255);
   expect(stderr).toContain('a bug in hermes');
 });
+
+test.each(['-Dx=1', '-v', '--json', '--arg=-q', '--', '-', ''])(
+  '--flag=%s takes its value',
+  async (value) => {
+    class Echo extends HermesCommand {
+      static override flags = {
+        arg: Flags.string({ multiple: true }),
+        define: Flags.string({ char: 'D', aliases: ['set'] }),
+      };
+      async run(): Promise<object> {
+        return (await this.parse(Echo)).flags;
+      }
+    }
+    const flags = await Echo.run([`--arg=${value}`, '--arg', '-Dy', `--set=${value}`], config);
+    expect(flags).toEqual({ arg: [value, '-Dy'], define: value });
+  },
+);

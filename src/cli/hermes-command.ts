@@ -12,6 +12,7 @@ import { shellQuote } from '../base/shell-quote.ts';
 import { EXIT, toExitStatus, formatExitStatus, type ExitStatus } from './exit-status.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
+import { escapeValues, unescapeValue, withUnescaping } from './flag-values.ts';
 import type { Overview } from './help/short-help.ts';
 import { Command, Flags } from './oclif.ts';
 
@@ -64,10 +65,19 @@ export abstract class HermesCommand extends Command {
     options?: Interfaces.Input<F, B, A>,
     argv = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const parsed = await super.parse(
-      options,
-      await this.#withComposeFlags(await this.#withConfig(await this.#withTestFlags(argv))),
+    const words = await this.#withComposeFlags(
+      await this.#withConfig(await this.#withTestFlags(argv)),
     );
+    const input = options ?? (this.ctor as Interfaces.Input<F, B, A>);
+    const flags = withUnescaping({
+      ...this.ctor.baseFlags,
+      ...input.flags,
+    }) as Interfaces.FlagInput<F>;
+    const parsed = await super.parse(
+      { ...input, flags, enableJsonFlag: this.ctor.enableJsonFlag },
+      escapeValues(words, flags),
+    );
+    for (const token of parsed.raw) token.input = unescapeValue(token.input);
     const { quiet, verbose }: Values = parsed.flags;
     this.verbosity = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
     if (this.verbosity === 'verbose' && this.#added !== undefined) this.progress(this.#added);
@@ -159,6 +169,11 @@ export abstract class HermesCommand extends Command {
     process.exitCode = valid === true ? EXIT.valid : valid === false ? EXIT.invalid : EXIT.unknown;
   }
 
+  /** For a command that prints until it is stopped, and has neither a verdict nor anything to clean up. */
+  protected exitWhenOutputCloses(): void {
+    process.stdout.once('error', () => process.exit());
+  }
+
   /** Asks for confirmation, and throws a `UserError` unless the user gives it. */
   async confirm(action: string): Promise<void> {
     const { confirm: askUser } = await import('./confirm.ts');
@@ -180,7 +195,8 @@ export abstract class HermesCommand extends Command {
       if (token.type !== 'flag' || [...OUTPUT_FLAGS, ...except].includes(token.flag)) return [];
       const { flag, input } = token;
       // For a boolean flag, `input` is the flag itself.
-      return [input.startsWith(`--`) ? input : `--${flag} ${shellQuote(input)}`];
+      if (this.ctor.flags[flag]?.type === 'boolean') return [input];
+      return [`--${flag}${input.startsWith('-') ? '=' : ' '}${shellQuote(input)}`];
     });
   }
 

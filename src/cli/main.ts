@@ -8,10 +8,21 @@ import { UserError } from '../base/user-error.ts';
 import { EXIT, toExitStatus, formatExitStatus } from './exit-status.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { detectLauncher } from './program.ts';
-import { type Command, Config, type Interfaces, flush, run } from './oclif.ts';
+import { type Command, Config, type Interfaces, run } from './oclif.ts';
 
 /** A client that a user's code leaves open would keep these commands running after their verdict. */
-const RUNS_USER_CODE = ['fuzz', 'test', 'hunt', 'shrink', 'replay'];
+const RUNS_USER_CODE = [
+  'fuzz',
+  'test',
+  'hunt',
+  'shrink',
+  'replay',
+  'check',
+  'bench',
+  'explore',
+  'merge',
+  'findings',
+];
 const EXIT_DELAY_MS = 1000;
 
 /**
@@ -31,7 +42,9 @@ export async function main(load: Interfaces.LoadOptions): Promise<void> {
     setInvocation(detectLauncher(process.argv[1] ?? '', process.env, process.cwd()), commands);
     rejectUnknownCommand(argv, config);
     await run(expandHelpFlag(argv, config), config);
-    await flush();
+    await Promise.all([process.stdout, process.stderr].map(flush));
+    // Node's own teardown never ends if any code has reset a socket that was shutting down. An explicit exit skips it.
+    process.once('beforeExit', () => process.exit());
     if (RUNS_USER_CODE.includes(argv[0] ?? ''))
       setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();
   } catch (error) {
@@ -121,16 +134,20 @@ function fail(error: unknown): never {
   process.exit(status.code);
 }
 
-/**
- * Exits quietly if the reader of stdout closes the pipe (`hermes … | head`), keeping the code of any verdict already
- * reached. oclif would ignore the error and hang. Progress on a closed stderr is dropped.
- */
+/** Drops the output once its reader has gone (`hermes … | head`), so that the command still reaches its verdict and cleans up. */
 function guardOutput(): void {
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') process.exit(process.exitCode ?? EXIT.valid);
-    fail(error);
+  const isClosed = (stream: NodeJS.WriteStream, { code }: NodeJS.ErrnoException): boolean =>
+    code === 'EPIPE' || code === 'ECONNRESET' || (code === 'EIO' && stream.isTTY);
+  // oclif's listener rethrows all errors but EPIPE.
+  process.stdout.removeAllListeners('error').on('error', (error: Error) => {
+    if (!isClosed(process.stdout, error)) fail(error);
   });
-  process.stderr.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') process.exit(EXIT.user);
+  process.stderr.on('error', (error: Error) => {
+    if (!isClosed(process.stderr, error)) process.exit(EXIT.user);
   });
+}
+
+/** oclif's `flush` waits for a `drain` event, which a closed pipe never emits, and fails if a pager takes 10 s. */
+function flush(stream: NodeJS.WriteStream): Promise<unknown> {
+  return new Promise((resolve) => stream.write('', resolve));
 }

@@ -181,7 +181,8 @@ function linkName(from: NodeName, to: NodeName): string {
 /** Closes a connection immediately, with a reset if it is an open TCP connection. */
 function reset(socket: Socket): void {
   const isTcp = socket.remoteFamily !== undefined;
-  if (socket.connecting || socket.destroyed || !isTcp) socket.destroy();
+  // Node leaks a socket that is reset while it shuts down.
+  if (socket.connecting || socket.destroyed || socket.writableEnded || !isTcp) socket.destroy();
   else socket.resetAndDestroy();
 }
 
