@@ -94,6 +94,7 @@ test('exports the expected values', () => {
   expect(values.toSorted()).toMatchInlineSnapshot(`
     [
       "Definite: function",
+      "HttpTransport: function",
       "LoginError: function",
       "RespClient: function",
       "Unavailable: function",

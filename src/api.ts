@@ -47,6 +47,7 @@ export {
   didYouMean,
   type Endpoint,
   fileError,
+  HttpTransport,
   LoginError,
   type Mode,
   type NodePlace,

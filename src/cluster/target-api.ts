@@ -14,6 +14,7 @@ export type { Endpoint, NodeInfo, NodePlace } from './target/node-info.ts';
 export type { Knobs, KnobValue, Target } from './target.ts';
 export type { Program, StartOptions } from './target/program.ts';
 export { advertisedAddress, dial } from './target/dial.ts';
+export { HttpTransport } from './target/http-transport.ts';
 export { LoginError } from './target/login-error.ts';
 export type { TlsSettings, UrlClient, UrlSettings } from './target/url-target.ts';
 export { closeOnFailure, openSocket } from './target/open-socket.ts';

@@ -1,8 +1,9 @@
 /** An HTTP/1.1 client that sends each request at most once and distinguishes an unsent request from a lost response. */
-import { Agent, type ClientRequestArgs, type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { isIPv6, type Socket } from 'node:net';
 import {
   advertisedAddress,
+  HttpTransport,
   LoginError,
   type NodeInfo,
   redact,
@@ -25,24 +26,14 @@ export interface HttpRequest {
   readonly redirects?: boolean;
 }
 
-/** An agent passes the options of a request to `createConnection`, so each request can supply its own way to dial. */
-interface DialOptions extends ClientRequestArgs {
-  readonly open: () => Promise<Socket>;
-}
-
 export class HttpClient {
   readonly #node: NodeInfo;
   readonly #tls: TlsSettings | undefined;
-  readonly #agent = new Agent({ keepAlive: true });
+  readonly #transport = new HttpTransport();
 
   constructor(node: NodeInfo, tls: TlsSettings | undefined) {
     this.#node = node;
     this.#tls = tls;
-    this.#agent.createConnection = (options, done) =>
-      void (options as DialOptions).open().then(
-        (socket) => done?.(null, socket),
-        (error: Error) => done?.(describeDialError(error), undefined as never),
-      );
   }
 
   /**
@@ -69,30 +60,21 @@ export class HttpClient {
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#transport.close();
   }
 
   #sendOnce(to: Address, message: HttpRequest, signal: AbortSignal): Promise<IncomingMessage> {
     const { method, path, body } = message;
     const length = body !== undefined && { 'content-length': Buffer.byteLength(body) };
-    const options: DialOptions = {
-      ...to,
-      method,
-      path,
-      signal,
-      agent: this.#agent,
-      headers: { host: new URL(this.#origin(to)).host, ...message.headers, ...length },
-      open: () => dialTls(this.#node, this.#tls, signal, to),
-    };
-    return new Promise((resolve, reject) => {
-      request(options, resolve)
-        .on('error', (error) => {
-          const isUnsent = error instanceof Unavailable || error instanceof LoginError;
-          reject(isUnsent ? error : new Error(`connection lost: ${error.message}`));
-        })
-        .on('close', () => reject(new Error('connection lost')))
-        .end(body);
-    });
+    const headers = { host: new URL(this.#origin(to)).host, ...message.headers, ...length };
+    const open = (): Promise<Socket> =>
+      dialTls(this.#node, this.#tls, signal, to).catch(rethrowDialError);
+    return this.#transport
+      .send({ ...to, method, path, signal, headers }, body, open)
+      .catch((error: Error) => {
+        const isUnsent = error instanceof Unavailable || error instanceof LoginError;
+        throw isUnsent ? error : new Error(`connection lost: ${error.message}`);
+      });
   }
 
   /** Requests carry credentials, so a redirect may lead neither out of the cluster nor to another scheme. */
@@ -121,9 +103,9 @@ export class HttpClient {
   }
 }
 
-function describeDialError(error: NodeJS.ErrnoException): Error {
-  if (error instanceof LoginError) return error;
-  return new Unavailable(error.code === 'ECONNREFUSED' ? 'connection refused' : error.message);
+function rethrowDialError(error: NodeJS.ErrnoException): never {
+  if (error instanceof LoginError) throw error;
+  throw new Unavailable(error.code === 'ECONNREFUSED' ? 'connection refused' : error.message);
 }
 
 /** Reads the body of a response. Rejects if the body is incomplete or too large. */

@@ -1,13 +1,14 @@
 /** The HTTP client of a test. It never resends a request, and tells the errors that had no effect from the others. */
 import { addAbortListener, once } from 'node:events';
-import { Agent, type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { describeError, WorkloadError } from '../../base/client-error.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
+import { WorkloadError } from '../../base/client-error.ts';
 import { Definite } from '../../base/operation.ts';
+import { HttpTransport } from '../../cluster/target/http-transport.ts';
 import type { TlsSettings } from '../../cluster/target/url-target.ts';
 import type { Cookies } from './cookies.ts';
+import { encodeBody } from './http-body.ts';
 import type { Network } from './network.ts';
 import type { HttpResponse } from './test.ts';
 
@@ -46,7 +47,7 @@ export class HttpClient {
   readonly #network: Network;
   readonly #tls: TlsSettings | undefined;
   /** The connections stay open, so that simultaneous requests are not spread out by their handshakes. */
-  readonly #agents = new Map<string, Agent>();
+  readonly #transport = new HttpTransport();
 
   constructor(network: Network, tls: TlsSettings | undefined) {
     this.#network = network;
@@ -69,13 +70,13 @@ export class HttpClient {
       const isRejection = status >= 400 && status < 500 && !INDETERMINATE_STATUSES.has(status);
       throw Object.assign(new (isRejection ? Definite : Error)(`HTTP ${status}`), whole);
     } catch (error) {
-      if (error instanceof Error) ownErrors.set(error, line);
+      if (error instanceof Error && !(error instanceof WorkloadError)) ownErrors.set(error, line);
       throw error;
     }
   }
 
   close(): void {
-    for (const agent of this.#agents.values()) agent.destroy();
+    this.#transport.close();
   }
 
   #toCookieUrl(url: URL): string {
@@ -83,7 +84,7 @@ export class HttpClient {
     return `https://${this.#network.nameSite(url)}${url.pathname}`;
   }
 
-  #exchange({
+  async #exchange({
     method,
     url,
     body,
@@ -91,37 +92,26 @@ export class HttpClient {
     signal,
     cookies,
   }: HttpRequest): Promise<IncomingMessage> {
-    const { type, bytes } = encodeBody(body, headers);
+    const { type, bytes } = await encodeBody(body, headers);
     const { username, password } = url;
     const cookie = cookies?.read(this.#toCookieUrl(url));
     const options = {
       method,
       signal,
       path: url.pathname + url.search,
-      agent: getOrCreate(this.#agents, url.origin, () => this.#createAgent(url)),
+      // This only selects the pool of connections.
+      host: url.origin,
       headers: {
         host: this.#network.nameHost(url),
         ...(cookie && { cookie }),
         accept: 'application/json, */*;q=0.5',
-        ...(type && { 'content-type': type }),
         ...(bytes !== undefined && { 'content-length': Buffer.byteLength(bytes) }),
         ...headers,
+        ...(type && { 'content-type': type }),
       },
       ...(username + password !== '' && { auth: decodeURIComponent(`${username}:${password}`) }),
     };
-    return new Promise((resolve, reject) => {
-      request(options, resolve).on('error', reject).end(bytes);
-    });
-  }
-
-  #createAgent(url: URL): Agent {
-    const agent = new Agent({ keepAlive: true });
-    const createConnection = (_: unknown, done: (error: unknown, socket?: Socket) => void): void =>
-      void this.#open(url).then(
-        (socket) => done(null, socket),
-        (error: unknown) => done(new Definite(describeError(error))),
-      );
-    return Object.assign(agent, { createConnection });
+    return this.#transport.send(options, bytes, () => this.#open(url));
   }
 
   async #open({ protocol, hostname, port }: URL): Promise<Socket> {
@@ -152,20 +142,6 @@ export function resolveUrl(path: string, base: URL | undefined): URL {
   const url = new URL(`${base.pathname.replace(/\/$/, '')}/${path.replace(/^\/+/, '')}`, base);
   for (const [name, value] of base.searchParams) url.searchParams.append(name, value);
   return url;
-}
-
-/** A body is JSON, unless it is a form, bytes, or text whose content type the caller has set. */
-function encodeBody(
-  body: unknown,
-  headers: HttpRequest['headers'],
-): { readonly type?: string; readonly bytes?: string | Uint8Array } {
-  if (body === undefined) return {};
-  if (body instanceof Uint8Array) return { type: 'application/octet-stream', bytes: body };
-  if (body instanceof URLSearchParams)
-    return { type: 'application/x-www-form-urlencoded', bytes: body.toString() };
-  const hasType = Object.keys(headers).some((name) => name.toLowerCase() === 'content-type');
-  if (typeof body === 'string' && hasType) return { bytes: body };
-  return { type: 'application/json', bytes: JSON.stringify(body) };
 }
 
 async function readBody(response: IncomingMessage): Promise<unknown> {

@@ -182,7 +182,10 @@ function rejectBody(path: string): never {
 
 /** Returns the parts of a request in which a credential has a name. */
 function listSentData(url: URL, headers: object, body: unknown): unknown[] {
-  const fields = [...url.searchParams, ...(body instanceof URLSearchParams ? body : [])];
+  const fields = [
+    ...url.searchParams,
+    ...(body instanceof URLSearchParams || body instanceof FormData ? body : []),
+  ];
   const named = fields.map(([name, value]) => ({ [name]: value }));
   const json = typeof body === 'string' ? parseBody(body) : body;
   return [{ password: decodeURIComponent(url.password) }, headers, json, ...named];
