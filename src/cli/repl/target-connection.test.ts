@@ -59,3 +59,18 @@ test('shows lists element by element', async () => {
   const line = await openTargetConnection(list, {} as NodeInfo);
   expect(replyText(await line.request(['GET', '1']))).toBe('1) "7"\n2) "8"');
 });
+
+test.each([
+  ['set 2 2 nx', 'OK'],
+  ['set 1 2 nx', 'mismatch'],
+  ['set 1 2 ifeq 3', 'mismatch'],
+  ['SET 1 2 XX', 'does not support'],
+  ['SET 2 2 NX EX 5', 'does not support'],
+  ['SET 1 2 IFEQ', 'does not support'],
+  ['GET 1 2', 'does not support'],
+])('ignores no option of %s', async (command, reply) => {
+  const connection = await openTargetConnection(storeTarget(), {} as NodeInfo);
+  await connection.request(['SET', '1', '1']);
+  expect(replyText(await connection.request(command.split(' ')))).toContain(reply);
+  expect(replyText(await connection.request(['GET', '1']))).toBe('"1"');
+});

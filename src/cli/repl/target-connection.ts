@@ -23,7 +23,7 @@ export async function openTargetConnection(
       if (words[0] === 'HERMES' && words[1] === 'STATUS') return bulk('{"state":"serving"}');
       const op = parseOperation(words);
       if (op !== undefined && target.operations.includes(op.f))
-        return toReply(op, await invoke(client, op));
+        return toReply(op, await invoke(client, op), words.at(-1)?.toUpperCase() === 'GET');
       const supported = target.operations.filter((f) => f in USAGES).map((f) => USAGES[f]);
       return failed(
         `${target.name} does not support this operation. It supports: ${supported.join(', ')}`,
@@ -42,18 +42,18 @@ const USAGES: Readonly<Record<string, string>> = {
 };
 
 /** Parses a command whose keys and values are integers. Returns undefined for any other command. */
-function parseOperation([command = '', ...rest]: readonly string[]): Op | undefined {
-  const numbers = rest.map((word) => (/^-?\d+$/.test(word) ? Number(word) : Number.NaN));
-  const [key = Number.NaN, value = Number.NaN] = numbers;
-  const name = command.toUpperCase();
-  if (name === 'GET') return Number.isNaN(key) ? undefined : { f: 'read', key, value: null };
-  if (Number.isNaN(key + value)) return undefined;
-  if (name === 'INCRBY') return { f: 'add', key, value };
-  if (name === 'APPEND') return { f: 'append', key, value };
-  if (name !== 'SET') return undefined;
-  if (rest[2] === 'NX') return { f: 'cas', key, value: [null, value] };
-  if (rest[2] === 'IFEQ') return { f: 'cas', key, value: [numbers[3] ?? null, value] };
-  return { f: 'write', key, value };
+function parseOperation(words: readonly string[]): Op | undefined {
+  const isInteger = (word: string): boolean =>
+    /^-?\d+$/.test(word) && Number.isSafeInteger(Number(word));
+  const [key = 0, value = 0, expected = null] = words.filter(isInteger).map(Number);
+  // The whole command must match, because an ignored option such as XX would change its meaning.
+  const shape = words.map((word) => (isInteger(word) ? 'n' : word.toUpperCase())).join(' ');
+  if (shape === 'GET n') return { f: 'read', key, value: null };
+  if (shape === 'INCRBY n n') return { f: 'add', key, value };
+  if (shape === 'APPEND n n') return { f: 'append', key, value };
+  if (shape === 'SET n n') return { f: 'write', key, value };
+  const isConditional = /^SET n n (?:NX|IFEQ n)(?: GET)?$/.test(shape);
+  return isConditional ? { f: 'cas', key, value: [expected, value] } : undefined;
 }
 
 function invoke(client: Client, op: Op): Promise<Outcome> {
@@ -63,12 +63,12 @@ function invoke(client: Client, op: Op): Promise<Outcome> {
   );
 }
 
-function toReply({ f, value }: Op, outcome: Outcome): Reply {
+function toReply({ f, value }: Op, outcome: Outcome, returnsPrevious: boolean): Reply {
   if (outcome.type === 'info') return failed(`${outcome.error}; the outcome is indeterminate`);
   if (outcome.type === 'fail') return failed(outcome.error);
   if (f === 'read') return valueReply(outcome.value);
-  // The REPL expects a compare-and-set to return the previous value, which on success is the expected one.
-  if (f === 'cas') return valueReply((value as readonly Value[])[0] ?? null);
+  // After a successful compare-and-set, the previous value is the expected one.
+  if (returnsPrevious) return valueReply((value as readonly Value[])[0] ?? null);
   return outcome.result === undefined ? { type: 'simple', text: 'OK' } : valueReply(outcome.result);
 }
 
