@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
+import { Definite } from '../operation.ts';
 import { importFile } from './import-file.ts';
 
 const root = testDirectory();
@@ -85,4 +86,29 @@ describe('TypeScript that Node cannot import', () => {
     const file = write('loose/throws.ts', "console.log('ran'); JSON.parse('{');");
     expect(await importNatively(file)).toBe('ran');
   });
+});
+
+test.each([
+  ['old', { target: 'ES2021' }, 10],
+  ['new', { target: 'ES2022' }, undefined],
+  ['off', { target: 'ESNext', useDefineForClassFields: false }, 10],
+  ['on', { target: 'ES2021', useDefineForClassFields: true }, undefined],
+])('compiles class fields in the project "%s" with %j', async (name, compilerOptions, balance) => {
+  write(`fields-${name}/package.json`, '{ "type": "module" }');
+  write(`fields-${name}/base.json`, JSON.stringify({ compilerOptions }));
+  write(`fields-${name}/tsconfig.json`, '{ "extends": "./base.json" }');
+  const text = `class Model { constructor() { Object.assign(this, { balance: 10 }); } }
+    class Account extends Model { balance!: number; limit = 0; }
+    export default { ...new Account() };`;
+  const module = await importFile(write(`fields-${name}/x.ts`, text));
+  expect(module.default).toEqual({ balance, limit: 0 });
+});
+
+test('supplies the running copy of hermes instead of compiling what "paths" names', async () => {
+  write('clone/tsconfig.json', '{ "compilerOptions": { "paths": { "hermes": ["./api.ts"] } } }');
+  write('clone/api.ts', 'throw new Error("compiled");');
+  const module = await importFile(
+    write('clone/x.ts', "export { Definite as default } from 'hermes';"),
+  );
+  expect(module.default).toBe(Definite);
 });

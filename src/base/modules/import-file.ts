@@ -13,7 +13,8 @@ import { lowerDecorators } from './lower-decorators.ts';
 
 /** Returns the exports of the file at an absolute path. Throws any error that the file throws, or a SyntaxError. */
 export async function importFile(path: string): Promise<{ readonly default?: unknown }> {
-  if (await isNativelyImportable(path)) {
+  const { assignsFields, REMOVE_DECLARED_FIELDS } = await import('./class-fields.ts');
+  if (!assignsFields(path) && (await isNativelyImportable(path))) {
     try {
       return (await import(pathToFileURL(path).href)) as { default?: unknown };
     } catch (error) {
@@ -21,13 +22,24 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
     }
   }
   const { createJiti } = await import('./jiti.ts');
-  const alias = aliasOwnPackage(path);
-  const options = { fsCache: false, interopDefault: false, alias, tsconfigPaths: dirname(path) };
+  const virtualModules = await importOwnPackage(path);
+  const options = {
+    fsCache: false,
+    interopDefault: false,
+    virtualModules,
+    tsconfigPaths: dirname(path),
+  };
   const compiler = createJiti(import.meta.url, options);
   const jiti = createJiti(import.meta.url, {
     ...options,
-    transform: (file) =>
-      compiler.options.transform!({ ...file, source: lowerDecorators(file.source, file.filename) }),
+    transform: (file) => {
+      const isAssigning = assignsFields(file.filename ?? '');
+      return compiler.options.transform!({
+        ...file,
+        source: lowerDecorators(file.source, file.filename, isAssigning),
+        ...(isAssigning && { babel: { plugins: [REMOVE_DECLARED_FIELDS] } }),
+      });
+    },
   });
   const exports = await jiti.import<{ readonly __esModule?: true; readonly default?: unknown }>(
     path,
@@ -36,18 +48,22 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
   return isModule ? exports : { default: exports }; // Node wraps CommonJS exports in the same way.
 }
 
-/** Maps the entry points of hermes to the running copy, unless the file can import a copy of its own. */
-function aliasOwnPackage(path: string): Record<string, string> {
+/**
+ * Returns the entry points of the running copy of hermes, unless the file can import another copy. They take precedence
+ * over `paths`, which in a clone would make jiti compile all of the sources.
+ */
+async function importOwnPackage(path: string): Promise<Record<string, unknown>> {
+  const own = createRequire(import.meta.url).resolve('hermes/package.json');
   try {
-    createRequire(path).resolve('hermes');
-    return {};
+    if (createRequire(path).resolve('hermes/package.json') !== own) return {};
   } catch {
-    const root = dirname(createRequire(import.meta.url).resolve('hermes/package.json'));
-    return {
-      hermes: join(root, 'bin/library/import.js'),
-      'hermes/check': join(root, 'bin/library/check-import.js'),
-    };
+    // The file's project has not installed hermes.
   }
+  const extension = extname(import.meta.url);
+  const sources = join(dirname(own), extension === '.ts' ? 'src' : 'dist/src');
+  const load = (name: string): Promise<unknown> =>
+    import(pathToFileURL(join(sources, name + extension)).href);
+  return { hermes: await load('api'), 'hermes/check': await load('api-check') };
 }
 
 /** The error codes with which Node rejects a file or one of its imports before running any of it. */

@@ -1,6 +1,6 @@
 /**
- * Compiles decorators with the project's own TypeScript. jiti knows only the experimental ones, and would pass other
- * arguments to a standard decorator.
+ * Compiles decorators and assigned class fields with the project's own TypeScript. jiti knows only the experimental
+ * decorators, and would pass other arguments to a standard one.
  */
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
@@ -18,6 +18,9 @@ interface Compiler {
 }
 
 const DECORATOR = /(?:^|[\s({;])@[a-z_$][\w$.]*[\s(]|\baccessor\s+[#\w]/i;
+/** An assigned field is initialized after the parameter properties, and calls a setter of its name. */
+const DEPENDS_ON_ASSIGNMENT =
+  /\bconstructor\s*\([^)]*\b(?:private|protected|public|readonly)\b|\bclass\b.*\bextends\b/;
 const COMMENT = /\/\*[^]*?\*\/|^\s*\/\/.*/gm;
 const OUTPUT = {
   target: 'es2022',
@@ -26,10 +29,11 @@ const OUTPUT = {
   verbatimModuleSyntax: false,
 };
 
-/** Returns the source unchanged if it has no decorators, or if the project has no such compiler. */
-export function lowerDecorators(source: string, fileName = ''): string {
-  if (!/\.[cm]?ts$/.test(fileName) || !DECORATOR.test(source.replaceAll(COMMENT, '')))
-    return source;
+/** Returns the source unchanged if jiti can compile it alone, or if the project has no such compiler. */
+export function lowerDecorators(source: string, fileName = '', assignsFields = false): string {
+  const code = source.replaceAll(COMMENT, '');
+  const needsCompiler = DECORATOR.test(code) || (assignsFields && DEPENDS_ON_ASSIGNMENT.test(code));
+  if (!/\.[cm]?ts$/.test(fileName) || !needsCompiler) return source;
   const ts = findCompiler(fileName);
   if (ts === undefined) return source;
   const config = ts.findConfigFile(dirname(fileName), ts.sys.fileExists);
@@ -38,7 +42,7 @@ export function lowerDecorators(source: string, fileName = ''): string {
     config === undefined ? undefined : ts.getParsedCommandLineOfConfigFile(config, {}, host);
   return ts.transpileModule(source, {
     fileName,
-    compilerOptions: { ...project?.options, ...OUTPUT },
+    compilerOptions: { ...project?.options, ...OUTPUT, useDefineForClassFields: !assignsFields },
   }).outputText;
 }
 
