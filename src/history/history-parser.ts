@@ -236,7 +236,7 @@ export class HistoryParser implements RecordSink {
   }
 
   #takeHeader(json: Json): void {
-    if (this.#lineNumber !== 1) this.#reject('a header is allowed only on the first line.');
+    if (this.count !== 1) this.#reject('a header is allowed only on the first line.');
     if (json['hermes'] !== 1)
       this.#reject(
         `unsupported format version ${describeValue(json['hermes'])}; expected version 1.`,

@@ -192,3 +192,14 @@ test.each([
     await expect(read).rejects.toMatchObject({ hint: expect.stringContaining(way) as string });
   },
 );
+
+test.each<[string, (records: unknown[]) => string]>([
+  ['jq -s', (records) => JSON.stringify(records, null, 2)],
+  ['jq -sc', (records) => JSON.stringify(records)],
+  ['jq', (records) => text(...records.map((record) => JSON.stringify(record, null, 2)))],
+])('a recorded history means the same after %s', async (_, format) => {
+  const lines = [HEADER, invoke(0), ok(0, ',"result":{"a":[true,":b"]}')];
+  const file = join(dir, 'reformatted.json');
+  await writeFile(file, format(lines.map((line) => JSON.parse(line))));
+  expect(await readHistory(file)).toEqual(parseHistory(text(...lines)));
+});

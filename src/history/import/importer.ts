@@ -44,7 +44,7 @@ export function createImportReader(
   order: Ordering,
 ): FormatReader {
   const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
-  const external = format !== 'jsonl';
+  const external = format !== 'jsonl' && format !== 'reformatted';
   // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
   const ordering: Ordering = typeof order === 'function' && !external ? () => 'time' : order;
   const importer = new EventImporter(timedOut, ordering);

@@ -50,8 +50,12 @@ function createExternalReader(
   const fields = new NamedFields(parser, map);
   switch (format) {
     case 'edn':
+    case 'reformatted':
     case 'json': {
-      const objects = format === 'edn' ? new EdnEvents(fields) : new JsonObjects(fields);
+      const objects =
+        format === 'edn'
+          ? new EdnEvents(fields)
+          : new JsonObjects(fields, { isLiteral: format === 'reformatted' });
       return {
         reads: 'objects',
         push: (chunk) => objects.push(chunk),

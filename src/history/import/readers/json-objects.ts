@@ -65,6 +65,8 @@ export class JsonObjects {
   readonly #skippedLines: number[] = [];
   /** Whether the objects are embedded in other text, which may also contain unrelated objects. */
   readonly #amongText: boolean;
+  /** Whether the objects are a header and its events, which need no interpretation. */
+  readonly #isLiteral: boolean;
   #plain: PlainJson | undefined;
   /** The number of lists that enclose the current offset, and the number of lists found directly inside another. */
   #listDepth = 0;
@@ -75,7 +77,8 @@ export class JsonObjects {
   /**
    * Creates a scanner that passes events to `fields`. `line` is the number of the line on which the first chunk starts.
    */
-  constructor(fields: NamedFields, { amongText = false, line = 1 } = {}) {
+  constructor(fields: NamedFields, { amongText = false, isLiteral = false, line = 1 } = {}) {
+    this.#isLiteral = isLiteral;
     this.#line = line;
     this.#fields = fields;
     this.#amongText = amongText;
@@ -234,6 +237,11 @@ export class JsonObjects {
       if (this.#amongText) return false;
       const message = `invalid JSON: ${(error as Error).message}.`;
       return this.#fields.sink.reject(message, text, line);
+    }
+    if (this.#isLiteral) {
+      this.#fields.count++;
+      this.#fields.sink.record(json, text, line);
+      return true;
     }
     if (isVerdict(json))
       this.#fields.sink.reject(

@@ -11,6 +11,7 @@ import { hasSnippet } from './snippet-events.ts';
 export type Format =
   | 'jsonl'
   | 'json'
+  | 'reformatted'
   | 'edn'
   | 'snippet'
   | 'lists'
@@ -21,10 +22,12 @@ export type Format =
 
 /**
  * Detects the format of a history from the start of its text. The result `jsonl` means one object with standard field
- * names per line, `json` means any other JSON layout, and `log` means events among other lines.
+ * names per line, `reformatted` means a history with a header in another layout, `json` means any other JSON, and `log`
+ * means events among other lines.
  */
 export function sniffFormat(prefix: string): Format {
   const text = prefix.replace(/^\uFEFF/, '').trimStart();
+  if (REFORMATTED_HEADER.test(text)) return 'reformatted';
   if (isDbcop(text)) return 'dbcop';
   if (isPlume(text)) return 'plume';
   if (EDN_WITH_STRING_KEYS.test(text)) return 'edn';
@@ -38,6 +41,9 @@ export function sniffFormat(prefix: string): Format {
   if (hasSnippet(text)) return 'snippet';
   return isCsv(text) ? 'csv' : 'log';
 }
+
+/** Matches a header in an array or on several lines, as `jq` writes it. Sorted members may precede `hermes`. */
+const REFORMATTED_HEADER = /^(?:\[\s*\{|\{[\r\n])(?:[^{}]|\{[^{}]*\})*?"hermes"\s*:\s*\d/;
 
 /** Matches an EDN map with string keys, such as `{"process" 0` or `{"type" :invoke`. */
 const EDN_WITH_STRING_KEYS = /^[[(]?\s*\{\s*"\w+"\s+(?:["\d]|:(?!null|true|false)[a-z])/;
@@ -57,7 +63,7 @@ const JSON_OBJECT = /\{\s*["'][\w:]+["']\s*:/;
 export function detectFormat(prefix: string, map: ColumnMap | undefined): Format {
   const format = sniffFormat(prefix);
   if (map === undefined) return format;
-  if (format === 'jsonl') return 'json';
+  if (format === 'jsonl' || format === 'reformatted') return 'json';
   const isJepsenLog = mappedColumns(map).length === 0 && isLog(prefix);
   return format === 'log' && !isJepsenLog && !JSON_OBJECT.test(prefix) ? 'csv' : format;
 }
