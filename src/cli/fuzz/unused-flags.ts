@@ -22,6 +22,11 @@ const RULES: readonly Rule[] = [
     why: 'a simulated cluster cannot keep running',
   },
   {
+    flags: ['client'],
+    applies: requestsSimulator,
+    why: 'the simulator has its own clients',
+  },
+  {
     flags: ['trace', 'check-time-limit', 'check-memory'],
     applies: (request, { runs, seeds }) =>
       requestsSimulator(request) && (runs > 1 || seeds !== undefined),
@@ -47,16 +52,49 @@ const RULES: readonly Rule[] = [
     applies: (request) => isUnmanaged(request) || request.nemesis?.join() === 'none',
     why: 'the run has no faults',
   },
+  {
+    flags: ['keys', 'ops-per-key', 'key-dist'],
+    applies: ({ workload, address = '', test }) =>
+      workload === undefined
+        ? test === undefined && address.startsWith('amqp')
+        : workload === 'queue',
+    why: 'the workload uses a single queue',
+  },
+  {
+    flags: ['keys', 'ops-per-key', 'key-dist'],
+    applies: ({ workload }) => workload === 'long-fork',
+    why: 'the workload writes each key once, in groups of eight',
+  },
+  {
+    flags: ['panic-pattern'],
+    applies: isUnmanaged,
+    why: 'hermes cannot read the logs of --address',
+  },
+  {
+    flags: ['nemesis-after'],
+    applies: ({ test, system, nemesis }) =>
+      test !== undefined && system === undefined && nemesis === undefined,
+    why: 'a test file has its own schedule, which --nemesis replaces',
+  },
+  {
+    flags: ['nemesis-interval', 'adaptive'],
+    applies: ({ test, system, nemesis }) =>
+      test !== undefined && system === undefined && nemesis?.join() === 'steps',
+    why: "an application's steps determine when its faults occur",
+  },
 ];
 
 export function warnOfUnusedFlags(flags: FuzzFlags, request: PlanRequest): string[] {
   return RULES.flatMap((rule) =>
     rule.flags
-      .filter((name) => flags[name] && rule.applies(request, flags))
+      .filter((name) => flags[name] !== undefined && rule.applies(request, flags))
       .map((name) => `warning: --${name} has no effect, because ${rule.why}`),
   );
 }
 
-function isUnmanaged({ address, compose, context }: PlanRequest): boolean {
-  return address !== undefined && compose === undefined && context === undefined;
+/** The address of a test file may name its processes. */
+function isUnmanaged({ address, compose, context, test }: PlanRequest): boolean {
+  return (
+    address !== undefined && test === undefined && compose === undefined && context === undefined
+  );
 }

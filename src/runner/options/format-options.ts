@@ -13,12 +13,15 @@ export function formatOptions<Table extends OptionTable>(
   });
 }
 
-function formatOption({ flag, type, path }: Option, value: unknown): string[] {
+function formatOption({ flag, type, path, allowNo }: Option, value: unknown): string[] {
+  if (value === false && allowNo) return [`--no-${flag}`];
   if (type.form === 'switch') return value === true ? [`--${flag}`] : [];
   const texts = [value].flat().map(String);
   const isRepeated = type.form === 'repeated' || path === 'always';
   return (isRepeated ? texts : [texts.join(',')]).flatMap((text) =>
-    // Most server arguments start with a dash, and would otherwise be taken for flags.
-    flag === 'arg' ? [shellQuote(`--arg=${text}`)] : [`--${flag}`, shellQuote(text)],
+    // A value that starts with a dash, as most server arguments do, would otherwise be taken for a flag.
+    flag === 'arg' || /^-./.test(text)
+      ? [shellQuote(`--${flag}=${text}`)]
+      : [`--${flag}`, shellQuote(text)],
   );
 }

@@ -88,7 +88,10 @@ export function formatFlags(
   settings: RunSettings,
   implied: object = {},
 ): string[] {
-  const { allowMissingFaults, stopOnViolation, logPatterns, check } = settings;
+  const { allowMissingFaults, logPatterns, check } = settings;
+  // Only a test file stops by default, so no other run needs the negated flag.
+  const stopOnViolation =
+    request.test === undefined ? settings.stopOnViolation || undefined : settings.stopOnViolation;
   const limits = { checkTimeLimitS: check?.timeLimitS, checkMemoryMb: check?.memoryMb };
   const runOptions = { ...limits, allowMissingFaults, logPatterns, stopOnViolation };
   return [

@@ -4,6 +4,7 @@ import { createRuntime } from '../../../cluster/create-runtime.ts';
 import { probeLocalMachine } from '../../../cluster/local/machine-support.ts';
 import type { Target } from '../../../cluster/target.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
+import { PLAN_OPTIONS } from '../../../runner/options/option-table.ts';
 import type { PlanRequest } from '../../../runner/plan/plan-request.ts';
 import { type Deployment, deployLayout } from '../../../runner/setup/deployment.ts';
 import { readEnvFiles } from './env-files.ts';
@@ -14,6 +15,7 @@ import { createProbe, requireFreePorts } from './readiness.ts';
 
 /** A command may compile the application first. */
 const TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 120_000 };
+const NODE_OPTIONS = ['nodes', 'bin', 'args', 'image', 'dockerHost', 'cpus', 'memory'] as const;
 const SHARED_NETWORK =
   'processes share the network of this machine; a Compose project has networks of its own';
 
@@ -47,7 +49,15 @@ export async function deployProcesses(
   target: Target,
   request: PlanRequest,
 ): Promise<Deployment> {
-  const layout = planLayout(all, request.address ?? '', request);
+  const planned = planLayout(all, request.address ?? '', request);
+  // The request of a replay repeats the number of endpoints as `nodes`.
+  const unused = NODE_OPTIONS.filter(
+    (field) => request[field] !== undefined && request[field] !== planned.endpoints.length,
+  ).map(
+    (field) =>
+      `--${PLAN_OPTIONS[field].flag} has no effect, because the test starts its own processes`,
+  );
+  const layout = { ...planned, warnings: [...planned.warnings, ...unused] };
   const runtime = createRuntime({ name: 'processes' }, async () => ({
     driver: 'local/create-driver',
     options: {},
