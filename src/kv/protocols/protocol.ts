@@ -122,6 +122,10 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly delaysResponses?: boolean;
   /** The most writes that the server offers in the `pipeline` of a request. By default, it offers none. */
   readonly groupsWrites?: number;
+  /** Messages of this frame kind or a higher one overtake those that wait for a slow link. They must be small. */
+  readonly firstUrgentKind?: number;
+  /** Returns the number of bytes that deleted values have left allocated, and that new values can reuse. */
+  countReusableBytes?(s: S): number;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */

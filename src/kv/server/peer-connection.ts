@@ -5,7 +5,7 @@
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { Writer } from '../../base/bytes.ts';
+import { Reader, type Writer } from '../../base/bytes.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeRef } from '../../base/operation.ts';
 import {
@@ -27,8 +27,10 @@ import {
   readPing,
   type Side,
 } from '../../cluster/wire/link-control.ts';
-import { Channel } from './channel.ts';
+import { Channel, newSendBuffer } from './channel.ts';
+import { MAX_MESSAGE_BYTES, Reassembler } from './fragments.ts';
 import type { HostPort } from './listen.ts';
+import { SendQueue } from './send-queue.ts';
 
 /** The cluster name and secret that both ends must share, and the identity of this end. */
 export interface LinkIdentity {
@@ -65,9 +67,15 @@ export interface Rejection {
 const HANDSHAKE_BYTES = 1024;
 /** The maximum size of a send buffer that is kept for reuse. */
 const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
+/** A node announces that it accepts fragments by adding this to the time in its PINGs, which older builds merely echo. */
+const ACCEPTS_FRAGMENTS = 2 ** 52;
 
 export class PeerConnection {
   readonly side: Side;
+  readonly #queue = new SendQueue();
+  readonly #fragments = new Reassembler();
+  /** The frames that the next `flush` writes. */
+  #out: Writer = newSendBuffer();
   readonly #channel: Channel;
   readonly #socket: Socket;
   readonly #identity: LinkIdentity;
@@ -120,11 +128,6 @@ export class PeerConnection {
     return this.#state === 'up';
   }
 
-  /** The number of written bytes that the kernel has not accepted yet. */
-  get unsentBytes(): number {
-    return this.#socket.writableLength;
-  }
-
   get remote(): string {
     return `${this.#socket.remoteAddress ?? '?'}:${this.#socket.remotePort ?? '?'}`;
   }
@@ -133,13 +136,37 @@ export class PeerConnection {
     this.#socket.write(bytes);
   }
 
-  /** Sends the contents of `w`, and returns an empty buffer for the next frames. */
-  flush(w: Writer): Writer {
-    return this.#channel.flush(w, MAX_RETAINED_BUFFER_BYTES);
+  /**
+   * Buffers protocol frames until the next `flush`. Urgent ones bypass flow control. Returns false if they were dropped
+   * because too much is waiting.
+   */
+  enqueue(frames: DataView, length: number, isUrgent: boolean): boolean {
+    if (isUrgent || this.#queue.tryReserve(length)) {
+      this.#out.copy(frames, 0, length);
+      return true;
+    }
+    if (length > MAX_FRAME_BYTES && !this.#queue.canFragment) return false;
+    return this.#queue.push(new Uint8Array(frames.buffer, frames.byteOffset, length));
   }
 
+  /** Writes as many of the buffered frames as flow control allows. */
+  flush(): void {
+    this.#queue.drain(this.#out);
+    if (this.#queue.needsPing) this.#appendPing();
+    if (this.#out.length > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
+  }
+
+  /** Sends a PING. It must be called at regular intervals, which are the ticks of flow control. */
   ping(): void {
-    this.send(pingFrame(Math.floor(performance.now() * 1000)));
+    this.#queue.tick();
+    this.#appendPing();
+    this.flush();
+  }
+
+  #appendPing(): void {
+    const stamp = readStamp();
+    this.#queue.onPing(stamp);
+    this.#out.raw(pingFrame(stamp));
   }
 
   close(): void {
@@ -203,6 +230,7 @@ export class PeerConnection {
     this.#reader.limit(MAX_FRAME_BYTES);
     const { frames } = this.#events;
     this.#reader.onFrames = frames && ((bytes, at) => frames(hello.from, bytes, at));
+    this.ping();
     this.#events.up(this);
   }
 
@@ -212,11 +240,25 @@ export class PeerConnection {
   }
 
   #onFrame(kind: number, bytes: Uint8Array, start: number, end: number): void {
-    const sentUs =
+    if (kind === LINK_KIND.fragment) return this.#onFragment(new Reader(bytes, start, end));
+    const stamp =
       kind === LINK_KIND.ping || kind === LINK_KIND.pong ? readPing(bytes, start, end) : undefined;
-    if (sentUs === undefined) return this.#fail(`invalid frame of kind ${kind}`);
-    if (kind === LINK_KIND.ping) this.send(pongFrame(sentUs));
-    else this.roundTripUs = Math.max(0, Math.floor(performance.now() * 1000) - sentUs);
+    if (stamp === undefined) return this.#fail(`invalid frame of kind ${kind}`);
+    if (kind === LINK_KIND.ping) {
+      this.#queue.canFragment ||= stamp >= ACCEPTS_FRAGMENTS;
+      this.#out.raw(pongFrame(stamp));
+    } else {
+      this.roundTripUs = Math.max(0, readStamp() - stamp);
+      this.#queue.onPong(stamp);
+    }
+    this.flush();
+  }
+
+  #onFragment(r: Reader): void {
+    const frames = this.#fragments.add(r);
+    if (frames === 'incomplete') return;
+    const reader = new FrameReader((...frame) => this.#onMessage(...frame), MAX_MESSAGE_BYTES);
+    if (frames === 'invalid' || !reader.push(frames)) this.#fail('invalid fragment');
   }
 
   #proof(side: Side, remoteHello: Hello): Uint8Array {
@@ -226,6 +268,10 @@ export class PeerConnection {
       .update(proofInput(side, dialler, acceptor))
       .digest();
   }
+}
+
+function readStamp(): number {
+  return ACCEPTS_FRAGMENTS + Math.floor(performance.now() * 1000);
 }
 
 function describeMismatch(local: Hello, remote: Hello): string {

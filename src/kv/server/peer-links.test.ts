@@ -4,10 +4,11 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import { toDataView } from '../../base/memory.ts';
-import { beginFrame, endFrame } from '../../cluster/wire/frames.ts';
+import { beginFrame, endFrame, MAX_FRAME_BYTES } from '../../cluster/wire/frames.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
-import { MAX_UNSENT_BYTES, PeerLinks } from './peer-links.ts';
+import { PeerLinks } from './peer-links.ts';
+import { MAX_QUEUED_BYTES } from './send-queue.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { eventually } from './replicas.case.ts';
 
@@ -26,6 +27,7 @@ beforeEach(async () => {
     listen: { host: '127.0.0.1', port: port as number },
     peers: new Map([[1, NOWHERE]]),
     timeScale: 1,
+    firstUrgentKind: 32,
     log: openLog('n1', 1, (text) => lines.push(...text.trim().split('\n'))),
     onFrame: (from, kind, bytes, start, end) => {
       received.push(`${from.id} ${kind} ${latin1Text(bytes, start, end)}`);
@@ -98,6 +100,17 @@ test('sends frames in both directions, with one write per turn', async () => {
   });
 });
 
+test('delivers a message that exceeds a frame, and lets an urgent one overtake it', async () => {
+  const { got } = await peer();
+  await eventually(async () => links.up()[0]?.roundTripUs !== undefined);
+  for (const bytes of [frame(16, 'x'.repeat(MAX_FRAME_BYTES + 1)), frame(32, 'beat')]) {
+    links.send(1, toDataView(bytes), bytes.length);
+    links.flush();
+  }
+  await eventually(async () => got.length === 2);
+  expect(got.map(({ length }) => length)).toEqual([4, MAX_FRAME_BYTES + 1]);
+});
+
 test("replaces a peer's older connection with a newer one", async () => {
   const older = await peer(1);
   const newer = await peer(5);
@@ -110,8 +123,9 @@ test('closes the link to a silent peer, and drops and counts frames that overflo
   const { socket } = await peer();
   socket.pause();
   const large = frame(16, 'x'.repeat(1024 * 1024));
-  const fits = Math.floor(MAX_UNSENT_BYTES / large.length);
+  const fits = Math.floor(MAX_QUEUED_BYTES / large.length);
   for (let i = 0; i < 2 * fits + 8; i++) {
+    large[5] = i;
     links.send(1, toDataView(large), large.length);
     links.flush();
   }
@@ -145,6 +159,7 @@ describe('logs one line and closes the connection for', () => {
   test.each([
     ['an unknown protocol message', 99, 'invalid frame of kind 99'],
     ['an unknown link control frame', 9, 'invalid frame of kind 9'],
+    ['an invalid fragment', 5, 'invalid fragment'],
     ['an invalid PING', 3, 'invalid frame of kind 3'],
   ])('%s on an established link', async (_what, kind, reason) => {
     const { connection, socket } = await peer();

@@ -23,12 +23,10 @@ import {
   PeerConnection,
   type Rejection,
 } from './peer-connection.ts';
-import { newSendBuffer } from './channel.ts';
+import { MAX_MESSAGE_BYTES } from './fragments.ts';
 
 /** The link timeouts in ms, before scaling. */
 export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 2000 } as const;
-/** The maximum number of unsent bytes per peer. Further frames are dropped and counted. */
-export const MAX_UNSENT_BYTES = 8 * 1024 * 1024;
 /** A run of frames ends at this size, because it is dropped as a whole if a peer's buffer is full. */
 const MAX_RUN_BYTES = 16 * 1024;
 /** The maximum number of unauthenticated connections. */
@@ -41,6 +39,8 @@ export interface PeerLinksOptions {
   readonly peers: ReadonlyMap<NodeId, HostPort>;
   readonly timeScale: number;
   readonly log: Log;
+  /** See `Protocol.firstUrgentKind`. */
+  readonly firstUrgentKind?: number | undefined;
   readonly onFrame: ConnectionEvents['frame'];
   /** The frames that it consumes are not counted in `framesReceived`. */
   readonly onFrames?: ConnectionEvents['frames'];
@@ -50,10 +50,7 @@ interface Link {
   readonly id: NodeId;
   /** The peer's address, or undefined for a node that joined later and dials in. */
   readonly address: HostPort | undefined;
-  out: Writer;
   connection: PeerConnection | undefined;
-  /** The number of bytes that were still waiting in the socket when the current batch of frames began. */
-  unsentBytes: number;
   /** The outgoing connection attempts in progress. Only one of them, `claimed`, proceeds to authentication. */
   readonly attempts: Set<PeerConnection>;
   claimed: PeerConnection | undefined;
@@ -67,9 +64,7 @@ function newLink(id: NodeId, address: HostPort | undefined): Link {
   return {
     id,
     address,
-    out: newSendBuffer(),
     connection: undefined,
-    unsentBytes: 0,
     attempts: new Set(),
     claimed: undefined,
     redial: undefined,
@@ -95,7 +90,6 @@ export class PeerLinks {
   /** The links that have been up at least once, indexed by id. */
   readonly #up: (Link | undefined)[] = [];
   readonly #unauthenticated = new Set<PeerConnection>();
-  readonly #dirty: Link[] = [];
   readonly #supervisor: NodeJS.Timeout;
   /** The latest frames, all of which have the same recipients. They are copied to each link together. */
   readonly #run = new Writer(2 * MAX_RUN_BYTES);
@@ -152,7 +146,8 @@ export class PeerLinks {
   /** Buffers the first `length` bytes of `frame` for a peer. It is sent on the next `flush`. */
   send(to: NodeId, frame: DataView, length: number): void {
     this.#endRun();
-    this.#append(to, frame, length, 1);
+    const isUrgent = frame.getUint8(4) >= (this.#options.firstUrgentKind ?? Infinity);
+    this.#append(to, frame, length, 1, isUrgent);
   }
 
   /**
@@ -173,37 +168,26 @@ export class PeerLinks {
     const run = this.#run;
     const recipients = this.#runRecipients;
     for (let i = 0; i < recipients.length; i++)
-      this.#append(recipients[i] as NodeId, run.dataView, run.length, this.#runFrames);
+      this.#append(recipients[i] as NodeId, run.dataView, run.length, this.#runFrames, false);
     run.reset();
     this.#runFrames = 0;
   }
 
-  #append(to: NodeId, frames: DataView, length: number, count: number): void {
-    const link = this.#up[to];
-    if (link?.connection === undefined) {
-      this.counters.dropsDown += count;
-      return;
-    }
-    const w = link.out;
-    // Read the socket's backlog only once per batch, because it changes only between event-loop iterations.
-    if (w.length === 0) link.unsentBytes = link.connection.unsentBytes;
-    if (w.length + length + link.unsentBytes > MAX_UNSENT_BYTES) {
+  #append(to: NodeId, frames: DataView, length: number, count: number, isUrgent: boolean): void {
+    const connection = this.#up[to]?.connection;
+    if (connection === undefined) this.counters.dropsDown += count;
+    else if (length > MAX_MESSAGE_BYTES || !connection.enqueue(frames, length, isUrgent))
       this.counters.dropsFull += count;
-      return;
+    else {
+      this.counters.framesSent += count;
+      this.counters.bytesSent += length;
     }
-    if (w.length === 0) this.#dirty.push(link);
-    w.copy(frames, 0, length);
-    this.counters.framesSent += count;
   }
 
   /** Writes the buffered frames with one socket write per peer. It is called once per event-loop iteration. */
   flush(): void {
     this.#endRun();
-    for (const link of this.#dirty) {
-      this.counters.bytesSent += link.out.length;
-      link.out = link.connection?.flush(link.out) ?? newSendBuffer();
-    }
-    this.#dirty.length = 0;
+    for (const link of this.#up) link?.connection?.flush();
   }
 
   /** Switches to a new incarnation by closing and re-establishing all links. */
@@ -346,9 +330,6 @@ export class PeerLinks {
     link.connection = connection;
     this.#up[link.id] = link;
     link.claimed = undefined;
-    link.out.reset();
-    const dirtyIndex = this.#dirty.indexOf(link);
-    if (dirtyIndex >= 0) this.#dirty.splice(dirtyIndex, 1);
     clearTimeout(link.redial);
     link.upMs = performance.now();
     const peer = connection.peer as NodeRef;

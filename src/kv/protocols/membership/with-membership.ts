@@ -16,7 +16,7 @@ import type { MembershipCommand } from './state.ts';
 
 type Shared<M> = Pick<
   Protocol<never, M | MembershipMessage, AcceptorRecord, MembershipCommand>,
-  'messages' | 'records' | 'notice' | 'show' | 'admin' | 'members' | 'adminHelp'
+  'messages' | 'records' | 'notice' | 'show' | 'admin' | 'members' | 'adminHelp' | 'firstUrgentKind'
 >;
 
 /**
@@ -39,6 +39,7 @@ export function withMembership<M extends { readonly kind: string }>(
       decode: (frame, r) =>
         (frame < FIRST_MEMBERSHIP_KIND ? data : membershipMessages).decode(frame, r),
     },
+    firstUrgentKind: FIRST_MEMBERSHIP_KIND,
     records: acceptorRecords,
     notice: formatNotice,
     show: (m) => (isData(m) ? show(m) : formatMembershipMessage(m)),
