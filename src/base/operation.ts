@@ -134,6 +134,7 @@ export type ErrorCode =
   | 'NOTSERVING'
   | 'NOTMEMBER'
   | 'OVERLOAD'
+  | 'OOM'
   | 'ABORTED'
   | 'LOST'
   | 'EXPIRED'

@@ -9,6 +9,7 @@ export const DEFINITE: ReadonlySet<string> = new Set<ErrorCode>([
   'NOTSERVING',
   'NOTMEMBER',
   'OVERLOAD',
+  'OOM',
   'ABORTED',
   'LOST',
   // EXPIRED means that the request's deadline passed before the coordinator sent any INV.

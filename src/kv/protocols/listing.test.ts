@@ -5,16 +5,16 @@ import { extendListing, keysAfter, newListing, RUN_KEYS } from './listing.ts';
 const ordered = (keys: readonly string[]): string[] =>
   keys.toSorted((a, b) => Buffer.compare(Buffer.from(a, 'latin1'), Buffer.from(b, 'latin1')));
 
-function listed(keys: Iterable<string>, cursor: string | null, runKeys?: number): string[] {
-  const listing = newListing(1, keys);
-  while (!extendListing(listing));
-  if (runKeys !== undefined) {
-    // Split the keys into short runs to exercise the merge.
-    const all = listing.runs.flat();
-    listing.runs.length = 0;
-    for (let i = 0; i < all.length; i += runKeys)
-      listing.runs.push(ordered(all.slice(i, i + runKeys)));
-  }
+const toTable = (keys: readonly string[]) => ({
+  size: keys.length,
+  keyAt: (i: number) => keys[i]!,
+});
+
+function listed(keys: readonly string[], cursor: string | null, runKeys?: number): string[] {
+  const listing = newListing(1, toTable(keys));
+  while (!extendListing(listing, runKeys));
+  // An earlier merge leaves the runs at other positions.
+  for (const key of keysAfter(listing, null)) if (key === keys[0]) break;
   return [...keysAfter(listing, cursor)];
 }
 
@@ -42,14 +42,14 @@ describe('key listing', () => {
 
   test('grows by one run at a time', () => {
     const keys = Array.from({ length: 2 * RUN_KEYS + 1 }, (_, i) => `key ${(i * 7919) % 100_000}`);
-    const listing = newListing(3, keys);
+    const listing = newListing(3, toTable(keys));
     expect([
       extendListing(listing),
       extendListing(listing),
       extendListing(listing),
       extendListing(listing),
     ]).toEqual([false, false, true, true]);
-    expect(listing.runs.map((run) => run.length)).toEqual([RUN_KEYS, RUN_KEYS, 1]);
+    expect(listing.runs.map((run) => run.indexes.length)).toEqual([RUN_KEYS, RUN_KEYS, 1]);
     expect([...keysAfter(listing, null)]).toEqual(ordered(keys));
   });
 

@@ -1,7 +1,7 @@
 /**
  * Sorts a replica's keys incrementally for a state transfer. Sorting a million keys at once would block the replica,
  * including its lease renewal, for seconds. Keys are sorted in batches (runs), and each chunk merges only as much as it
- * needs.
+ * needs. A run holds positions instead of keys, so that even a full replica has the memory for a transfer.
  *
  * A key that is first written later in the epoch is not listed; it reaches the joining node through normal replication.
  */
@@ -10,73 +10,85 @@ import type { Key } from '../../base/operation.ts';
 /** The number of keys sorted in one step, which takes about two milliseconds. */
 export const RUN_KEYS = 4096;
 
-export interface Listing {
-  readonly epoch: number;
-  /** The batches of keys that have been sorted so far, each in byte order. */
-  readonly runs: (readonly Key[])[];
-  /** The keys that have not been sorted yet, or undefined once all have been. */
-  rest: Iterator<Key> | undefined;
+/** A table that never removes a key, so that each keeps its position. */
+export interface ListedTable {
+  readonly size: number;
+  keyAt(index: number): Key;
 }
 
-export function newListing(epoch: number, keys: Iterable<Key>): Listing {
-  return { epoch, runs: [], rest: keys[Symbol.iterator]() };
+export interface Listing {
+  readonly epoch: number;
+  readonly table: ListedTable;
+  readonly runs: Run[];
+  isComplete: boolean;
+}
+
+/** A sorted batch of keys. It remembers where the last merge stopped, because the next one usually continues there. */
+interface Run {
+  /** The positions of the keys in the table, in byte order of the keys. */
+  readonly indexes: Uint32Array;
+  at: number;
+  /** The keys at `at` and before it, if they exist. */
+  key: Key | undefined;
+  previous: Key | undefined;
+}
+
+export function newListing(epoch: number, table: ListedTable): Listing {
+  return { epoch, table, runs: [], isComplete: false };
 }
 
 /** Sorts the next batch of keys. Returns true if all keys have been sorted. */
-export function extendListing(listing: Listing): boolean {
-  const { rest, runs } = listing;
-  if (rest === undefined) return true;
-  const run: Key[] = [];
-  while (run.length < RUN_KEYS) {
-    const { done, value } = rest.next();
-    if (done === true) {
-      listing.rest = undefined;
-      break;
-    }
-    run.push(value);
-  }
-  if (run.length > 0) runs.push(run.sort(compareKeys));
-  return listing.rest === undefined;
+export function extendListing(listing: Listing, runKeys = RUN_KEYS): boolean {
+  const { table, runs } = listing;
+  if (listing.isComplete) return true;
+  const start = runs.length * runKeys;
+  const length = Math.min(runKeys, table.size - start);
+  const sorted = Array.from({ length }, (_, i) => ({ i, key: table.keyAt(start + i) }));
+  sorted.sort((a, b) => compareKeys(a.key, b.key));
+  const indexes = Uint32Array.from(sorted, ({ i }) => start + i);
+  runs.push({ indexes, at: 0, key: sorted[0]?.key, previous: undefined });
+  listing.isComplete = length < runKeys;
+  return listing.isComplete;
 }
 
 /** Merges the sorted batches lazily, yielding the keys that follow `cursor`, or all keys if it is null. */
-export function* keysAfter({ runs }: Listing, cursor: Key | null): Generator<Key, void> {
+export function* keysAfter({ table, runs }: Listing, cursor: Key | null): Generator<Key, void> {
+  for (const run of runs) seek(table, run, cursor);
   const heap = runs
-    .map((keys): RunCursor => ({ keys, at: cursor === null ? 0 : firstAfter(keys, cursor) }))
-    .filter(({ keys, at }) => at < keys.length)
+    .filter(({ key }) => key !== undefined)
     .sort((a, b) => compareKeys(currentKey(a), currentKey(b)));
   for (let head = heap[0]; head !== undefined; head = heap[0]) {
     yield currentKey(head);
-    head.at++;
-    if (head.at === head.keys.length) {
-      const last = heap.pop() as RunCursor;
+    head.previous = head.key;
+    head.key = readKey(table, head, ++head.at);
+    if (head.key === undefined) {
+      const last = heap.pop() as Run;
       if (heap.length > 0) heap[0] = last;
     }
     siftDown(heap);
   }
 }
 
-/** A sorted batch of keys and the position of the next key to merge. */
-interface RunCursor {
-  readonly keys: readonly Key[];
-  at: number;
+function currentKey({ key }: Run): Key {
+  return key as Key;
 }
 
-function currentKey({ keys, at }: RunCursor): Key {
-  return keys[at] as Key;
+function readKey(table: ListedTable, { indexes }: Run, at: number): Key | undefined {
+  const index = indexes[at];
+  return index === undefined ? undefined : table.keyAt(index);
 }
 
 /** Restores the min-heap property by sifting the root down. */
-function siftDown(heap: RunCursor[]): void {
+function siftDown(heap: Run[]): void {
   for (let at = 0; ;) {
     let smallestIndex = at;
     for (const child of [2 * at + 1, 2 * at + 2]) {
       const head = heap[child];
-      if (head !== undefined && currentKey(head) < currentKey(heap[smallestIndex] as RunCursor))
+      if (head !== undefined && currentKey(head) < currentKey(heap[smallestIndex] as Run))
         smallestIndex = child;
     }
     if (smallestIndex === at) return;
-    [heap[at], heap[smallestIndex]] = [heap[smallestIndex] as RunCursor, heap[at] as RunCursor];
+    [heap[at], heap[smallestIndex]] = [heap[smallestIndex] as Run, heap[at] as Run];
     at = smallestIndex;
   }
 }
@@ -86,14 +98,19 @@ function compareKeys(a: Key, b: Key): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Returns the index of the first key greater than `cursor`. */
-function firstAfter(keys: readonly Key[], cursor: Key): number {
+/** Moves a run to its first key that follows `cursor`. */
+function seek(table: ListedTable, run: Run, cursor: Key | null): void {
+  const follows = (key: Key | undefined): boolean =>
+    key === undefined || cursor === null || key > cursor;
+  if (follows(run.key) && (run.at === 0 || !follows(run.previous))) return;
   let low = 0;
-  let high = keys.length;
+  let high = run.indexes.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((keys[middle] as Key) <= cursor) low = middle + 1;
-    else high = middle;
+    if (follows(readKey(table, run, middle))) high = middle;
+    else low = middle + 1;
   }
-  return low;
+  run.at = low;
+  run.key = readKey(table, run, low);
+  run.previous = readKey(table, run, low - 1);
 }

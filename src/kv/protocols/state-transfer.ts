@@ -1,6 +1,6 @@
 /** State transfer: a joining node copies all keys from a member in chunks while updates continue. */
 import type { Bytes, Key } from '../../base/operation.ts';
-import { type Listing, extendListing, keysAfter, newListing } from './listing.ts';
+import { type ListedTable, type Listing, extendListing, keysAfter, newListing } from './listing.ts';
 
 /** The progress of a state transfer. */
 export interface TransferProgress {
@@ -34,11 +34,11 @@ const MAX_CHUNK_BYTES = 256 * 1024;
  */
 export function nextChunk<I extends { readonly value: Bytes | null }>(
   source: { listing: Listing | undefined },
-  table: { readonly size: number; keys(): Iterable<Key> },
+  table: ListedTable,
   { epoch, cursor, most }: { epoch: number; cursor: Key | null; most: number },
   toItem: (key: Key) => I | undefined,
 ): TransferChunk<I> {
-  if (source.listing?.epoch !== epoch) source.listing = newListing(epoch, table.keys());
+  if (source.listing?.epoch !== epoch) source.listing = newListing(epoch, table);
   const items: I[] = [];
   const chunk = { cursor, items, of: table.size };
   if (!extendListing(source.listing)) return { ...chunk, next: cursor, done: false };

@@ -64,6 +64,12 @@ export function interpret(args: readonly Uint8Array[]): InterpretedRequest {
   return entry.interpret(args);
 }
 
+/** Reports whether a full replica must reject the request. As in Redis, that depends only on the command's name. */
+export function mayAddData([name]: readonly Uint8Array[]): boolean {
+  const info = COMMANDS.get(latin1Text(name as Uint8Array).toLowerCase());
+  return info?.flags.includes('denyoom') === true;
+}
+
 interface Entry {
   readonly name: string;
   readonly arity: number;

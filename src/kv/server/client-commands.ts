@@ -35,9 +35,13 @@ export function handleHostCommand(
     : handler({ replica, session, args, words: args.map((arg) => utf8Text(arg)) });
 }
 
+/** Some clients recognize this error by its whole text. */
+const LOADING = error('Redis is loading the dataset in memory', 'LOADING');
+
 const HANDLERS: Readonly<Record<string, (request: HostRequest) => HostResult>> = {
-  ping: ({ args }) => {
+  ping: ({ replica, args }) => {
     if (args.length > 1) return arityError('ping');
+    if (replica.isLoading()) return LOADING;
     return args[0] === undefined ? simple('PONG') : { type: 'bulk', value: copyBytes(args[0]) };
   },
   echo: ({ args }) => ({ type: 'bulk', value: copyBytes(args[0] as Uint8Array) }),
@@ -73,19 +77,19 @@ const SETTINGS: Readonly<Record<string, string>> = {
   save: '',
   appendonly: 'no',
   databases: '1',
-  maxmemory: '0',
   'maxmemory-policy': 'noeviction',
   'proto-max-bulk-len': String(MAX_BULK_BYTES),
   timeout: '0',
 };
 
-function config({ words }: HostRequest): Reply {
+function config({ replica, words }: HostRequest): Reply {
   const [sub = '', ...patterns] = words;
   switch (sub.toLowerCase()) {
     case 'get': {
       if (patterns.length === 0) return arityError('config|get');
       const matches = patterns.map(globToRegExp);
-      const matchingSettings = Object.entries(SETTINGS).filter(([name]) =>
+      const maxmemory = String(replica.status().maxMemoryBytes);
+      const matchingSettings = Object.entries({ ...SETTINGS, maxmemory }).filter(([name]) =>
         matches.some((m) => m.test(name)),
       );
       return toReply(Object.fromEntries(matchingSettings));

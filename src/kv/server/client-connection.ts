@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import type { Result } from '../../base/operation.ts';
-import { interpret, type InterpretedRequest } from '../resp/resp-interpret.ts';
+import { interpret, type InterpretedRequest, mayAddData } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asEditReply, asString } from '../resp/resp-results.ts';
 import { OK, parseErrorReply, type Reply, RespError } from '../../cluster/wire/resp.ts';
@@ -31,6 +31,7 @@ import { Channel, newSendBuffer } from './channel.ts';
 /** The interface of the server that a connection uses. */
 export interface Submitter extends CommandSink {
   readonly counters: { commandsAnswered: number };
+  readonly memoryLimit: { readonly isExceeded: boolean };
   /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
   /** Registers a connection that has stopped reading, so that `resume` is called when there is capacity. */
@@ -55,6 +56,7 @@ const MAX_EARLY_BYTES = 16 * 1024;
 /** A connection stops reading after this many bytes have arrived behind a request that waits for its turn. */
 const MAX_READ_AHEAD_BYTES = 1024 * 1024;
 const HELD_BUFFER_BYTES = 4096;
+const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
 export class ClientConnection implements ReplyListener {
   readonly session: ClientSession;
@@ -243,7 +245,7 @@ export class ClientConnection implements ReplyListener {
   }
 
   #readFast(): boolean {
-    if (this.session.inRejectedTransaction) return false;
+    if (this.session.inRejectedTransaction || this.#node.memoryLimit.isExceeded) return false;
     const request = ReusableRequest.take();
     if (!this.#parser.nextFast(request)) {
       request.release();
@@ -275,6 +277,8 @@ export class ClientConnection implements ReplyListener {
       !(request.kind === 'host' && mayEndTransaction(request.name))
     )
       return this.#reject(IN_REJECTED_TRANSACTION);
+    if (this.#node.memoryLimit.isExceeded && request.kind !== 'error' && mayAddData(args))
+      return this.#reject(OUT_OF_MEMORY);
     const { version } = this.session;
     switch (request.kind) {
       case 'one':

@@ -4,7 +4,7 @@
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeStatus } from '../../base/operation.ts';
-import type { ReplicaStatus } from './status.ts';
+import { lacksData, type ReplicaStatus } from './status.ts';
 
 /** The sections of `INFO`, in order. */
 export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
@@ -33,14 +33,19 @@ export function infoSections(status: ReplicaStatus, port: number | undefined): I
     },
     clients: { connected_clients: status.clients, blocked_clients: 0 },
     memory: {
-      used_memory: status.memoryBytes,
-      used_memory_human: `${(status.memoryBytes / 1024 / 1024).toFixed(2)}M`,
+      used_memory: status.usedMemoryBytes,
+      used_memory_human: formatMemory(status.usedMemoryBytes),
       used_memory_rss: status.memoryBytes,
-      maxmemory: 0,
-      maxmemory_human: '0B',
+      maxmemory: status.maxMemoryBytes,
+      maxmemory_human: formatMemory(status.maxMemoryBytes),
       maxmemory_policy: 'noeviction',
     },
-    persistence: { loading: 0, async_loading: 0, rdb_bgsave_in_progress: 0, aof_enabled: 0 },
+    persistence: {
+      loading: Number(lacksData(status)),
+      async_loading: 0,
+      rdb_bgsave_in_progress: 0,
+      aof_enabled: 0,
+    },
     stats: {
       total_connections_received: counters['connectionsAccepted'] ?? 0,
       total_commands_processed: counters['commandsAnswered'] ?? 0,
@@ -68,10 +73,15 @@ export function infoSections(status: ReplicaStatus, port: number | undefined): I
       lease_left_us: status.leaseLeftUs ?? 'unlimited',
       loop_delay_ms: status.loopDelayMs,
       ...Object.fromEntries(Object.entries(status.keys).map(([k, n]) => [`keys_${k}`, n])),
+      keys_deleted: (status.keys['all'] ?? keys) - keys,
       ...counters,
     },
     keyspace: keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` },
   };
+}
+
+function formatMemory(bytes: number): string {
+  return bytes === 0 ? '0B' : `${(bytes / 1024 / 1024).toFixed(2)}M`;
 }
 
 /** Formats the requested `INFO` sections, matched case-insensitively, or all sections if none is named. */

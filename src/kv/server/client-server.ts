@@ -35,11 +35,13 @@ export interface ClientServerOptions extends Pipelining {
   readonly handleHostCommand: HostCommandHandler;
   /** Schedules another iteration of the host's loop, because there are replies to flush or connections to resume. */
   readonly wake: () => void;
+  readonly memoryLimit?: Submitter['memoryLimit'];
 }
 
 export class ClientServer implements Submitter {
   readonly handleHostCommand: HostCommandHandler;
   readonly pipelining: Pipelining;
+  readonly memoryLimit: Submitter['memoryLimit'];
   readonly #options: ClientServerOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
@@ -59,6 +61,7 @@ export class ClientServer implements Submitter {
     this.#options = options;
     this.handleHostCommand = options.handleHostCommand;
     this.pipelining = options;
+    this.memoryLimit = options.memoryLimit ?? { isExceeded: false };
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */

@@ -15,6 +15,8 @@ export interface Replica {
   readonly name: NodeName;
   /** Whether the replica runs a user-defined state machine instead of the key-value store. */
   readonly hasStateMachine: boolean;
+  /** Reports whether the replica lacks the data, and must therefore fail readiness probes. */
+  isLoading(): boolean;
   status(): ReplicaStatus;
   /** Returns the local value, timestamp and state of a key. */
   peek(key: string): {

@@ -25,6 +25,8 @@ export interface HostOptions {
   readonly records?: ReplicaLog | undefined;
   readonly timeScale: number;
   readonly opTimeoutMs: number;
+  /** The memory use above which writes that may add data are rejected. The default is 0, which means no limit. */
+  readonly maxMemoryBytes?: number;
   readonly bugs: ReadonlySet<string>;
   readonly options: Config['options'];
   /** The name of the mode. The default is the protocol's first. */

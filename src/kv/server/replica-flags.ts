@@ -50,6 +50,11 @@ export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
     about: 'if started as root, run as the user nobody, which then owns the data directory',
   },
   valueFlag('op-timeout-ms', 'MS', 'operation timeout (default 1000)'),
+  valueFlag(
+    'max-memory-mb',
+    'MB',
+    'reject writes that add data above this memory use; 0 disables the limit (default: a share of the available memory)',
+  ),
   valueFlag('time-scale', 'X', 'multiply all protocol and link timers by X (default 1)'),
   valueFlag('bug', 'NAME,…', 'bugs to inject, by name or number (see hermes bugs)'),
   valueFlag('option', 'NAME=VALUE,…', 'protocol options; each value is on, off or a number'),

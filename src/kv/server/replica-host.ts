@@ -26,10 +26,14 @@ import type { HostOptions } from './host-options.ts';
 import type { Log, Verbosity } from './log.ts';
 import { MachineCodec } from './machine-codec.ts';
 import { MachineLoop } from './machine-loop.ts';
+import { MemoryLimit } from './memory-limit.ts';
 import { PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
-import { ProcessStatus, type ReplicaStatus } from './status.ts';
+import { lacksData, ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
+
+/** Building the status takes longer than a `PING`, so a replica that holds the data checks again only after this time. */
+const LOADING_CHECK_MS = 50;
 
 export class ReplicaHost implements Replica {
   readonly #options: HostOptions;
@@ -48,6 +52,8 @@ export class ReplicaHost implements Replica {
   readonly #codec: MachineCodec;
   readonly #effects: HostEffects;
   readonly #loop: MachineLoop;
+  readonly #memory: MemoryLimit;
+  #hadDataMs = -Infinity;
   #storage!: Storage;
   #diskError: Error | undefined;
   #self: NodeRef;
@@ -67,12 +73,18 @@ export class ReplicaHost implements Replica {
       peers: options.peers,
       timeScale: options.timeScale,
       log,
+      firstUrgentKind: protocol.firstUrgentKind,
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
       onFrames:
         protocol.inPlace &&
         ((from, bytes, at) => (log.verbosity === 2 ? at : this.#loop.receive(from, bytes, at))),
     });
+    this.#memory = new MemoryLimit(
+      options.maxMemoryBytes ?? 0,
+      () => protocol.countReusableBytes?.(this.#loop.state) ?? 0,
+    );
     this.#clients = new ClientServer({
+      memoryLimit: this.#memory,
       onRequest: (request) => this.#loop.enqueue(request),
       onGone: (id) => this.#loop.enqueue({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
@@ -123,6 +135,7 @@ export class ReplicaHost implements Replica {
     this.#loop.stop();
     this.#faults?.close();
     this.#process.close();
+    this.#memory.stop();
     this.#endTrace();
     await Promise.all([this.#links.close(), this.#clients.close()]);
     // The storage is absent if the log could not be opened.
@@ -155,6 +168,15 @@ export class ReplicaHost implements Replica {
     return this.#options.machine !== undefined;
   }
 
+  isLoading(): boolean {
+    const nowMs = performance.now();
+    if (nowMs - this.#hadDataMs < LOADING_CHECK_MS) return false;
+    if (lacksData(this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs())))
+      return true;
+    this.#hadDataMs = nowMs;
+    return false;
+  }
+
   status(): ReplicaStatus {
     const machine = nodeStatus(
       this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs()),
@@ -171,6 +193,8 @@ export class ReplicaHost implements Replica {
       name: nodeName(this.#self.id),
       protocol: this.#protocol.name,
       ...this.#process.now(),
+      usedMemoryBytes: this.#memory.usedBytes,
+      maxMemoryBytes: this.#memory.maxBytes,
       clients: this.#clients.sessions.length,
       links: this.#links.up().map(({ peer, roundTripUs }) => ({
         peer: nodeName(peer.id),
@@ -233,6 +257,7 @@ export class ReplicaHost implements Replica {
     if (cutBytes > 0) this.#log.warn('truncated a torn log tail', { bytes: cutBytes });
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
     this.#boot(records);
+    this.#memory.start();
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
@@ -308,6 +333,7 @@ export class ReplicaHost implements Replica {
   #onReborn(): void {
     if (this.#loop.phase !== 'running') return;
     this.#loop.phase = 'reborn';
+    this.#hadDataMs = -Infinity;
     this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
   }
 

@@ -14,6 +14,7 @@ import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import type { HostOptions } from './host-options.ts';
 import { type HostPort, isLoopback } from './listen.ts';
 import type { Verbosity } from './log.ts';
+import { defaultMaxMemory } from './memory-limit.ts';
 import { REPLICA_FLAGS } from './replica-flags.ts';
 
 export interface ReplicaOptions extends Omit<
@@ -145,6 +146,7 @@ function buildOptions(
       1,
       3_600_000,
     ),
+    maxMemoryBytes: parseMaxMemory(protocol, values.get('max-memory-mb')),
     timeScale: parseNumber(values.get('time-scale') ?? '1', '--time-scale', 0.01, 1000),
     bugs: new Set(bugs.map((bug) => bug.name)),
     options: {
@@ -186,6 +188,11 @@ function parseNumber(text: string, flag: string, min: number, max: number): numb
   if (!(value >= min && value <= max))
     throw new UserError(`invalid ${flag} "${text}": expected a number from ${min} to ${max}`);
   return value;
+}
+
+function parseMaxMemory({ survives }: Protocol, text: string | undefined): number {
+  if (text === undefined) return defaultMaxMemory(survives);
+  return Math.ceil(parseNumber(text, '--max-memory-mb', 0, 100_000_000) * 1024 * 1024);
 }
 
 function parseNodeId(text: string, flag: string): NodeId {

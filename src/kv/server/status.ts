@@ -20,6 +20,9 @@ export interface ReplicaStatus extends NodeStatus {
   readonly loopDelayMs: number;
   /** The resident set size, in bytes. */
   readonly memoryBytes: number;
+  /** The memory that counts towards `maxMemoryBytes`, which is 0 if there is no limit. */
+  readonly usedMemoryBytes: number;
+  readonly maxMemoryBytes: number;
   readonly clients: number;
   /** The peers whose links are up, with the round-trip time of the last PING. */
   readonly links: readonly {
@@ -27,6 +30,11 @@ export interface ReplicaStatus extends NodeStatus {
     readonly incarnation: number;
     readonly roundTripUs: number | null;
   }[];
+}
+
+/** Reports whether a replica has no complete copy of the data. One that merely lacks a lease or a leader keeps its copy. */
+export function lacksData({ state }: Pick<NodeStatus, 'state'>): boolean {
+  return state !== 'serving' && state !== 'no-lease';
 }
 
 /** The metrics of the replica's process. */

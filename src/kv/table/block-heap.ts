@@ -15,6 +15,8 @@ const MAX_PAGES = 2 ** (32 - OFFSET_BITS) - 1;
 const NO_BLOCK = -1;
 
 export class BlockHeap {
+  /** The total size of the blocks that have been freed and not reused. */
+  freeBytes = 0;
   readonly #pages: Uint8Array[] = [];
   readonly #views: DataView[] = [];
   /** The number of bytes that have been cut from the last page. */
@@ -36,6 +38,7 @@ export class BlockHeap {
     const size = blockSize(length);
     const address = this.#freeBlocks.get(size) ?? NO_BLOCK;
     if (address === NO_BLOCK) return this.#cut(size);
+    this.freeBytes -= size;
     this.#freeBlocks.set(size, this.view(address).getInt32(blockOffset(address), true));
     return address;
   }
@@ -45,6 +48,7 @@ export class BlockHeap {
     const size = blockSize(length);
     this.view(address).setInt32(blockOffset(address), this.#freeBlocks.get(size) ?? NO_BLOCK, true);
     this.#freeBlocks.set(size, address);
+    this.freeBytes += size;
   }
 
   page(address: number): Uint8Array {

@@ -11,6 +11,8 @@ export interface RowLayout<V> {
 
 /** A lookup returns a copy of the stored entry. A new key takes the place of a deleted one in the order of iteration. */
 export class KeyMap<V> {
+  /** The number of entries whose value is not null. */
+  present = 0;
   readonly #layout: RowLayout<V>;
   #table: KeyTable;
   /** The entries that were read while the table was small, and have not changed since. */
@@ -24,6 +26,15 @@ export class KeyMap<V> {
 
   get size(): number {
     return this.#table.size;
+  }
+
+  get freeBytes(): number {
+    return this.#table.freeBytes;
+  }
+
+  /** Returns the key at a position in the order of insertion, provided that none has been removed. */
+  keyAt(index: number): Key {
+    return String(this.#table.key(index));
   }
 
   has(key: Key): boolean {
@@ -44,17 +55,23 @@ export class KeyMap<V> {
   set(key: Key, entry: V): void {
     this.#invalidate(key);
     const view = toView(key);
-    const row = this.#table.find(view);
-    this.#layout.write(this.#table, row === NO_ROW ? this.#table.add(view) : row, entry);
+    let row = this.#table.find(view);
+    if (row === NO_ROW) row = this.#table.add(view);
+    else if (this.#table.hasValue(row)) this.present--;
+    this.#layout.write(this.#table, row, entry);
+    if (this.#table.hasValue(row)) this.present++;
   }
 
   delete(key: Key): void {
     this.#invalidate(key);
     const row = this.#table.find(key);
-    if (row !== NO_ROW) this.#table.delete(row);
+    if (row === NO_ROW) return;
+    if (this.#table.hasValue(row)) this.present--;
+    this.#table.delete(row);
   }
 
   clear(): void {
+    this.present = 0;
     this.#cache.clear();
     this.#table = new KeyTable(this.#layout.fieldBytes);
   }

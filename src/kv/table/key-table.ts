@@ -93,6 +93,11 @@ export class KeyTable implements RowMatcher {
     return this.#pages.reduce((sum, { bytes }) => sum + bytes.length, this.#blocks.bytes);
   }
 
+  /** The number of bytes in free rows and blocks. */
+  get freeBytes(): number {
+    return (this.#rowCount - this.#size) * this.#rowBytes + this.#blocks.freeBytes;
+  }
+
   /** Returns the row of a key, or `NO_ROW`. */
   find(key: KeyLike): number {
     const view = toView(key);

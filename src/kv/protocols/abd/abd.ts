@@ -38,6 +38,7 @@ export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   bugs: ABD_BUGS,
   show: formatAbdMessage,
   explainViolation: (invariant) => ABD_EXPLANATIONS[invariant],
+  countReusableBytes: (s) => s.store.freeBytes,
   peek(s, key) {
     const { ts, value } = getVersion(s, key);
     return { value, ts: formatTs(ts), state: 'V' };

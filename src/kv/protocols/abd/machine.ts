@@ -54,7 +54,7 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
 
   status: ({ config, incarnation, lost, store, rounds, resends, writeBacks }) => ({
     ...fixedMemberStatus(config, incarnation, lost),
-    keys: { V: store.size, all: store.size },
+    keys: { V: store.size, all: store.size, present: store.present },
     facts: { 'in flight': rounds.size, 'written back': writeBacks },
     counters: { resends, writeBacks },
   }),

@@ -37,6 +37,7 @@ const COMMON = {
   bugs: CRAQ_BUGS,
   annotate: annotateEvent,
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
+  countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
   peek({ core }: CraqState, key: string) {
     const { version, value } = cleanVersion(core, key);
     return { value, ts: formatKeyVersion(version), state: core.dirty.has(key) ? 'dirty' : 'V' };

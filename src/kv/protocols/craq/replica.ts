@@ -39,7 +39,7 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
       // The head is reported as the leader because writes stop when it fails.
       ...(chain && { leader: chain.head }),
       ...(copying && { transfer: { keys: copying.keys, of: copying.of } }),
-      keys: { V: store.size, dirty: dirty.size, all: store.size },
+      keys: { V: store.size, dirty: dirty.size, all: store.size, present: store.present },
       facts: { place: role, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
       counters: { ...counters },
     };

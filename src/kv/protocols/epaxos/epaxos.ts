@@ -58,6 +58,7 @@ export const epaxos: Protocol<EpaxosState, EpaxosMessage, EpaxosRecord, never, C
   published: ['single-ballot'],
   show: formatCoreMessage,
   explainViolation: (invariant) => EXPLANATIONS[invariant],
+  countReusableBytes: (s) => s.core.summaries.freeBytes,
   peek: (s, key) => ({
     value: core.getState(s, key),
     ts: String(s.core.summaries.get(key)?.version ?? 0),

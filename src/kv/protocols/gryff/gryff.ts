@@ -42,6 +42,7 @@ export const gryff: Protocol<GryffState, GryffMessage, GryffRecord, never, Gryff
   bugs: GRYFF_BUGS,
   show: formatGryffMessage,
   explainViolation: (invariant) => ABD_EXPLANATIONS[invariant] ?? CORE_EXPLANATIONS[invariant],
+  countReusableBytes: (s) => s.store.freeBytes,
   peek: (s, key) => ({ ...abd.peek(s, key), state: s.core.active.has(key) ? 'W' : 'V' }),
   abstraction: {
     isObsolete(m, s) {

@@ -68,7 +68,7 @@ export const gryffMachine: Machine<GryffState, GryffMessage, GryffRecord, never,
     const all = s.store.size + [...active.keys()].filter((key) => !s.store.has(key)).length;
     return {
       ...status,
-      keys: { V: all - active.size, W: active.size, all },
+      keys: { V: all - active.size, W: active.size, all, present: s.store.present },
       facts: { 'written back': s.writeBacks, fast, slow, recoveries },
       counters: { ...counters, resends: counters.resends + s.resends, writeBacks: s.writeBacks },
     };

@@ -36,6 +36,7 @@ export const COMMON = {
   annotate: annotateEvent,
   explainViolation,
   inPlace: IN_PLACE,
+  countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 

@@ -120,6 +120,15 @@ export class KeyRecords {
     return this.#table.keys();
   }
 
+  get freeBytes(): number {
+    return this.#table.freeBytes;
+  }
+
+  /** Returns the key at a position in the order of insertion, provided that none has been removed. */
+  keyAt(index: number): Key {
+    return String(this.#table.key(index));
+  }
+
   /** Loads all records, in the order of insertion. */
   values(): KeyRecord[] {
     return Array.from(this.keys(), (key) => this.get(key) as KeyRecord);

@@ -15,6 +15,7 @@ export const LOG_PROTOCOL = {
   admin: parseMemberCommand,
   adminHelp: MEMBER_HELP,
   explainViolation: (invariant: string) => LOG_EXPLANATIONS[invariant],
+  countReusableBytes: ({ store }: ReplicatedLog) => store.values.freeBytes,
   peek: ({ store }: ReplicatedLog, key: string) => ({
     value: store.values.get(key) ?? null,
     ts: '0',

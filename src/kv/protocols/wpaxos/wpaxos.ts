@@ -83,6 +83,7 @@ export const wpaxos: Protocol<WPaxosState, Message, WPaxosRecord, never, WPaxosG
     return text === undefined ? undefined : { type: 'note', text };
   },
   explainViolation: (invariant) => EXPLANATIONS[invariant],
+  countReusableBytes: (s) => s.rows.freeBytes,
   peek(s, key) {
     const { accepted } = getRow(s, key);
     return { value: accepted.value, ts: formatPosition(accepted), state: 'V' };
