@@ -84,10 +84,10 @@ function createTarget(
   });
 }
 
-/** Every Boolean option is a knob, and so is every limit that lists other values. */
+/** Lists the values other than the default that a hunt tries for each option. */
 function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
   const knobs = Object.entries(options).map(([name, option]) => {
-    const values = typeof option.default === 'boolean' ? [!option.default] : (option.others ?? []);
+    const values = option.others ?? (typeof option.default === 'boolean' ? [!option.default] : []);
     return [name, values.map((value) => ({ options: [`${name}=${value}`] }))] as const;
   });
   return Object.fromEntries(knobs);

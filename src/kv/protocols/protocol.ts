@@ -41,9 +41,9 @@ export interface TimingParameter {
 
 export interface ProtocolOption {
   readonly default: boolean | number;
-  /** The revision that turned a Boolean option on by default. Older traces and plans are replayed with it off. */
+  /** The revision that turned the option on by default. Older traces and plans are replayed with it off, or 0. */
   readonly sinceRevision?: number;
-  /** For a number, the other values that `hermes hunt` tries, with the most extreme one first. */
+  /** The other values that `hermes hunt` tries, with the most extreme one first. By default, it negates a Boolean. */
   readonly others?: readonly number[];
   /** A one-line description. */
   readonly about: string;
@@ -188,7 +188,8 @@ export function restoreOptions(
   const newer = Object.keys(options).filter(
     (name) => (options[name]?.sinceRevision ?? 0) > revision,
   );
-  return { ...Object.fromEntries(newer.map((name) => [name, false])), ...recorded };
+  const off = newer.map((name) => [name, options[name]?.default === true ? false : 0] as const);
+  return { ...Object.fromEntries(off), ...recorded };
 }
 
 /** Returns the named mode, or the default if no name is given. Returns undefined for an unknown name. */

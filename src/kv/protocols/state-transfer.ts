@@ -1,5 +1,7 @@
 /** State transfer: a joining node copies all keys from a member in chunks while updates continue. */
 import type { Bytes, Key } from '../../base/operation.ts';
+import { ITEM_OVERHEAD_BYTES, getBatchBytes } from './batching.ts';
+import type { Config } from './machine.ts';
 import { type ListedTable, type Listing, extendListing, keysAfter, newListing } from './listing.ts';
 
 /** The progress of a state transfer. */
@@ -23,7 +25,7 @@ export interface TransferChunk<I> {
   readonly of: number;
 }
 
-/** A chunk ends early once it reaches this many bytes. */
+/** A chunk ends once it has reached this many bytes, whatever the option `batchBytes` allows. */
 const MAX_CHUNK_BYTES = 256 * 1024;
 
 /**
@@ -33,7 +35,7 @@ const MAX_CHUNK_BYTES = 256 * 1024;
  * @param toItem Returns undefined for a key that need not be copied.
  */
 export function nextChunk<I extends { readonly value: Bytes | null }>(
-  source: { listing: Listing | undefined },
+  source: { readonly config: Config; listing: Listing | undefined },
   table: ListedTable,
   { epoch, cursor, most }: { epoch: number; cursor: Key | null; most: number },
   toItem: (key: Key) => I | undefined,
@@ -44,13 +46,17 @@ export function nextChunk<I extends { readonly value: Bytes | null }>(
   if (!extendListing(source.listing)) return { ...chunk, next: cursor, done: false };
   let next = cursor;
   let bytes = 0;
+  const maxBytes = getBatchBytes(source.config);
   for (const key of keysAfter(source.listing, cursor)) {
     if (items.length >= most || bytes >= MAX_CHUNK_BYTES) return { ...chunk, next, done: false };
-    next = key;
     const item = toItem(key);
-    if (item === undefined) continue;
-    items.push(item);
-    bytes += key.length + (item.value?.length ?? 0);
+    if (item !== undefined) {
+      bytes += key.length + (item.value?.length ?? 0);
+      if (items.length > 0 && bytes + items.length * ITEM_OVERHEAD_BYTES > maxBytes)
+        return { ...chunk, next, done: false };
+      items.push(item);
+    }
+    next = key;
   }
   return { ...chunk, next, done: true };
 }

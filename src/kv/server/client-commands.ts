@@ -89,7 +89,7 @@ function config({ replica, words }: HostRequest): Reply {
       if (patterns.length === 0) return arityError('config|get');
       const matches = patterns.map(globToRegExp);
       const maxmemory = String(replica.status().maxMemoryBytes);
-      const matchingSettings = Object.entries({ ...SETTINGS, maxmemory }).filter(([name]) =>
+      const matchingSettings = Object.entries({ maxmemory, ...SETTINGS }).filter(([name]) =>
         matches.some((m) => m.test(name)),
       );
       return toReply(Object.fromEntries(matchingSettings));

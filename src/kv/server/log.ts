@@ -24,6 +24,14 @@ export interface Log {
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
+const MAX_LOGGED_BYTES = 256;
+
+/** Printing a value of several megabytes would stall the replica for long enough to evict it. */
+function omitLargeValues(_name: string, value: unknown): unknown {
+  const isLarge = value instanceof Uint8Array && value.length > MAX_LOGGED_BYTES;
+  return isLarge ? `${value.length} bytes` : value;
+}
+
 /** Creates a log that passes its lines to `write`, which defaults to stderr. */
 export function openLog(
   node: NodeName,
@@ -39,7 +47,7 @@ export function openLog(
   };
   const line = (level: LogLevel, event: string, fields: LogFields | undefined): void => {
     if (pending === '') setImmediate(flush);
-    pending += `${JSON.stringify({ time: new Date().toISOString(), node, level, event, ...fields })}\n`;
+    pending += `${JSON.stringify({ time: new Date().toISOString(), node, level, event, ...fields }, omitLargeValues)}\n`;
     if (level === 'error') flush();
   };
   return {

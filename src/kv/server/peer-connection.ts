@@ -152,13 +152,16 @@ export class PeerConnection {
   /** Writes as many of the buffered frames as flow control allows. */
   flush(): void {
     this.#queue.drain(this.#out);
-    if (this.#queue.needsPing) this.#appendPing();
+    while (this.#queue.needsPing) {
+      this.#appendPing();
+      this.#queue.drain(this.#out);
+    }
     if (this.#out.length > 0) this.#out = this.#channel.flush(this.#out, MAX_RETAINED_BUFFER_BYTES);
   }
 
   /** Sends a PING. It must be called at regular intervals, which are the ticks of flow control. */
-  ping(): void {
-    this.#queue.tick();
+  ping(intervalMs: number): void {
+    this.#queue.tick(intervalMs * 1000);
     this.#appendPing();
     this.flush();
   }
@@ -230,7 +233,7 @@ export class PeerConnection {
     this.#reader.limit(MAX_FRAME_BYTES);
     const { frames } = this.#events;
     this.#reader.onFrames = frames && ((bytes, at) => frames(hello.from, bytes, at));
-    this.ping();
+    this.ping(0);
     this.#events.up(this);
   }
 
@@ -249,7 +252,7 @@ export class PeerConnection {
       this.#out.raw(pongFrame(stamp));
     } else {
       this.roundTripUs = Math.max(0, readStamp() - stamp);
-      this.#queue.onPong(stamp);
+      this.#queue.onPong(stamp, readStamp());
     }
     this.flush();
   }

@@ -41,6 +41,8 @@ export interface PeerLinksOptions {
   readonly log: Log;
   /** See `Protocol.firstUrgentKind`. */
   readonly firstUrgentKind?: number | undefined;
+  /** Larger messages are dropped. Only the injected bug `unbounded-batch` lowers the default. */
+  readonly maxMessageBytes?: number;
   readonly onFrame: ConnectionEvents['frame'];
   /** The frames that it consumes are not counted in `framesReceived`. */
   readonly onFrames?: ConnectionEvents['frames'];
@@ -175,8 +177,9 @@ export class PeerLinks {
 
   #append(to: NodeId, frames: DataView, length: number, count: number, isUrgent: boolean): void {
     const connection = this.#up[to]?.connection;
+    const { maxMessageBytes = MAX_MESSAGE_BYTES } = this.#options;
     if (connection === undefined) this.counters.dropsDown += count;
-    else if (length > MAX_MESSAGE_BYTES || !connection.enqueue(frames, length, isUrgent))
+    else if (length > maxMessageBytes || !connection.enqueue(frames, length, isUrgent))
       this.counters.dropsFull += count;
     else {
       this.counters.framesSent += count;
@@ -219,7 +222,7 @@ export class PeerLinks {
     for (const { connection, id } of this.#links.values()) {
       if (connection === undefined) continue;
       if (connection.lastReceivedMs >= silenceCutoffMs) {
-        connection.ping();
+        connection.ping(LINK_TIMING.pingMs * this.#options.timeScale);
         continue;
       }
       this.#options.log.debug('link silent', { peer: nodeName(id) });

@@ -64,6 +64,7 @@ export class PipelinedHistory {
       else if (DEFINITE.has(result.code)) call.type = 'fail';
       if (result.type === 'integer') call.returned = Number(result.value);
       if (result.type === 'value') call.returned = toNumber(result.value);
+      if (result.type === 'mismatch') call.returned = toNumber(result.observed);
     };
   }
 
@@ -138,7 +139,8 @@ function createModel(calls: readonly Call[]): Model<State> {
       if (lastIndex > index || lastIndex < (previous[index] as number)) return undefined;
       const before = values[command.key] ?? 0;
       const after = apply(command, before);
-      const expected = command.f === 'add' ? after : before;
+      const observed = command.f === 'delete' ? Number(before !== 0) : before;
+      const expected = command.f === 'add' ? after : observed;
       if (type === 'ok' && command.f !== 'set' && returned !== expected) return undefined;
       if (isPure[index]) return { values, last };
       return {
@@ -151,6 +153,8 @@ function createModel(calls: readonly Call[]): Model<State> {
 
 function apply(command: StringCommand, value: number): number {
   if (command.f === 'add') return value + Number(command.delta);
+  if (command.f === 'delete') return 0;
+  if (command.f === 'cas' && toNumber(command.expected) !== value) return value;
   return 'value' in command ? toNumber(command.value) : value;
 }
 

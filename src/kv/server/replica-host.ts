@@ -29,6 +29,7 @@ import { MachineLoop } from './machine-loop.ts';
 import { MemoryLimit } from './memory-limit.ts';
 import { PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
+import { MAX_QUEUED_BYTES } from './send-queue.ts';
 import { lacksData, ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
 
@@ -74,6 +75,7 @@ export class ReplicaHost implements Replica {
       timeScale: options.timeScale,
       log,
       firstUrgentKind: protocol.firstUrgentKind,
+      ...(options.bugs.has('unbounded-batch') && { maxMessageBytes: MAX_QUEUED_BYTES }),
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
       onFrames:
         protocol.inPlace &&

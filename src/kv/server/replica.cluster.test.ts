@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../cluster/ports.ts';
+import { encodeGroup } from './log-file.ts';
 import { Pipe } from './pipe.case.ts';
 import {
   Connection,
@@ -94,7 +95,15 @@ describe('starting and stopping', () => {
 
   test('reports an invalid directory, invalid flags or a corrupt log in one sentence', async () => {
     writeFileSync(join(dir, 'file'), '');
+    await using cluster = await startReplicas(1);
+    const [n1] = three(cluster);
+    n1.kill('SIGKILL');
+    await n1.exited();
+    // Damage at the end of a log is a torn write, so a valid group must follow it.
+    const log = join(n1.data, 'log');
+    writeFileSync(log, Buffer.concat([readFileSync(log).fill(0, 0, 4), encodeGroup([], 100)]));
     const cases: [string[], string][] = [
+      [['--id', '1', '--data', n1.data, '--listen', 'none'], 'a group header is corrupt'],
       [['--id', '1', '--data', join(dir, 'file', 'x')], 'cannot write to the data directory'],
       [['--id', '1', '--data', '/proc/nowhere'], 'cannot write to the data directory'],
       [['--id', '99', '--data', dir], 'invalid --id "99": expected a number from 1 to 64'],
@@ -160,7 +169,7 @@ test('a restarted replica rejects all requests until it has rejoined with all da
   for (const line of rejected) {
     expect(await after.command(line), line).toMatch(/^-NOTMEMBER /);
   }
-  expect(await after.command('PING')).toBe('PONG');
+  expect(await after.command('PING')).toMatch(/^-LOADING /);
   // The others continue without it as soon as they agree on its removal.
   expect(await before.command('GET k')).toBe('old');
   await eventually(async () => (await before.command('SET k newer')) === 'OK');
@@ -270,17 +279,18 @@ describe('links', () => {
   });
 
   test('a paused replica reads pending data before it considers its peers silent', async () => {
-    await using cluster = await startReplicas(3, ['-v', '--time-scale', '5']);
+    await using cluster = await startReplicas(2, ['-v', '--time-scale', '5']);
     const [n1, n2] = three(cluster);
+    const count = (node: TestReplica, event: string): number =>
+      node.log().filter((line) => line.event === event).length;
+    const linksMade = count(n1, 'link up');
     n1.kill('SIGSTOP');
-    await pause(1200);
+    await eventually(async () => count(n2, 'link silent') > 0);
+    // One more ping interval ensures that n1's own timeout has passed too, while n2's pings wait in its socket.
+    await pause(500);
     n1.kill('SIGCONT');
-    await using client = await Connection.open(n1.port);
-    expect(await client.command('SET k 1')).toBe('OK');
-    // The silence timeout is 2 s at this scale and the pause was shorter, so no link was closed.
-    expect([n1, n2].flatMap((n) => n.log()).filter((line) => line.event === 'link silent')).toEqual(
-      [],
-    );
+    await eventually(async () => count(n1, 'link up') > linksMade);
+    expect(count(n1, 'link silent')).toBe(0);
   });
 });
 

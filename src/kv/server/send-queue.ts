@@ -1,17 +1,18 @@
 /**
  * Flow control for one connection between replicas. A heartbeat cannot overtake bytes that are already in the network, so
- * only about one tick's worth of them is sent ahead of the peer's acknowledgements. Other messages wait here, and large
+ * at most about one tick's worth of them is sent ahead of the peer's acknowledgements. Other messages wait here, and large
  * ones are sent in fragments.
  */
 import type { Writer } from '../../base/bytes.ts';
 import { FRAGMENT_BYTES, writeFragment } from './fragments.ts';
 
-/** The capacity of a queue. Further messages are dropped, and the protocol retransmits them. */
+/** The capacity of a queue, which a message occupies until it is acknowledged. Further messages are dropped. */
 export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /** A message counts as at most this many bytes, so that one of any size fits together with small ones. */
 const MAX_CHARGED_BYTES = 5 * 1024 * 1024;
 const MIN_WINDOW_BYTES = 4 * FRAGMENT_BYTES;
-const MAX_WINDOW_BYTES = 8 * 1024 * 1024;
+/** A full window takes 170 ms even if the bandwidth suddenly drops to 100 Mbit/s. */
+const MAX_WINDOW_BYTES = 2 * 1024 * 1024;
 const SMALL_MESSAGE_BYTES = 1024;
 
 interface QueuedMessage {
@@ -20,34 +21,45 @@ interface QueuedMessage {
   sentBytes: number;
 }
 
+/** The totals at the time of a PING, which its PONG acknowledges. */
+interface Mark {
+  readonly atUs: number;
+  readonly sentBytes: number;
+  readonly dequeuedCharge: number;
+}
+
 export class SendQueue {
   /** Whether the peer can reassemble fragments, which older builds cannot. */
   canFragment = false;
   readonly #messages: QueuedMessage[] = [];
-  #chargedBytes = 0;
   #lastId = 0;
   #headAtTick: QueuedMessage | undefined;
-  #bytesInFlight = 0;
-  #bytesSincePing = 0;
-  /** Each PING that awaits its PONG, with the number of bytes between it and the previous one. */
-  readonly #pings: { readonly stamp: number; readonly bytes: number }[] = [];
-  #ackedInTick = 0;
-  #ackedInLastTick = 0;
+  #sentBytes = 0;
+  #queuedCharge = 0;
+  #dequeuedCharge = 0;
+  #acked: Mark = { atUs: 0, sentBytes: 0, dequeuedCharge: 0 };
+  /** The PINGs that await their PONG, each with the mark that had been acknowledged when it was sent. */
+  readonly #pings: { readonly mark: Mark; readonly since: Mark }[] = [];
+  #windowBytes = MIN_WINDOW_BYTES;
+  #tickUs = 0;
 
   /** Whether enough has been sent to request an acknowledgement before the next tick. */
   get needsPing(): boolean {
-    return this.#bytesSincePing >= Math.max(FRAGMENT_BYTES, this.#windowBytes / 8);
+    const last = this.#pings.at(-1)?.mark ?? this.#acked;
+    return (
+      this.#sentBytes - last.sentBytes >= this.#windowBytes / 4 ||
+      this.#dequeuedCharge - last.dequeuedCharge >= this.#windowBytes
+    );
   }
 
-  get #windowBytes(): number {
-    const perTick = Math.max(this.#ackedInTick, this.#ackedInLastTick);
-    return Math.min(MIN_WINDOW_BYTES + perTick, MAX_WINDOW_BYTES);
+  get #spareBytes(): number {
+    return this.#windowBytes - (this.#sentBytes - this.#acked.sentBytes);
   }
 
   /** Reports whether a message may bypass the queue, in which case the caller must send it. */
   tryReserve(length: number): boolean {
-    if (this.#messages.length > 0 || this.#bytesInFlight + length > this.#windowBytes) return false;
-    this.#countSent(length);
+    if (this.#messages.length > 0 || length > this.#spareBytes) return false;
+    this.#sentBytes += length;
     return true;
   }
 
@@ -56,61 +68,62 @@ export class SendQueue {
     // A large message may take longer than the protocol's retransmission timeout.
     if (frames.length > FRAGMENT_BYTES && this.#messages.some((m) => m.frames.equals(frames)))
       return false;
-    if (this.#chargedBytes + charge(frames) > MAX_QUEUED_BYTES) return false;
-    this.#chargedBytes += charge(frames);
+    if (this.#queuedCharge - this.#acked.dequeuedCharge + charge(frames) > MAX_QUEUED_BYTES)
+      return false;
+    this.#queuedCharge += charge(frames);
     this.#messages.push({ id: ++this.#lastId, frames: Buffer.from(frames), sentBytes: 0 });
     return true;
   }
 
-  /** Moves as much of the queue to `w` as the window allows. */
+  /** Moves messages to `w` until the window is full or a PING is needed. */
   drain(w: Writer): void {
     let completed = 0;
-    while (completed < this.#messages.length && this.#bytesInFlight < this.#windowBytes) {
+    while (completed < this.#messages.length && this.#spareBytes > 0 && !this.needsPing) {
       const message = this.#messages[completed] as QueuedMessage;
       const { id, frames, sentBytes } = message;
       let { length } = frames;
       if (this.canFragment && length > FRAGMENT_BYTES)
         length = writeFragment(w, id, frames, sentBytes);
       else w.raw(frames);
-      this.#countSent(length);
+      this.#sentBytes += length;
       message.sentBytes += length;
       if (message.sentBytes < frames.length) continue;
-      this.#chargedBytes -= charge(frames);
+      this.#dequeuedCharge += charge(frames);
       completed++;
     }
     if (completed > 0) this.#messages.splice(0, completed);
   }
 
-  onPing(stamp: number): void {
-    this.#pings.push({ stamp, bytes: this.#bytesSincePing });
-    this.#bytesSincePing = 0;
+  onPing(atUs: number): void {
+    const mark = { atUs, sentBytes: this.#sentBytes, dequeuedCharge: this.#dequeuedCharge };
+    this.#pings.push({ mark, since: this.#acked });
   }
 
-  /** A PONG acknowledges everything before its PING, even if earlier PONGs were lost. */
-  onPong(stamp: number): void {
-    const count = this.#pings.findLastIndex((ping) => ping.stamp <= stamp) + 1;
-    for (const { bytes } of this.#pings.splice(0, count)) {
-      this.#bytesInFlight -= bytes;
-      this.#ackedInTick += bytes;
-    }
+  /** Acknowledges everything before the PING of `sentUs`, even if earlier PONGs were lost, and adapts the window. */
+  onPong(sentUs: number, nowUs: number): void {
+    const count = this.#pings.findLastIndex(({ mark }) => mark.atUs <= sentUs) + 1;
+    const ping = this.#pings.splice(0, count).at(-1);
+    if (ping === undefined) return;
+    const { mark, since } = ping;
+    this.#acked = mark;
+    // These bytes were both sent and received within the interval, so the bandwidth is never overestimated.
+    const bytesPerUs = (mark.sentBytes - since.sentBytes) / (nowUs - since.atUs + 1);
+    this.#windowBytes = Math.min(
+      MIN_WINDOW_BYTES + Math.floor(bytesPerUs * this.#tickUs),
+      MAX_WINDOW_BYTES,
+    );
   }
 
   /**
-   * Adapts the window, and lets small messages overtake one that has blocked the queue for a whole tick. They keep their
+   * Lets small messages overtake one that has blocked the queue for a whole tick. They keep their
    * order otherwise, because a leader resends its entries whenever a heartbeat overtakes them.
    */
-  tick(): void {
-    this.#ackedInLastTick = this.#ackedInTick;
-    this.#ackedInTick = 0;
+  tick(intervalUs: number): void {
+    this.#tickUs = intervalUs;
     const [head] = this.#messages;
     if (head === this.#headAtTick)
       this.#messages.sort((a, b) => Number(isSmall(b)) - Number(isSmall(a)));
     this.#headAtTick = head;
-  }
-
-  #countSent(length: number): void {
-    this.#bytesInFlight += length;
-    this.#bytesSincePing += length;
   }
 }
 

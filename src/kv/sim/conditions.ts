@@ -25,6 +25,7 @@ export function drawConditions(random: Random, nodes: number, fitted = false): S
       slow: [link.pick([0, 1, 5]), 100],
       slowFactor: link.pick([5, 30]),
     },
+    limits: { batchBytes: 2048, messageBytes: 6144 },
     clientUs: [client.pick([20, 100, 500]), client.pick([20, 200])],
     fsyncUs: [fsync.pick([100, 1000, 5000]), fsync.pick([100, 2000, 10_000])],
     startMs: [start.pick([20, 100]), start.pick([50, 200])],

@@ -21,6 +21,7 @@ import {
 } from '../../nemesis/link-effects.ts';
 import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
 import { oneWayMs, type Regions } from '../../cluster/regions/regions.ts';
+import { isBatch } from './link-limits.ts';
 import { getMessageType, type NetworkModel, Network } from './network.ts';
 
 /** The multiplier that maps a link to an index, `from · STRIDE + to`. It equals the maximum number of nodes. */
@@ -64,7 +65,7 @@ export interface FaultyNetworkOptions {
   readonly random: Random;
   /** The scale factor of the link timers. */
   readonly scale: number;
-  /** Returns a message's size on the wire in bytes. It is needed only for rate-limited links. */
+  /** Returns a message's size on the wire in bytes. */
   readonly sizeOf: (message: unknown) => number;
   readonly nowUs: () => number;
 }
@@ -93,6 +94,9 @@ export class FaultyNetwork implements NetworkModel {
 
   arrival(from: NodeId, to: NodeId, nowUs: number, message: unknown): number | undefined {
     this.#copyUs = undefined;
+    const { conditions, sizeOf } = this.#options;
+    const maxBytes = conditions.limits?.messageBytes;
+    if (maxBytes !== undefined && isBatch(message) && sizeOf(message) > maxBytes) return undefined;
     const link = from * STRIDE + to;
     if (this.#downUntil.size > 0 && nowUs < (this.#downUntil.get(link) ?? 0)) return undefined;
     const faults = this.#linkFaults.get(link);

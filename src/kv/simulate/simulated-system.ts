@@ -4,6 +4,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
 import { restoreOptions } from '../protocols/protocol.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
+import { scaleLimits } from '../sim/link-limits.ts';
 import { SimSystem } from '../sim/sim-system.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { encodingForPlan } from '../codec/plan-encoding.ts';
@@ -36,13 +37,16 @@ export function simulatedSystem(
       `Cannot simulate this plan: it is for ${plan.system} on the runtime "${plan.runtime}".`,
       'The simulator runs only the built-in store, with --runtime sim.',
     );
+  const limits =
+    plan.sim.limits && scaleLimits(plan.sim.limits, plan.workload.valueBytes, plan.options);
+  const batching = limits && 'batchBytes' in protocol.options && { batchBytes: limits.batchBytes };
   const system = new SimSystem({
     protocol,
     nodes: plan.nodes,
     seed: plan.seed,
-    conditions: plan.sim,
+    conditions: { ...plan.sim, ...(limits && { limits }) },
     regions: plan.regions,
-    options: restoreOptions(protocol, plan.options, plan.revision),
+    options: { ...batching, ...restoreOptions(protocol, plan.options, plan.revision) },
     ...(plan.mode !== undefined && { mode: plan.mode.name }),
     bugs: plan.bugs,
     timeScale: plan.timing.scale,

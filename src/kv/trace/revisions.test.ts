@@ -15,12 +15,12 @@ import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
  * hash. Replace the last hash only if the simulator or its scenarios changed and the protocol did not.
  */
 const HASHES: Readonly<Record<string, readonly string[]>> = {
-  hermes: ['ebbf1426bf2a1f25', '8562f36335c54dd3', '3491547858756277', '3491547858756277'],
+  hermes: ['ebbf1426bf2a1f25', '8562f36335c54dd3', '3491547858756277', '3491547858756277', '3491547858756277'],
   abd: ['c87bc7594cc5c079'],
-  craq: ['56a8c85ad7a94825'],
-  raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
-  paxos: ['f627fe021880c61f', 'f627fe021880c61f'],
-  zab: ['b218a00fbeee0b8e', 'b218a00fbeee0b8e', 'b218a00fbeee0b8e'],
+  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825'],
+  raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
+  paxos: ['f627fe021880c61f', 'f627fe021880c61f', 'f627fe021880c61f'],
+  zab: ['b218a00fbeee0b8e', 'b218a00fbeee0b8e', 'b218a00fbeee0b8e', 'b218a00fbeee0b8e'],
   epaxos: ['5110fc021c2b007f'],
   gryff: ['1a3dd0d133d3f583'],
   wpaxos: ['85bff81de9c6ede3'],

@@ -14,9 +14,18 @@ export interface ClockModel {
   readonly ppm: number;
 }
 
+export interface LinkLimits {
+  /** The size up to which a protocol batches entries or keys. */
+  readonly batchBytes: number;
+  /** The size above which a link drops a batch. */
+  readonly messageBytes: number;
+}
+
 export interface SimConditions {
   /** The one-way delay in microseconds. The fraction `slow` of all messages takes up to `slowFactor` times longer. */
   readonly link: { readonly us: Span; readonly slow: Ratio; readonly slowFactor: number };
+  /** Older plans have no limits. */
+  readonly limits?: LinkLimits;
   /** The one-way delay between a client and its node, in microseconds. */
   readonly clientUs: Span;
   readonly fsyncUs: Span;

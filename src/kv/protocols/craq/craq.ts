@@ -1,5 +1,6 @@
 /** CRAQ: writes propagate down a chain, and any node serves reads. The shared membership service repairs the chain. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
+import { BATCH_BYTES } from '../batching.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
@@ -21,7 +22,7 @@ import { formatKeyVersion } from './version.ts';
 
 const COMMON = {
   timing: CRAQ_TIMING,
-  options: {},
+  options: { batchBytes: { ...BATCH_BYTES, sinceRevision: 2 } },
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   modes: [
     LINEARIZABLE,
@@ -48,7 +49,7 @@ const COMMON = {
 const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand, CraqGhost> = {
   ...COMMON,
   name: 'craq-chain',
-  revision: 1,
+  revision: 2,
   about: 'the data path of craq, without membership',
   machine: composeReplica(CRAQ_DATA, scriptedMembership),
   messages: craqMessages,
@@ -67,7 +68,7 @@ export const craq: Protocol<
   ...COMMON,
   ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
-  revision: 1,
+  revision: 2,
   about:
     'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
   machine: composeReplica(CRAQ_DATA, reliableMembership),

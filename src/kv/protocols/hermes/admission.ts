@@ -45,23 +45,29 @@ function mayAdmit(s: Core, command: CommandLike): boolean {
 function onRead(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
   s.counters.reads++;
   const keyRecord = s.keys.borrow(command.key);
-  if (keyRecord === undefined) respondAbsent(s, id, command);
+  if (keyRecord === undefined) respondAbsent(s, id, command, ABSENT);
   else if (keyRecord.state === 'V' || s.bugs['read-while-invalid']) respondToRead(s, keyRecord, id);
   else queueRequest(s, s.open.create(id, command, deadlineUs, keyRecord));
 }
 
 /** A key that has never been written is Valid and absent. Reading it does not create a record. */
-function respondAbsent(s: Core, id: number, command: CommandLike): void {
+function respondAbsent(s: Core, id: number, command: CommandLike, result: Result): void {
   if (s.out.quiet !== true) {
     const detail = { leaseLeftUs: s.leaseUntilUs - s.nowUs };
     s.out.event({ type: 'read', key: String(command.key), ts: '0', state: 'V', op: id, detail });
   }
-  reply(s, id, ABSENT);
+  reply(s, id, result);
 }
 
 const ABSENT: Result = { type: 'value', value: null };
 
 function onUpdate(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
+  // A full replica still admits removals, so they must not allocate records, which are never freed.
+  const mayRemove = command.f === 'delete' || command.f === 'edit';
+  if (mayRemove && s.options.skipAbsent && s.keys.borrow(command.key) === undefined) {
+    const { next, result } = evaluate(command, null, s.options.maxValueBytes);
+    if (next === undefined) return respondAbsent(s, id, command, result);
+  }
   const keyRecord = getOrCreateRecord(s, command.key);
   const request = s.open.create(id, command, deadlineUs, keyRecord);
   const first = keyRecord.waiting === undefined || keyRecord.waiting.updates.length === 0;

@@ -1,6 +1,7 @@
 /** The groups of writes that a node holds, and the locks on their keys (G-3). */
 import type { BytesLike } from '../../../base/byte-view.ts';
 import type { Bytes, NodeId, NodeRef } from '../../../base/operation.ts';
+import type { ClosedGroups } from './closed-groups.ts';
 import type { GroupId } from './group-messages.ts';
 import { type HermesMessage, retainMessage } from './messages.ts';
 import type { Core, KeyRecord, Request } from './state.ts';
@@ -31,6 +32,7 @@ export interface Group extends GroupId {
 export interface Groups {
   /** The open groups, oldest first. Responses arrive in that order, so a linear search ends early. */
   readonly open: Group[];
+  closed: ClosedGroups;
   /** The deferred messages of the groups that this step has closed. */
   readonly released: DeferredMessage[];
   lastSerial: number;
@@ -45,6 +47,7 @@ export interface Groups {
 export function getGroups(s: Core): Groups {
   return (s.groups ??= {
     open: [],
+    closed: new Map(),
     released: [],
     lastSerial: 0,
     agreed: [],

@@ -133,8 +133,7 @@ export class GroupCluster {
 
   /** Decides on the next view, which no node installs yet. The others first lose their leases. */
   decide(full: readonly NodeId[], shadow: readonly NodeId[] = []): void {
-    for (const { id } of this.view.full)
-      if (!full.includes(id)) this.#admin(id, { f: 'lease', untilUs: 0 });
+    for (const { id } of this.view.full) if (!full.includes(id)) this.endLease(id);
     const { epoch, gen, maxInc } = this.view;
     const toRefs = (ids: readonly NodeId[]) =>
       ids.toSorted((a, b) => a - b).map((id) => ({ id, inc: this.node(id).inc }));
@@ -145,6 +144,11 @@ export class GroupCluster {
       gen: Object.fromEntries([...full, ...shadow].map((id) => [id, gen[id] ?? epoch + 1])),
       maxInc,
     };
+  }
+
+  /** Ends a node's lease until the next call of `install`. */
+  endLease(id: NodeId): void {
+    this.#admin(id, { f: 'lease', untilUs: 0 });
   }
 
   install(id: NodeId): void {
@@ -192,7 +196,9 @@ export function runRandomSchedule(seed: number): GroupCluster {
     const timers = [...cluster.node(id).timers.keys()];
     const key = rng.pick(KEYS);
     if (rng.chance(viewChanges, 100)) changeView(cluster, rng, id);
-    else if (rng.chance(1, 7) && updates < 6) cluster.send(id, drawUpdates(rng, ++updates));
+    else if (rng.chance(1, 7) && updates < 6)
+      cluster.send(id, drawUpdates(cluster.core(id), rng, ++updates));
+    else if (rng.chance(1, 40)) cluster.endLease(id);
     else if (rng.chance(1, 10) && timers.length > 0) world.fire(cluster.node(id), rng.pick(timers));
     else if (flights.length > 0) {
       const flight = rng.pick(flights);
@@ -215,8 +221,15 @@ export function runRandomSchedule(seed: number): GroupCluster {
   return cluster;
 }
 
-function drawUpdates(rng: Random, serial: number): StringCommand[] {
-  if (rng.chance(1, 5)) return [{ f: 'add', key: rng.pick(KEYS), delta: 1n }];
+function drawUpdates(core: Core, rng: Random, serial: number): StringCommand[] {
+  const key = rng.pick(KEYS);
+  const expected = core.keys.peek(key)?.value ?? null;
+  const rmw = rng.pick<StringCommand>([
+    { f: 'add', key, delta: 1n },
+    { f: 'delete', key },
+    { f: 'cas', key, expected, value: latin1Bytes(String(100 * serial)) },
+  ]);
+  if (rng.chance(1, 3)) return [rmw];
   const keys = rng.shuffle([...KEYS]).slice(0, rng.pick([1, 2, 2, 3]));
   return keys.map((key) => set(key, 100 * serial));
 }

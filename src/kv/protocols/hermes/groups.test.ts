@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { random } from '../../../base/random.ts';
+import { type ClosedGroups, isClosed, markClosed } from './closed-groups.ts';
 import { GroupCluster, get, runRandomSchedule, set } from './groups.case.ts';
 
 const SEEDS = 4 * Number(process.env['HERMES_SEEDS'] ?? 80);
@@ -55,6 +57,34 @@ test('a pipeline of writes takes one round trip for every 30', () => {
   expect(kinds.join()).toBe('GROUP_INV,GROUP_ACK,GROUP_VAL,GROUP_INV,GROUP_ACK,GROUP_VAL');
   expect(results).toEqual(Array(60).fill(DONE));
   expect(cluster.core(1).groups?.open).toEqual([]);
+});
+
+test.each([
+  [true, 0],
+  [false, 1],
+])('with closedGroups=%s, a late GROUP_INV reopens %i groups (G-4)', (closedGroups, count) => {
+  const cluster = new GroupCluster(2, { closedGroups }).agree();
+  cluster.send(0, [set('x', 7), set('y', 7)]);
+  const late = cluster.world.flights[0]!;
+  cluster.settle();
+  for (const key of ['x', 'y']) cluster.send(1, [set(key, 8)]);
+  cluster.world.deliver(late);
+  expect(cluster.core(1).groups?.open).toHaveLength(count);
+  expect(readBoth(cluster, 0)).toEqual([8, 8]);
+});
+
+test('groups that close in any order are remembered exactly, and merge into one range', () => {
+  const closed: ClosedGroups = new Map();
+  const ts = { v: 2, c: 1, g: 1 };
+  const serials = random(1).shuffle(Array.from({ length: 50 }, (_, i) => i + 1));
+  for (const [i, next] of serials.entries()) {
+    expect(serials.filter((serial) => isClosed(closed, { ts, serial }))).toEqual(
+      serials.slice(0, i),
+    );
+    markClosed(closed, { ts, serial: next });
+  }
+  expect([...closed.values()]).toEqual([[{ first: 1, last: 50 }]]);
+  expect(isClosed(closed, { ts: { ...ts, g: 2 }, serial: 1 })).toBe(false);
 });
 
 test('a group ends before a repeated key', () => {

@@ -6,6 +6,7 @@ import type { BytesLike } from '../../../base/byte-view.ts';
 import type { KeyView } from '../../../base/key-view.ts';
 import { toDataView } from '../../../base/memory.ts';
 import type { Bytes, NodeRef } from '../../../base/operation.ts';
+import { isClosed, markClosed } from './closed-groups.ts';
 import { adoptVersion, onVal } from './follower.ts';
 import {
   type GroupAck,
@@ -94,7 +95,8 @@ export function onGroupInv(s: Core, from: NodeRef, m: GroupInv): void {
   // A key can be Valid at this timestamp or a higher one only after the group has committed.
   const hasCommitted = records.some((rec) => rec.state === 'V');
   const isOpen = records[0]?.locks !== 0 && findGroup(s, m) !== undefined;
-  if (!hasCommitted && !isOpen) openGroup(s, m, writes, records);
+  if (!hasCommitted && !isOpen && !isClosed(getGroups(s).closed, m))
+    openGroup(s, m, writes, records);
   const superseded = findSuperseded(s, records, ts);
   s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, 0);
 }
@@ -142,9 +144,10 @@ export function onGroupVal(s: Core, m: GroupVal): void {
 }
 
 function close(s: Core, group: Group, val: GroupVal): void {
-  const { open, released } = getGroups(s);
+  const { open, closed, released } = getGroups(s);
   const { ts, records, client, deferred } = group;
   remove(open, group);
+  if (s.options.closedGroups) markClosed(closed, group);
   for (const message of deferred) released.push(message);
   for (let i = 0; i < records.length; i++) {
     const rec = records[i] as KeyRecord;

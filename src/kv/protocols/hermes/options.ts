@@ -1,4 +1,5 @@
 /** The options of Hermes: the paper's optimisations (o1 to o3), our extensions (x1 to x5) and limits. */
+import { BATCH_BYTES } from '../batching.ts';
 import type { Config } from '../machine.ts';
 
 export const HERMES_OPTIONS = {
@@ -36,6 +37,18 @@ export const HERMES_OPTIONS = {
     sinceRevision: 2,
     about: 'nodes that compete for a key take turns instead of backing off',
   },
+  closedGroups: {
+    default: true,
+    sinceRevision: 5,
+    others: [],
+    about: 'remember closed groups, so that a late message does not reopen them',
+  },
+  skipAbsent: {
+    default: true,
+    sinceRevision: 5,
+    others: [],
+    about: 'a removal from a key that was never written creates no record',
+  },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
   maxAttempts: {
     default: 32,
@@ -59,6 +72,7 @@ export const HERMES_OPTIONS = {
     others: [1],
     about: 'number of keys per state transfer chunk; at least 1',
   },
+  batchBytes: { ...BATCH_BYTES, sinceRevision: 5 },
   suspectAfter: {
     default: 5,
     about: 'number of unacknowledged retransmissions before a peer is suspected',

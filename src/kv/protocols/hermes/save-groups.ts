@@ -1,9 +1,10 @@
 /** Serializes the groups of a node, as part of its state. */
 import type { Reader, Writer } from '../../../base/bytes.ts';
-import { BOOL, UINT, list, struct } from '../../codec/codecs.ts';
+import { BOOL, UINT, list, map, struct } from '../../codec/codecs.ts';
 import { readList, readMaybe, writeList, writeMaybe } from '../../codec/compound.ts';
 import { BYTES, framedCodec } from '../message-codec.ts';
 import { REF } from '../view-codec.ts';
+import type { SerialRange } from './closed-groups.ts';
 import { TS, hermesCodec } from './codec.ts';
 import {
   type DeferredMessage,
@@ -15,7 +16,7 @@ import {
 import { loadWrites } from './groups.ts';
 import type { Core, Request } from './state.ts';
 
-const HEADER = struct<Omit<Groups, 'open' | 'released'>>({
+const HEADER = struct<Omit<Groups, 'open' | 'closed' | 'released'>>({
   lastSerial: UINT,
   agreed: list(UINT),
   hasProbed: BOOL,
@@ -32,8 +33,12 @@ const GROUP = struct<Omit<Group, 'records' | 'client'>>({
   deferred: list(struct<DeferredMessage>({ from: REF, message: framedCodec(hermesCodec) })),
 });
 
-export function writeGroups(w: Writer, groups: Groups, requests: readonly Request[]): void {
+const CLOSED = map(UINT, list(struct<SerialRange>({ first: UINT, last: UINT })));
+
+export function writeGroups(w: Writer, s: Core, requests: readonly Request[]): void {
+  const groups = getGroups(s);
   HEADER.write(w, groups);
+  if (s.options.closedGroups) CLOSED.write(w, groups.closed);
   writeList(w, groups.open, (_, group) => {
     GROUP.write(w, group);
     writeMaybe(w, group.client && requests.indexOf(group.client), UINT.write);
@@ -42,6 +47,7 @@ export function writeGroups(w: Writer, groups: Groups, requests: readonly Reques
 
 export function readGroups(r: Reader, s: Core, requests: readonly Request[]): void {
   Object.assign(getGroups(s), HEADER.read(r));
+  if (s.options.closedGroups) getGroups(s).closed = CLOSED.read(r);
   readList(r, () => {
     const saved = GROUP.read(r);
     const client = readMaybe(r, () => requests[r.uint()]);

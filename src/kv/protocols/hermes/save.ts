@@ -70,7 +70,7 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
     writeKey(w, s.keys.peek(key) as KeyRecord, indexes, s.options),
   );
-  if (s.groups !== undefined) writeGroups(w, s.groups, pendingRequests);
+  if (s.groups !== undefined) writeGroups(w, s, pendingRequests);
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);

@@ -114,7 +114,7 @@ describe('state transfer', () => {
     const s = source(one, two);
     const value = new Uint8Array(100 * 1024);
     for (let i = 0; i < 8; i++) s.hold(`k${i}`, 2, { value });
-    expect(copy(s, joiner()).map(({ items }) => items.length)).toEqual([3, 3, 2]);
+    expect(copy(s, joiner()).map(({ items }) => items.length)).toEqual([2, 2, 2, 2]);
   });
 
   test('completes with a single chunk when the source is empty', () => {

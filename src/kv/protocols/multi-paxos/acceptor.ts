@@ -1,5 +1,6 @@
 /** The acceptor role: promising ballots and accepting values (PX-2, PX-3, PX-5, PX-7, PX-11). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { getBatchBytes, takeBatch } from '../batching.ts';
 import { durableLsnFor } from '../rsm/log.ts';
 import { addPeer, newPeer, receiveChunk, electionTimeout } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
@@ -40,9 +41,21 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
     return;
   }
   if (m.ballot < s.promised) return rejectBallot(s, id);
-  if (m.ballot > s.promised) promise(s, m.ballot);
+  const whole = buildPromise(s, m.behind);
+  const spareBytes = getBatchBytes(s.config) - (whole.state?.bytes.length ?? 0);
+  if (m.ballot > s.promised) {
+    // PX-2: a candidate that lacks a large snapshot must lose to a more current node, which sends it in chunks.
+    if (spareBytes < 0 && isActiveVoter(s, s.config.self)) {
+      s.seen = Math.max(s.seen, m.ballot);
+      return;
+    }
+    promise(s, m.ballot);
+  }
+  const entries = takeBatch(whole.entries, spareBytes, ({ write }) => write?.command);
+  const kind = entries.length < whole.entries.length ? 'PROMISE_PART' : 'PROMISE';
+  if (kind === 'PROMISE_PART') resetElectionTimer(s);
   // The promise is sent only once it and the entries that it reports are durable.
-  s.out.send(id, buildPromise(s, m.behind));
+  s.out.send(id, { ...whole, kind, ballot: m.ballot, entries });
 }
 
 /** PX-3: rejects a low ballot by reporting the promised one. */

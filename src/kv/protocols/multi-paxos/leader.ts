@@ -17,7 +17,14 @@ import {
   sendMissing,
 } from '../rsm/replication.ts';
 import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
-import { ELECTION, HEARTBEAT, promise, buildPromise, stepDown } from './acceptor.ts';
+import {
+  ELECTION,
+  HEARTBEAT,
+  promise,
+  buildPromise,
+  resetElectionTimer,
+  stepDown,
+} from './acceptor.ts';
 import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
 import {
   acceptedTo,
@@ -43,9 +50,12 @@ export function startElection(s: PaxosState): void {
 }
 
 function sendPrepares(s: PaxosState): void {
-  const { promised: ballot, commit: behind, promisedBy, promiseLsn } = s;
-  for (const id of otherMembers(s))
-    if (!promisedBy.includes(id)) s.out.send(id, { kind: 'PREPARE', ballot, behind }, promiseLsn);
+  for (const id of otherMembers(s)) if (!s.promisedBy.includes(id)) sendPrepare(s, id);
+}
+
+function sendPrepare(s: PaxosState, id: NodeId): void {
+  const behind = Math.max(s.commit, s.reportedTo?.get(id) ?? 0);
+  s.out.send(id, { kind: 'PREPARE', ballot: s.promised, behind }, s.promiseLsn);
 }
 
 /** PX-8: steps down after preemption. Only a timeout starts a new ballot, which prevents duelling proposers. */
@@ -62,11 +72,22 @@ export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   if (s.role === 'acceptor' || m.ballot !== s.promised || s.promisedBy.includes(id)) return;
   // PX-10: a leader needs further promises only from newly added members.
   if (s.role === 'leader' && hasActiveQuorum(s, hasPromised(s))) return;
+  if (m.kind === 'PROMISE_PART') return onPromisePart(s, id, m);
   s.promisedBy.push(id);
   mergePromise(s, m);
   if (s.role === 'candidate') return becomeLeader(s);
   fillSlots(s);
   replicateToAll(s);
+}
+
+/** PX-2: requests the rest of a promise, which counts only once it is complete. */
+function onPromisePart(s: PaxosState, id: NodeId, m: Promise): void {
+  const lastSlot = m.behind + m.entries.length;
+  if (lastSlot <= (s.reportedTo?.get(id) ?? 0)) return;
+  s.reportedTo?.set(id, lastSlot);
+  mergePromise(s, m);
+  if (s.role === 'candidate') resetElectionTimer(s);
+  sendPrepare(s, id);
 }
 
 /** PX-4: keeps, for each slot, the value accepted in the highest ballot, because it may have been chosen. */

@@ -64,6 +64,7 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
       case 'PREPARE':
         return onPrepare(s, from, m);
       case 'PROMISE':
+      case 'PROMISE_PART':
         return onPromise(s, from, m);
       case 'HIGHER':
         return onHigher(s, m);

@@ -29,9 +29,10 @@ interface BallotHeader {
 export type Prepare = BallotHeader & { readonly kind: 'PREPARE'; readonly behind: number };
 /**
  * The phase 1b message. If some of the requested slots were compacted, `state` holds the snapshot that replaces them.
+ * With the kind `PROMISE_PART`, the sender has more entries, which the candidate must request.
  */
 export type Promise = BallotHeader & {
-  readonly kind: 'PROMISE';
+  readonly kind: 'PROMISE' | 'PROMISE_PART';
   readonly behind: number;
   readonly entries: readonly LogEntry[];
   readonly state: Snapshot | null;
@@ -90,7 +91,8 @@ export function formatPaxosMessage(m: PaxosMessage): string {
     case 'PREPARE':
       return `PREPARE ${printBallot(m.ballot)} after ${m.behind}`;
     case 'PROMISE':
-      return `PROMISE ${printBallot(m.ballot)} with ${formatSlots(m.behind, m.entries)}${m.state === null ? '' : ' and a snapshot'}`;
+    case 'PROMISE_PART':
+      return `${m.kind} ${printBallot(m.ballot)} with ${formatSlots(m.behind, m.entries)}${m.state === null ? '' : ' and a snapshot'}`;
     case 'HIGHER':
       return `HIGHER ${printBallot(m.ballot)}`;
     case 'ACCEPT':
@@ -153,9 +155,11 @@ function acceptedCodec(kind: Accepted['kind']): Codec<Accepted> {
   };
 }
 
+const PROMISE_FIELDS = { ballot: UINT, behind: UINT, entries: ENTRIES, state: nullable(SNAPSHOT) };
+
 export const paxosMessages = messageCodec<PaxosMessage>({
   PREPARE: { ballot: UINT, behind: UINT },
-  PROMISE: { ballot: UINT, behind: UINT, entries: ENTRIES, state: nullable(SNAPSHOT) },
+  PROMISE: PROMISE_FIELDS,
   HIGHER: { ballot: UINT },
   ACCEPT: acceptCodec('ACCEPT'),
   BEAT: acceptCodec('BEAT'),
@@ -167,6 +171,7 @@ export const paxosMessages = messageCodec<PaxosMessage>({
   ...CHUNK_CODECS,
   ...REQUEST_CODECS,
   ...CHANGE_CODECS,
+  PROMISE_PART: PROMISE_FIELDS,
 });
 
 export const paxosRecords = recordCodec<PaxosRecord>({

@@ -1,5 +1,6 @@
 /** Multi-Paxos: a leader orders updates into slots, and quorum reads bypass the leader. */
 import { nodeName } from '../../../base/node-name.ts';
+import { BATCH_BYTES } from '../batching.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
@@ -32,7 +33,7 @@ import { PAXOS_TIMING } from './timing.ts';
 export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberCommand, LogGhost> = {
   ...LOG_PROTOCOL,
   name: 'paxos',
-  revision: 2,
+  revision: 3,
   about:
     'a leader orders updates into slots; quorum reads bypass the leader (TOCS 1998, HotStorage 2019)',
   machine: paxosMachine,
@@ -40,6 +41,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   records: paxosRecords,
   timing: PAXOS_TIMING,
   options: {
+    batchBytes: { ...BATCH_BYTES, sinceRevision: 3 },
     compact: {
       ...COMPACT,
       about: 'number of slots after which the log is compacted into a snapshot',

@@ -38,6 +38,8 @@ export interface PaxosState extends LogState {
   /** The last slot that earlier leaders may have filled. */
   begin: number;
 
+  /** The last slot that each partial promise has reported. It is absent in the saved states of older traces. */
+  reportedTo?: Map<NodeId, number>;
   /** The last slot that this node has proposed as the leader. */
   proposed: number;
   /** The last slot that the leader must fill, with a no-op if no request is waiting. */
@@ -72,6 +74,7 @@ export function emptyLeaderState() {
   return {
     promisedBy: [],
     found: new Map(),
+    reportedTo: new Map(),
     proposed: 0,
     fillThrough: 0,
     waiting: [],

@@ -1,5 +1,5 @@
 /** The injectable bugs of Raft. Each disables one rule, at the line that enforces it. */
-import type { BugInfo } from '../bug-info.ts';
+import { type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 
 export const RAFT_BUGS: readonly BugInfo[] = [
   {
@@ -84,5 +84,14 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     anomaly: 'a completed write is lost',
     smallest: '3 nodes, 2 writes, 1 delayed message',
     explore: '3-w2',
+  },
+  {
+    name: 'unbounded-batch',
+    id: 'R11',
+    breaks: 'a batch is limited by its number of entries only, and links drop messages above 8 MiB',
+    anomaly: 'a lagging follower never catches up',
+    smallest: '3 nodes, 1 restart during 8 MiB of writes; real replicas need --value-size 100000',
+    explore: LIVENESS_ONLY,
+    sim: { nemesis: 'kill:one', nodes: 3, concurrency: '20', ops: 3000, timeLimitS: 3 },
   },
 ];

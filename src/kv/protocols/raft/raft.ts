@@ -1,5 +1,6 @@
 /** Raft: a leader orders all updates, and any node accepts requests. */
 import { nodeName } from '../../../base/node-name.ts';
+import { BATCH_BYTES } from '../batching.ts';
 import type { Protocol } from '../protocol.ts';
 import { type MemberCommand, MEMBER_HELP, parseMemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
@@ -32,7 +33,7 @@ import { RAFT_TIMING } from './timing.ts';
 export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, LogGhost> = {
   ...LOG_PROTOCOL,
   name: 'raft',
-  revision: 3,
+  revision: 4,
   about: 'a leader orders all updates and replicates them to a majority of disks (USENIX ATC 2014)',
   machine: raftMachine,
   messages: raftMessages,
@@ -45,6 +46,7 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
         'run a pre-vote before each election, and ignore vote requests while the leader is alive',
     },
     compact: COMPACT,
+    batchBytes: { ...BATCH_BYTES, sinceRevision: 4 },
   },
   modes: [
     CONFIRMED_READS,

@@ -5,6 +5,7 @@
  */
 import { latin1Bytes } from '../../../base/encodings.ts';
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
+import { getBatchBytes, takeBatch } from '../batching.ts';
 import type { Config, Effects, Input } from '../machine.ts';
 import { failure } from '../results.ts';
 import type { Forward, ReadIndexRequest, ReadIndexResponse } from './client-messages.ts';
@@ -166,7 +167,7 @@ export class ClientHandler<S extends ClientFacingState> {
       requests.push(request);
       writes.push({ origin, id, done: completedUpTo, command: request.command });
     }
-    if (leader !== config.self) s.out.send(leader, { kind: 'FORWARD', again: isRetry, writes }, 0);
+    if (leader !== config.self) sendWrites(s, leader, writes, isRetry);
     else if (!this.#hooks.append(s, writes, isRetry)) return;
     for (const item of requests) item.sentUs = s.nowUs;
   }
@@ -252,6 +253,14 @@ export class ClientHandler<S extends ClientFacingState> {
       ...pendingRequests.map(({ deadlineUs }) => deadlineUs).filter((us) => us > nowUs),
     );
     out.setTimer(TICK, Math.max(1, Math.min(retransmitUs, nextUs - nowUs)));
+  }
+}
+
+function sendWrites(s: ClientFacingState, to: NodeId, all: readonly Write[], again: boolean): void {
+  for (let rest = all; rest.length > 0;) {
+    const writes = takeBatch(rest, getBatchBytes(s.config), ({ command }) => command);
+    s.out.send(to, { kind: 'FORWARD', again, writes }, 0);
+    rest = rest.slice(writes.length);
   }
 }
 

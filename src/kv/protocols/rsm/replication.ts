@@ -2,6 +2,7 @@
 import type { Writer } from '../../../base/bytes.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
+import { getBatchBytes, takeBatch } from '../batching.ts';
 import type { Config } from '../machine.ts';
 import { type ReadBatchId, type ClientFacingState, sendReadIndex } from './clients.ts';
 import {
@@ -135,7 +136,9 @@ export function sendMissing<M extends Batch>(
 }
 
 function batchAfter(s: ReplicatedLog, index: number, end: number): Batch {
-  const entries = entriesBetween(s, index, Math.min(index + MAX_BATCH_ENTRIES, end));
+  const missing = entriesBetween(s, index, Math.min(index + MAX_BATCH_ENTRIES, end));
+  const maxBytes = s.config.bugs.has('unbounded-batch') ? Infinity : getBatchBytes(s.config);
+  const entries = takeBatch(missing, maxBytes, ({ write }) => write?.command);
   return { before: positionAt(s, index), entries };
 }
 

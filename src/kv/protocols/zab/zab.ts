@@ -1,5 +1,6 @@
 /** ZAB, the atomic broadcast protocol of ZooKeeper. */
 import { nodeName } from '../../../base/node-name.ts';
+import { BATCH_BYTES } from '../batching.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
@@ -30,13 +31,13 @@ import { ZAB_TIMING } from './timing.ts';
 export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGhost> = {
   ...LOG_PROTOCOL,
   name: 'zab',
-  revision: 3,
+  revision: 4,
   about: "ZooKeeper's protocol: a leader synchronizes its followers before it serves (DSN 2011)",
   machine: zabMachine,
   messages: zabMessages,
   records: zabRecords,
   timing: ZAB_TIMING,
-  options: { compact: COMPACT },
+  options: { compact: COMPACT, batchBytes: { ...BATCH_BYTES, sinceRevision: 4 } },
   modes: [
     CONFIRMED_READS,
     {

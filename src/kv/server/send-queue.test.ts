@@ -1,0 +1,103 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { Reader, Writer } from '../../base/bytes.ts';
+import { FrameReader } from '../../cluster/wire/frames.ts';
+import { FRAGMENT_BYTES, Reassembler, writeFragment } from './fragments.ts';
+import { SendQueue } from './send-queue.ts';
+
+const TICK_US = 100_000;
+
+function createQueue(...sizes: number[]): SendQueue {
+  const queue = new SendQueue();
+  queue.canFragment = true;
+  for (const size of sizes) queue.push(new Uint8Array(size));
+  return queue;
+}
+
+test.each([20, 100, 1000])(
+  'a large message fills a link of %i Mbit/s without delaying heartbeats',
+  (mbit) => {
+    const queue = createQueue(7e6);
+    const pings: { sentUs: number; dueUs: number }[] = [];
+    const w = new Writer();
+    let freeUs = 0;
+    let totalBytes = 0;
+    for (let nowUs = 0; nowUs < 4e6; nowUs += 250) {
+      if (nowUs % TICK_US === 0) queue.tick(TICK_US);
+      while ((pings[0]?.dueUs ?? Infinity) <= nowUs) queue.onPong(pings.shift()!.sentUs, nowUs);
+      w.reset();
+      queue.drain(w);
+      if (w.length > 0) {
+        totalBytes += w.length;
+        freeUs = Math.max(freeUs, nowUs) + (8 * w.length) / mbit;
+        expect(freeUs - nowUs).toBeLessThan(2.5 * TICK_US);
+      }
+      if (!queue.needsPing) continue;
+      queue.onPing(nowUs);
+      pings.push({ sentUs: nowUs, dueUs: freeUs + 1000 });
+    }
+    expect(totalBytes).toBeGreaterThan(7e6);
+    expect(freeUs).toBeLessThan((1.1 * 8 * 7e6) / mbit);
+  },
+);
+
+test('the queue drops a retransmission and a second very large message, but not a small one', () => {
+  const queue = createQueue(20e6, 1e6);
+  expect([1e6, 7e6, 10].map((size) => queue.push(new Uint8Array(size)))).toEqual([
+    false,
+    false,
+    true,
+  ]);
+});
+
+test.each([
+  [1, false],
+  [2, true],
+])('after %i ticks, that a small message overtakes a large one is %s', (ticks, overtakes) => {
+  const queue = createQueue(1e6);
+  queue.push(Buffer.from('beat'));
+  for (let i = 0; i < ticks; i++) queue.tick(TICK_US);
+  const w = new Writer();
+  queue.drain(w);
+  expect(Buffer.from(w.view()).includes('beat')).toBe(overtakes);
+});
+
+test('a peer of an older build receives whole messages', () => {
+  const queue = createQueue(1e6);
+  queue.canFragment = false;
+  const w = new Writer();
+  queue.drain(w);
+  expect(w.length).toBe(1e6);
+});
+
+test('exactly the messages that lose no fragment are reassembled', () => {
+  const messages = [0, 1].map((id) => Buffer.alloc(2 * FRAGMENT_BYTES + 1, `abcdef${id}`));
+  for (let lost = 0; lost < 64; lost++) {
+    const w = new Writer();
+    for (const [id, message] of messages.entries())
+      for (let i = 0; i < 3; i++)
+        if ((lost & (1 << (3 * id + i))) === 0) writeFragment(w, id, message, i * FRAGMENT_BYTES);
+    const reassembler = new Reassembler();
+    const received: number[] = [];
+    new FrameReader((_, bytes, start, end) => {
+      const result = reassembler.add(new Reader(bytes, start, end));
+      if (typeof result !== 'string') received.push(messages.findIndex((m) => m.equals(result)));
+    }).push(w.view());
+    expect(received).toEqual([0, 1].filter((id) => (lost & (7 << (3 * id))) === 0));
+  }
+});
+
+test('arbitrary fragments yield only bytes that were sent', () => {
+  const header = fc.tuple(fc.nat(1), fc.nat(4), fc.nat(3), fc.nat(3));
+  fc.assert(
+    fc.property(fc.array(fc.tuple(header, fc.nat(3)), { minLength: 50 }), (fragments) => {
+      const reassembler = new Reassembler();
+      for (const [fields, length] of fragments) {
+        const result = reassembler.add(
+          new Reader(Uint8Array.of(...fields, ...Buffer.alloc(length, 7))),
+        );
+        if (typeof result !== 'string') expect(result.every((byte) => byte === 7)).toBe(true);
+      }
+    }),
+  );
+});
