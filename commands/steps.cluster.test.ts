@@ -31,6 +31,10 @@ const APPLICATION = `
       if (await redis.incr(key + ':entered') > 1) await new Promise(() => {});
     },
     local: () => {},
+    async lease(key) {
+      await redis.incr(key);
+      setInterval(() => redis.pexpire(key, 600000), 250);
+    },
     async repair(key, id) {
       await redis.multi().sadd(key + ':a', id).sadd('keys', key).exec();
       await redis.sadd(key + ':b', id);
@@ -104,6 +108,8 @@ describe.concurrent('the schedules', () => {
     expect(summary).toContain('replayed 5 of 5 times with the same result');
     expect(flatten(readFileSync(junit, 'utf8'))).toContain(held);
     expect(flatten((await start(['check', stored]).ended).stdout)).toContain(held);
+    expect(JSON.parse(read('plan.json')).faults).not.toEqual([]);
+    expect(JSON.parse(read('replay-plan.json')).faults).toEqual([]);
     expect(read('report.html')).toMatch(/class="sequence"[^]*class="fault[^]*SET KEY 1/);
     await start(['report', stored, '--markdown']).ended;
     expect(read('report.md')).toMatch(/is held before this reaches redis: SET \?/);
@@ -183,6 +189,13 @@ describe.concurrent('the schedules', () => {
       2,
       expect.stringContaining('add sent nothing through the relay'),
     ]);
+  });
+
+  test('end although the application keeps renewing its keys', async () => {
+    const directory = save('lease', `${COUNTED}, faults: []`);
+    const { code, summary, results } = await run(directory, ['fuzz', '--nemesis', 'steps']);
+    expect(code, summary).toBe(0);
+    expect(results().steps?.schedules.race?.covered).toBeGreaterThan(0);
   });
 
   test('explain a failure in a hunt', async () => {

@@ -98,6 +98,8 @@ export type SystemEvent =
       readonly signal: string | null;
       /** The name of the host that was lost, if that caused the exit. The node itself did not fail. */
       readonly lost?: string;
+      /** If set, the node's command is still running, but its port has been closed for this long. */
+      readonly closedMs?: number;
       readonly log: readonly string[];
     }
   | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }

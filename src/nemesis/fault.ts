@@ -37,6 +37,8 @@ export interface Fault extends FaultFields {
    * starts when an operation succeeds again, or when this time has passed.
    */
   readonly recoveryNs?: number;
+  /** If set, the actions of a test must succeed again after this fault, before any other one starts. */
+  readonly checksRecovery?: boolean;
   /** If set, the fault is left out unless it has started by this time. */
   readonly deadlineNs?: number;
   /**

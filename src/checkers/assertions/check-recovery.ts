@@ -1,9 +1,10 @@
 /** Decides whether a test's system recovered, from the recorded attempts after its last fault. */
-import { count, duration, plural } from '../../base/format.ts';
+import { count, duration, joinList, plural } from '../../base/format.ts';
 import type { History } from '../../history/event.ts';
 import { listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { Anomaly, Verdict } from '../verdict.ts';
 import type { ActionRecovery, Recovery } from './observations.ts';
+import { given } from '../../base/given.ts';
 
 export const NO_RECOVERY = 'no-recovery';
 
@@ -27,29 +28,45 @@ export function checkRecovery(history: History): Verdict | undefined {
     ({ healedNs, value }) => healedNs === null || value['error'] !== undefined,
   );
   if (unavailable.length > 0 && unhealed === undefined)
-    return { ...BASE, valid: false, anomalies: [describeAnomaly(unavailable, history)] };
+    return {
+      ...BASE,
+      valid: false,
+      anomalies: [describeAnomaly({ ...recovery, actions: unavailable }, history)],
+    };
   const doubt =
     unhealed === undefined
       ? 'That does not prove an outage, because the errors may be intended or hermes stopped early.'
       : `The cause may be that hermes could not heal a ${unhealed.kind} fault.`;
-  const why = `${failed.map(describeAttempts).join(' ')} ${doubt}`;
+  const why = `${failed.map((each) => describeAttempts(each, recovery.fault)).join(' ')} ${doubt}`;
   return { ...BASE, valid: 'unknown', reason: 'not-recovered', why };
 }
 
-function describeAnomaly(actions: readonly ActionRecovery[], history: History): Anomaly {
-  const names = actions.map(({ action }) => action);
-  const last = history.events.findLast(({ type, f }) => type === 'ok' && names.includes(f));
+function describeAnomaly({ actions, fault }: Recovery, history: History): Anomaly {
+  const last = history.events.findLast(
+    ({ type, f, node = '' }) =>
+      type === 'ok' &&
+      actions.some(({ action, services }) => action === f && (services?.includes(node) ?? true)),
+  );
   const lastOkNs = last?.time ?? 0;
   const faults = listFaultIntervals(history.nemesis)
     .filter(
       ({ value, healedNs }) => value['bitten'] !== false && (healedNs ?? Infinity) >= lastOkNs,
     )
     .slice(0, 1);
-  const why = `${actions.map(describeAttempts).join(' ')} If the system is allowed to take longer, raise "settle".`;
-  return { type: NO_RECOVERY, why, operations: [], detail: { actions, lastOkNs, faults } };
+  const why = `${actions.map((each) => describeAttempts(each, fault)).join(' ')} If the system is allowed to take longer, raise "settle".`;
+  return {
+    type: NO_RECOVERY,
+    why,
+    operations: [],
+    detail: { actions, lastOkNs, faults, ...given({ fault }) },
+  };
 }
 
-function describeAttempts({ action, attempts, waitedMs, responses }: ActionRecovery): string {
+function describeAttempts(
+  { action, attempts, waitedMs, responses, services }: ActionRecovery,
+  fault = 'they were healed',
+): string {
   const errors = responses.map(({ text, count: n }) => `${count(n)} × ${text}`).join('; ');
-  return `The action ${action} succeeded on a fresh key before the faults. After they were healed, it failed ${plural(attempts, 'time')} in ${duration(waitedMs)} (${errors}).`;
+  const place = services === undefined ? '' : ` on ${joinList(services)}`;
+  return `The action ${action} succeeded on a fresh key before the faults. After ${fault}, it failed ${plural(attempts, 'time')}${place} in ${duration(waitedMs)} (${errors}).`;
 }

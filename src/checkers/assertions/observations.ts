@@ -73,6 +73,8 @@ export interface FailedPreflight {
 /** The value of the `recovery` event. It lists the actions that succeeded on a fresh key before the faults. */
 export interface Recovery {
   readonly actions: readonly ActionRecovery[];
+  /** The last fault, such as `the restart of redis`, if the system had recovered from the earlier ones. */
+  readonly fault?: string;
 }
 
 export interface ActionRecovery {
@@ -82,6 +84,8 @@ export interface ActionRecovery {
   readonly attempts: number;
   /** The time from the first attempt until the last one began. */
   readonly waitedMs: number;
+  /** The services on which it never succeeded, if several are addressed. */
+  readonly services?: readonly string[];
   /** The most frequent errors. */
   readonly responses: readonly { readonly text: string; readonly count: number }[];
 }

@@ -1,7 +1,7 @@
 /** Runs one schedule, or one undisturbed call, on a fresh key. */
 import { duration } from '../../base/format.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
-import { sleep } from '../../base/timers.ts';
+import { waitAtMost, waitUntil } from '../../base/timers.ts';
 import type {
   PlannedCall,
   Scenario,
@@ -42,6 +42,8 @@ const MAX_HOLD_MS = 3000;
 /** How long an action is watched for late steps the first time, and how long if its key has not settled. */
 const FIRST_TAIL_MS = 400;
 const MAX_TAIL_MS = 5000;
+/** The late steps of a call are followed for at most this long. */
+const MAX_LATE_MS = 10_000;
 const SPINS = 3;
 const FOLLOW_UP_ATTEMPTS = 3;
 const POLL_MS = 10;
@@ -56,8 +58,10 @@ export class Attempt {
   readonly #stage: Stage;
   readonly #attribution: Attribution;
   readonly #actions = new Map<Call, string>();
+  readonly #isCancelled: () => boolean;
 
-  constructor(stage: Stage, schedule?: Schedule) {
+  constructor(stage: Stage, isCancelled: () => boolean, schedule?: Schedule) {
+    this.#isCancelled = isCancelled;
     this.#stage = stage;
     this.schedule = schedule;
     this.key = stage.takeKey();
@@ -86,6 +90,7 @@ export class Attempt {
       else if (schedule.kind === 'race') await this.#interleave(schedule);
       else if (schedule.kind === 'stall') await services.disturb(() => this.#interleave(schedule));
       else await services.disturb(() => this.#injectFault(schedule));
+      this.isNormal &&= !this.#isCancelled();
       return this;
     } finally {
       this.#attribution.release();
@@ -109,14 +114,15 @@ export class Attempt {
     if (step === undefined) return;
     const length = stallMs > 0 ? ` for ${duration(stallMs)}` : '';
     this.#noteFault(first, step, `is held${length} before ${describeMoment(schedule, step)}`);
-    await sleep(stallMs);
+    await this.#pause(stallMs);
     const second = this.#begin(schedule.second, 1, MAX_HOLD_MS);
     const deadlineMs = performance.now() + MAX_HOLD_MS;
     await this.#until(
       () => this.#isOver(second) || this.#isBlocked(second, step) || performance.now() > deadlineMs,
     );
     attribution.release();
-    first.activeMs = second.activeMs = performance.now();
+    restartWait(first);
+    restartWait(second);
     await this.#until(() => this.#isOver(first) && this.#isOver(second));
     // An error such as a deadlock is a legitimate result of a race, but a timeout or a lost connection is not.
     this.isNormal &&= hasResponse(first) && hasResponse(second);
@@ -137,8 +143,8 @@ export class Attempt {
       const call = this.#begin(schedule.second, 1);
       await this.#finish(call);
       this.isNormal = hasResponse(call);
-      if (this.isNormal) return;
-      await sleep(BLOCKED_MS);
+      if (this.isNormal || this.#isCancelled()) return;
+      await this.#pause(BLOCKED_MS);
       await services.revive();
     }
   }
@@ -159,10 +165,10 @@ export class Attempt {
       // The steps with which the service starts again belong to no call.
       const { claim } = tracer;
       tracer.claim = undefined;
-      this.isReached = await services.restart(from, discard);
+      this.isReached = await services.restart(from, discard, this.#isCancelled);
       tracer.claim = claim;
     }
-    first.activeMs = performance.now();
+    restartWait(first);
     return first;
   }
 
@@ -200,7 +206,8 @@ export class Attempt {
     this.#note({ type: 'call', call: letter, service, text: action + formatValue(input) });
     const op: Op = { f: action, key: this.key, id: call.id, value: input as Value };
     void callers.call(slot, op, extraMs).then((outcome) => {
-      Object.assign(call, { outcome, activeMs: performance.now() });
+      call.outcome = outcome;
+      restartWait(call);
       this.#note({
         type: 'return',
         call: letter,
@@ -220,9 +227,11 @@ export class Attempt {
     if (this.schedule !== undefined || !hasResponse(call) || this.#getTail(call)?.gapMs === 0)
       return;
     // A worker that polls may take seconds to begin.
-    const deadlineMs = performance.now() + MAX_TAIL_MS;
-    while ((await this.#observe(inspect)) === true && performance.now() < deadlineMs)
-      await sleep(10 * POLL_MS);
+    await waitUntil(async () => (await this.#observe(inspect)) !== true, {
+      intervalMs: 10 * POLL_MS,
+      timeoutMs: MAX_TAIL_MS,
+      isCancelled: this.#isCancelled,
+    });
     await this.#until(() => this.#isOver(call));
     const known = this.#getTail(call);
     // Late reads that no write follows, such as those of a search indexer, are not worth a wait after every call.
@@ -242,6 +251,7 @@ export class Attempt {
 
   #isOver(call: Call): boolean {
     if (call.outcome === undefined) return false;
+    if (this.#isCancelled() || performance.now() > (call.deadlineMs ?? 0)) return true;
     const tail = this.#getTail(call);
     // Only a pause shows that a call which is being learned, or which has yet to reach its step, has no further one.
     const last = call.steps.find(({ point }) => this.isReached && point === tail?.lastPoint);
@@ -274,12 +284,18 @@ export class Attempt {
     return `${this.#actions.get(call)} ${call.outcome?.type === 'fail'}`;
   }
 
+  /** Each condition holds at the latest when its calls are over, and those have timeouts. */
   async #until(isDone: () => boolean): Promise<void> {
     while (!isDone())
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, POLL_MS);
-        this.#attribution.onChange = () => resolve(clearTimeout(timer));
-      });
+      await waitAtMost(
+        POLL_MS,
+        new Promise<void>((resolve) => (this.#attribution.onChange = resolve)),
+      );
+  }
+
+  #pause(ms: number): Promise<void> {
+    const endMs = performance.now() + ms;
+    return this.#until(() => this.#isCancelled() || performance.now() >= endMs);
   }
 
   #noteFault({ letter }: Call, step: Step, text: string): void {
@@ -296,6 +312,11 @@ export class Attempt {
 }
 
 type Untimed<Line> = Line extends unknown ? Omit<Line, 'timeNs'> : never;
+
+function restartWait(call: Call): void {
+  call.activeMs = performance.now();
+  call.deadlineMs = call.activeMs + MAX_LATE_MS;
+}
 
 function hasResponse({ outcome }: Call): boolean {
   if (outcome?.type === 'ok') return true;

@@ -26,11 +26,13 @@ export interface Call {
   /** When the call last began, took a step, got a reply or returned. */
   activeMs: number;
   outcome?: Outcome;
+  /** When the wait for its late steps ends, even if they keep coming. */
+  deadlineMs?: number;
   /** Whether it has run alone to its end, so that it takes no further step unless that mentions its id. */
   isFinished?: boolean;
 }
 
-/** A late step that names no call is a heartbeat or a poll if it occurs a third time, this long after the first. */
+/** A late step is a heartbeat or a poll if it occurs a third time, this long after the first. */
 const PERIODIC_MS = 1000;
 
 export class Attribution {
@@ -114,7 +116,7 @@ export class Attribution {
       return undefined;
     const isNamed = mentioned !== undefined || keys.includes(this.#key);
     if (!isNamed && (keys.length > 0 || isBackground || side === 'reply')) return undefined;
-    if (!isNamed && this.#forgetPeriodic(sighting)) return undefined;
+    if (this.#forgetPeriodic(sighting, isNamed)) return undefined;
     const free = this.calls.filter(
       (call) => !call.isFinished && (this.#held === undefined || call !== this.#trap?.call),
     );
@@ -133,16 +135,23 @@ export class Attribution {
   }
 
   /** Returns whether the step is periodic, in which case a call that kept taking it would never be over. */
-  #forgetPeriodic({ step, signature }: Sighting): boolean {
-    const isSame = (each: TakenStep): boolean => each.isLate && each.signature === signature;
+  #forgetPeriodic({ step, signature }: Sighting, isNamed: boolean): boolean {
+    const { renewals } = this.#tracer;
+    if (renewals.has(signature) && this.calls.every(({ outcome }) => outcome)) return true;
+    // The steps of a long job name its key too, but they differ in their parameters.
+    const isSame = (each: TakenStep): boolean =>
+      each.isLate &&
+      each.signature === signature &&
+      (!isNamed || each.step.request.text === step.request.text);
     const call = this.calls.find(({ steps }) => {
       const [first, second] = steps.filter(isSame);
       return first && second && performance.now() - first.timeMs > PERIODIC_MS;
     });
     if (call === undefined) return false;
     // After a disturbance, the step may instead be part of a retry.
-    if (this.trapped !== undefined) return true;
-    this.#tracer.addBackground(step);
+    if (this.trapped !== undefined) return !isNamed;
+    if (isNamed) renewals.add(signature);
+    else this.#tracer.addBackground(step);
     call.steps = call.steps.filter((each) => !isSame(each));
     return true;
   }

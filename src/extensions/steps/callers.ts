@@ -7,6 +7,8 @@ import type { Client } from '../../cluster/target/client.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import type { TestClients } from '../test-file/test-clients.ts';
+import { raceAbort } from '../../base/aborted.ts';
+import { abortAfter } from '../../base/timers.ts';
 
 export class Callers {
   readonly #run: RunControls;
@@ -34,7 +36,7 @@ export class Callers {
   async prepare(key: number): Promise<boolean> {
     try {
       await Promise.all([this.#connect(0), this.#connect(1)]);
-      await this.#clients.prepareKey(key, AbortSignal.timeout(this.#run.plan.clients.timeoutMs));
+      await this.#clients.prepareKey(key, abortAfter(this.#run.plan.clients.timeoutMs));
       return true;
     } catch (error) {
       if (error instanceof WorkloadError) throw error;
@@ -48,8 +50,8 @@ export class Callers {
     const { recordInvocation, recordCompletion, plan } = this.#run;
     const process = this.#processes[slot] as number;
     const invocation = recordInvocation(process, op, this.getNode(slot).name);
-    const signal = AbortSignal.timeout(plan.clients.timeoutMs + extraMs);
-    const outcome = await this.#connect(slot)
+    const signal = abortAfter(plan.clients.timeoutMs + extraMs);
+    const outcome = await raceAbort(this.#connect(slot), signal)
       .then(async (client) => (await client.invoke(op, signal)) as Outcome)
       .catch((error: unknown) => {
         if (error instanceof WorkloadError) this.#run.abort(error);

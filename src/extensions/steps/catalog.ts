@@ -8,6 +8,7 @@ import type {
   Schedule,
   ScheduleKind,
 } from '../../checkers/steps/step-events.ts';
+import type { Reach } from './step-obligations.ts';
 
 /** A step that a call took in both of two undisturbed runs. */
 export interface LearnedStep {
@@ -53,6 +54,10 @@ export class Catalog {
   readonly #counts = new Map<ScheduleKind, { total: number; covered: number }>();
   /** The faults and steps that have been scheduled, each after a given sequence of writes. */
   readonly #scheduled = new Set<string>();
+  /** The step that each schedule disturbs. */
+  readonly #steps = new Map<Schedule, LearnedStep>();
+  readonly #covered = new Set<Schedule>();
+  readonly #crashesBetweenWrites: Schedule[] = [];
   readonly #retried = new Set<Schedule>();
 
   constructor(allows: Permission) {
@@ -61,6 +66,18 @@ export class Catalog {
 
   get counts(): Coverage['schedules'] {
     return Object.fromEntries(this.#counts);
+  }
+
+  get reach(): Omit<Reach, 'unlearnedActions'> {
+    const listEnds = (schedules: Iterable<Schedule>): string[] => {
+      const steps = [...schedules].flatMap((schedule) => this.#steps.get(schedule) ?? []);
+      return [...new Set(steps.flatMap(({ from, to }) => [from, to]))];
+    };
+    return {
+      seen: listEnds(this.#steps.keys()),
+      disturbed: listEnds(this.#covered),
+      crashesLeft: this.#crashesBetweenWrites.filter((each) => !this.#covered.has(each)).length,
+    };
   }
 
   /** The kinds that have schedules left. */
@@ -88,7 +105,11 @@ export class Catalog {
       ]);
       if (kind !== 'race' && this.#scheduled.has(name)) return;
       this.#scheduled.add(name);
-      getOrCreate(this.#queues, kind, () => []).push({ kind, before, first, second, point, side });
+      const schedule = { kind, before, first, second, point, side };
+      this.#steps.set(schedule, step);
+      if (kind === 'kill' && side === earliest(step) && writes.indexOf(step) > 0)
+        this.#crashesBetweenWrites.push(schedule);
+      getOrCreate(this.#queues, kind, () => []).push(schedule);
       getOrCreate(this.#counts, kind, () => ({ total: 0, covered: 0 })).total += 1;
     };
     const writes = steps.filter(({ isDurable }) => isDurable);
@@ -122,6 +143,7 @@ export class Catalog {
   conclude(schedule: Schedule, isCovered: boolean): void {
     const counts = this.#counts.get(schedule.kind);
     if (isCovered && counts !== undefined) counts.covered += 1;
+    if (isCovered) this.#covered.add(schedule);
     if (isCovered || this.#retried.has(schedule)) return;
     this.#retried.add(schedule);
     this.#queues.get(schedule.kind)?.push(schedule);

@@ -12,6 +12,7 @@ import { Attempt, type Stage } from './attempt.ts';
 import type { TakenStep } from './attribution.ts';
 import { Catalog, type Family, type LearnedStep, type Permission } from './catalog.ts';
 import type { WatchList } from './watch-list.ts';
+import type { Reach } from './step-obligations.ts';
 
 export interface ExplorerOptions {
   readonly stage: Stage;
@@ -23,6 +24,8 @@ export interface ExplorerOptions {
   /** The only schedule to run, in a replay. */
   readonly schedule: Schedule | undefined;
   isStopped(): boolean;
+  /** Resolves with false, and stops the run, if the application does not recover from a schedule. */
+  confirmRecovery(fault: string): Promise<boolean>;
   /** Called as soon as an assertion is false, before the replays. */
   onFinding(key: number, assertion: string, isSuspect: boolean): void;
 }
@@ -31,7 +34,10 @@ const REPLAYS = 5;
 const MAX_LEARNING_RUNS = 4;
 /** A key becomes a suspect once an `eventually` assertion has been false for this long without any change. */
 const SUSPECT_MS = 3000;
-const RECOVERY_MS = 20_000;
+/** How long a replay may take to show a violation in background work. */
+const LATE_VIOLATION_MS = 20_000;
+/** The schedule that is running when the time is up may take this much longer, besides its stall. */
+const OVERRUN_MS = 10_000;
 const POLL_MS = 200;
 /** Kills get a larger share of the time than the other kinds, because each includes a restart. */
 const KILL_SHARE = 2;
@@ -59,9 +65,9 @@ export class Explorer {
   readonly #seenPoints = new Set<string>();
   readonly #learnedPoints = new Set<string>();
   #unlearned = 0;
-  /** A scenario that has worked, which shows whether the application has recovered. */
-  #reference: Omit<Scenario, 'second'> | undefined;
   #lastDisturbed: Attempt | undefined;
+  #needsRecovery = false;
+  #deadlineMs = Infinity;
   #isGivenUp = false;
 
   constructor(options: ExplorerOptions) {
@@ -91,18 +97,39 @@ export class Explorer {
     return { schedules: this.#catalog.counts, dependencies: [...this.#dependencies], gaps };
   }
 
+  get reach(): Reach {
+    const actions = new Set(this.#options.families.map(({ first }) => first.action));
+    const unlearnedActions = [...actions].filter((action) => !this.#hasSteps.has(action));
+    return { ...this.#catalog.reach, unlearnedActions };
+  }
+
   async run(): Promise<void> {
     const { budgetMs, schedule, stage } = this.#options;
     const endMs = performance.now() + budgetMs;
-    if (schedule === undefined || !(await this.#repeat(schedule)))
-      while (performance.now() < endMs && !this.#isOver() && (await this.#advance()))
-        await this.#review();
+    if (schedule === undefined || !(await this.#repeat(schedule))) {
+      this.#deadlineMs = endMs + stage.stallMs + OVERRUN_MS;
+      await this.#explore(endMs);
+      this.#deadlineMs = Infinity;
+    }
     await this.#conclude(endMs);
-    await stage.services.revive(true);
+    // Further calls could repair a key that has failed to settle.
+    if (!this.#isOver() && this.quietSinceNs === undefined) await this.#recover();
+    await stage.services.conclude(() => this.#isOver());
   }
 
+  async #explore(endMs: number): Promise<void> {
+    while (performance.now() < endMs && !this.#isOver()) {
+      await this.#recover();
+      if (this.#isOver() || !(await this.#advance())) return;
+      await this.#review();
+    }
+  }
+
+  readonly #isCancelled = (): boolean =>
+    this.#options.isStopped() || performance.now() > this.#deadlineMs;
+
   #isOver(): boolean {
-    return this.#options.isStopped() || this.#isGivenUp || this.#findViolation() !== undefined;
+    return this.#isCancelled() || this.#isGivenUp || this.#findViolation() !== undefined;
   }
 
   /** Does the next piece of work for the kind that has had the least time. Returns false if none is left. */
@@ -179,34 +206,26 @@ export class Explorer {
   }
 
   async #attempt(scenario: Omit<Scenario, 'second'>, schedule?: Schedule): Promise<Attempt> {
-    const attempt = await this.#perform(scenario, schedule);
-    if (attempt.isNormal && schedule === undefined) this.#reference ??= scenario;
+    const attempt = new Attempt(this.#options.stage, this.#isCancelled, schedule);
+    this.attempts.set(attempt.key, attempt);
+    await attempt.run(scenario);
+    await this.#options.watchList.add(attempt);
     if (attempt.isReached) this.#lastDisturbed = attempt;
+    this.#needsRecovery ||= !attempt.isNormal || (attempt.isReached && schedule?.kind !== 'race');
     if (!attempt.isNormal) await this.#recover();
     return attempt;
   }
 
-  async #perform(scenario: Omit<Scenario, 'second'>, schedule?: Schedule): Promise<Attempt> {
-    const attempt = new Attempt(this.#options.stage, schedule);
-    this.attempts.set(attempt.key, attempt);
-    await attempt.run(scenario);
-    await this.#options.watchList.add(attempt);
-    return attempt;
-  }
-
   async #recover(): Promise<void> {
-    const reference = this.#reference;
-    if (reference === undefined) return;
-    const { isStopped: isCancelled } = this.#options;
-    const hasRecovered = async (): Promise<boolean> =>
-      !isCancelled() && (await this.#perform(reference)).isNormal;
-    const polling = {
-      intervalMs: POLL_MS,
-      maxIntervalMs: 1000,
-      timeoutMs: RECOVERY_MS,
-      isCancelled,
-    };
-    this.#isGivenUp = !(await waitUntil(hasRecovered, polling)) && !isCancelled();
+    const { confirmRecovery, stage } = this.#options;
+    const { schedule, key } = this.#lastDisturbed ?? {};
+    if (!this.#needsRecovery || schedule === undefined || this.#isGivenUp) return;
+    this.#needsRecovery = false;
+    this.#isGivenUp = !(await confirmRecovery(
+      `the ${schedule.kind} in the schedule of key ${key}`,
+    ));
+    // The background work of those calls would delay that of the next schedule.
+    await sleep(Math.max(0, ...Array.from(stage.tails.values(), ({ gapMs }) => gapMs)));
   }
 
   async #review(): Promise<void> {
@@ -268,7 +287,7 @@ export class Explorer {
     const fails = ({ key }: Attempt): boolean => watchList.getStatus(key).violated === assertion;
     onFinding(original.key, assertion ?? '', false);
     const replays = await this.#replay(original, REPLAYS, fails);
-    await this.#wait(RECOVERY_MS, () =>
+    await this.#wait(LATE_VIOLATION_MS, () =>
       replays.some((each) => !fails(each) && watchList.isOpen(each) && each.hasTail),
     );
     this.#countReplays(original, replays, fails);

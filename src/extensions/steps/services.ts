@@ -1,78 +1,65 @@
 /** Kills and restarts the services of an application for the schedules. */
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
-import type { Injector } from '../../runner/run/run-extension.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { TestRun } from '../test-file/test-run.ts';
 import type { Tracer } from './tracer.ts';
+import { EXIT_GRACE_MS } from '../test-file/disturbances.ts';
 
-/** The kills get ids that neither a planned nor a custom fault has. */
-const FIRST_ID = 2_000_000;
 /** A worker is ready when it has connected again. A service that connects only on demand never does. */
 const RECONNECT_MS = 5000;
-/** A service may exit this long after its connection was disturbed. */
-const EXIT_GRACE_MS = 2000;
 
 export class Services {
-  /** The services that have exited because of a schedule, and have not been restarted yet. */
-  readonly #exited = new Set<NodeName>();
-  readonly #injector: Injector;
+  readonly #test: TestRun;
   readonly #tracer: Tracer;
-  readonly #endpoints: readonly NodeName[];
-  #nextId = FIRST_ID;
-  #disturbedUntilMs = 0;
+  readonly #plan: Plan;
 
-  constructor(injector: Injector, tracer: Tracer, endpoints: readonly NodeName[]) {
-    this.#injector = injector;
+  constructor(test: TestRun, tracer: Tracer, plan: Plan) {
+    this.#test = test;
     this.#tracer = tracer;
-    this.#endpoints = endpoints;
+    this.#plan = plan;
   }
 
   /** Runs work during which an exit is no failure. Many services exit by design when they lose a connection. */
   async disturb<T>(work: () => Promise<T>): Promise<T> {
-    this.#disturbedUntilMs = Infinity;
-    return work().finally(() => (this.#disturbedUntilMs = performance.now() + EXIT_GRACE_MS));
+    const { services, disturbances, recovery } = this.#test;
+    await services.settle();
+    recovery?.disturb();
+    const text = 'a schedule that disturbed its connection';
+    const disconnected = this.#plan.services?.application ?? [];
+    const end = disturbances.begin({ text, targets: [], disconnected });
+    return work().finally(end);
   }
 
-  /** Returns whether a schedule explains the exit, in which case `revive` restarts the service. */
-  takeExit(service: NodeName): boolean {
-    const isExplained = performance.now() < this.#disturbedUntilMs;
-    if (isExplained) this.#exited.add(service);
-    return isExplained;
+  /** Resolves once the services that have exited run again. */
+  revive(): Promise<void> {
+    return this.#test.services.awaitRestarts();
   }
 
-  /** Restarts the services that have exited. With `isLast`, it first waits until no further exit would be excused. */
-  async revive(isLast = false): Promise<void> {
-    if (isLast)
-      await waitUntil(() => performance.now() > this.#disturbedUntilMs, { intervalMs: 50 });
-    for (const service of this.#exited) {
-      this.#exited.delete(service);
-      await this.restart(service);
-    }
+  /** Waits until the schedules explain no further exit, so that they do not excuse a crash under the load. */
+  async conclude(isCancelled: () => boolean): Promise<void> {
+    const { application = [] } = this.#plan.services ?? {};
+    const isOver = (): boolean =>
+      !application.some((each) => this.#test.disturbances.explain(each));
+    await waitUntil(isOver, { intervalMs: 50, timeoutMs: EXIT_GRACE_MS, isCancelled });
+    await this.revive();
   }
 
   /** Kills a service, calls `whileDown`, and starts it again. Returns whether it was running. */
-  async restart(service: NodeName, whileDown?: () => void): Promise<boolean> {
-    const id = this.#nextId++;
-    const fault: Fault = {
-      id,
-      kind: 'kill',
-      shape: 'one',
-      nodes: [service],
-      links: [],
-      params: {},
-      atNs: 0,
-      forNs: 0,
-    };
+  async restart(
+    service: NodeName,
+    whileDown: () => void,
+    isCancelled: () => boolean,
+  ): Promise<boolean> {
     const listLinks = (): unknown[] => this.#tracer.listLinks(({ from }) => from === service);
     const old = listLinks();
-    const report = await new Promise<FaultReport>((done) => this.#injector.inject(fault, done));
-    whileDown?.();
-    await new Promise((done) => this.#injector.undo(id, done));
-    if (!this.#endpoints.includes(service))
+    const wasRunning = await this.#test.services.restart(service, whileDown);
+    if (!this.#plan.nodes.includes(service))
       await waitUntil(() => listLinks().some((link) => !old.includes(link)), {
         intervalMs: 20,
         timeoutMs: RECONNECT_MS,
+        isCancelled,
       });
-    return report.bitten;
+    return wasRunning;
   }
 }

@@ -8,12 +8,10 @@ import { sleep } from '../../base/timers.ts';
 import type { Coverage, Trace } from '../../checkers/steps/step-events.ts';
 import { formatTrace } from '../../checkers/steps/trace-text.ts';
 import type { PreparedCluster } from '../../cluster/runtime.ts';
-import type { SystemEvent } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { nameStem } from '../../cluster/roles/evidence.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Injector, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { getSettleMs } from '../test-file/settling.ts';
 import type { TestRun } from '../test-file/test-run.ts';
@@ -28,6 +26,8 @@ import type { Relay } from './relay/relay.ts';
 import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { WatchList } from './watch-list.ts';
+import { listStepEvidence, listStepObligations, nameGroup } from './step-obligations.ts';
+import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
 
 type StepsPlan = NonNullable<Plan['steps']>;
 
@@ -42,10 +42,11 @@ export class StepsRun implements RunExtension {
   readonly #test: TestRun;
   readonly #tracer: Tracer;
   readonly #relay: Relay;
+  /** The dependencies that a service has connected to. */
+  readonly #connected = new Set<string>();
   /** Why no schedule can run, if that is so. */
   #obstacle: string | undefined;
   #run: RunControls | undefined;
-  #services!: Services;
   #explorer: Explorer | undefined;
   #lastKey: number | undefined;
   #reportedNs: number | undefined;
@@ -60,13 +61,16 @@ export class StepsRun implements RunExtension {
     const isBehindProxy = !plan.nodes.some((node) => steps.services.race.includes(node));
     this.#tracer = new Tracer({
       prefix: name,
-      nameGroup: (service) => this.#nameGroup(service),
+      nameGroup,
       isWorker: (service) => !plan.nodes.includes(service) && !isBehindProxy,
     });
     const options = {
       services: steps.services.race,
-      onConnection: (route: Route, client: Duplex, server: Duplex) =>
-        void this.#tracer.links.add(new Link(route, client, server, this.#tracer)),
+      onConnection: (route: Route, client: Duplex, server: Duplex) => {
+        this.#connected.add(route.to);
+        test.disturbances.addConnection(route.from, route.to);
+        this.#tracer.links.add(new Link(route, client, server, this.#tracer));
+      },
       onLost: (text: string) => this.#run?.emit({ type: 'gone', text, log: [] }),
     };
     const { processes, groups = [] } = plan.services ?? {};
@@ -98,10 +102,9 @@ export class StepsRun implements RunExtension {
     this.#tracer.phase = 'running';
   }
 
-  start(run: RunControls, injector: Injector): void {
+  start(run: RunControls): void {
     this.#run = run;
     this.#tracer.nowNs = () => run.nowNs();
-    this.#services = new Services(injector, this.#tracer, this.#plan.nodes);
   }
 
   async open(): Promise<void> {
@@ -121,10 +124,7 @@ export class StepsRun implements RunExtension {
       await this.#explorer.run().finally(() => callers.close());
       this.#isOpen = false;
       this.#lastKey ??= this.#explorer.unrecoveredKey;
-      const hasFaults = [...this.#explorer.attempts.values()].some(
-        ({ schedule, isReached }) => isReached && schedule?.kind !== 'race',
-      );
-      resume({ hasFaults, quietSinceNs: this.#explorer.quietSinceNs });
+      resume(this.#explorer.quietSinceNs);
     }
     if (this.#isFinished) return;
     run.recorder.observe('steps', this.#describeCoverage());
@@ -144,19 +144,9 @@ export class StepsRun implements RunExtension {
     this.#tracer.takeOperation(event);
   }
 
-  excusesExit({ node, log }: Extract<SystemEvent, { type: 'exit' }>): boolean {
-    if (!this.#isOpen) return false;
-    if (!this.#services.takeExit(node)) {
-      this.#lastKey ??= [...(this.#explorer?.attempts.keys() ?? [])].at(-1);
-      return false;
-    }
-    const error = log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s/.test(line));
-    const text = `${node} exited when a schedule disturbed its connection, and was restarted${error ? ` (${redact(error)})` : ''}`;
-    this.#run?.emit({ type: 'note', text });
-    return true;
-  }
-
   stopLoad(): void {
+    if (this.#isOpen && this.#run?.hasCrash() === true)
+      this.#lastKey ??= [...(this.#explorer?.attempts.keys() ?? [])].at(-1);
     this.#isStopped = true;
   }
 
@@ -181,6 +171,18 @@ export class StepsRun implements RunExtension {
         recorder?.observe('trace', this.#describeTrace(key), key);
   }
 
+  listObligations(): Obligation[] {
+    const remedy = this.#obstacle && `no schedule could run, because ${this.#obstacle}`;
+    return listStepObligations(this.#plan, [...this.#connected]).map((each) => ({
+      ...each,
+      ...given({ remedy }),
+    }));
+  }
+
+  listEvidence(): Evidence[] {
+    return this.#explorer === undefined ? [] : listStepEvidence(this.#explorer.reach);
+  }
+
   async close(): Promise<string[]> {
     this.#isStopped = true;
     this.#relay.close();
@@ -202,13 +204,13 @@ export class StepsRun implements RunExtension {
     };
     const stage = {
       tracer: this.#tracer,
-      services: this.#services,
+      services: new Services(this.#test, this.#tracer, this.#plan),
       callers,
       stallMs,
       inspect,
       tails: new Map(),
       takeKey: () => run.keys.takeFresh(),
-      nameGroup: (service: string) => this.#nameGroup(service),
+      nameGroup,
     };
     return new Explorer({
       stage,
@@ -219,6 +221,7 @@ export class StepsRun implements RunExtension {
       allows: this.#allows,
       settleMs: getSettleMs(test),
       isStopped: () => this.#isStopped,
+      confirmRecovery: async (fault) => (await this.#test.recovery?.confirm(fault)) ?? true,
       onFinding: (...finding) => this.#announce(...finding),
     });
   }
@@ -226,16 +229,10 @@ export class StepsRun implements RunExtension {
   /** A schedule aims at a step of any instance, so it is allowed only if every instance may get it. */
   readonly #allows: Permission = (kind, { from, to }) => {
     const { services } = this.#steps;
-    const instances = services.race.filter(
-      (service) => this.#nameGroup(service) === this.#nameGroup(from),
-    );
+    const instances = services.race.filter((service) => nameGroup(service) === nameGroup(from));
     const isSpared = kind === 'reset' && this.#plan.services?.spared.includes(to) === true;
     return !isSpared && instances.every((service) => services[kind].includes(service));
   };
-
-  #nameGroup(service: string): string {
-    return service.includes(':') ? service : nameStem(service);
-  }
 
   #announce(key: number, assertion: string, isSuspect: boolean): void {
     const heading = isSuspect

@@ -64,7 +64,7 @@ export function isTimeoutError(error: unknown): boolean {
 function stripMarkup(body: string): string {
   if (!/^\s*<(?:!doctype|html)/i.test(body)) return body;
   const page = body.slice(0, MAX_PAGE_LENGTH);
-  return page.replaceAll(/<(style|script)\b[^]*?(?:<\/\1>|$)|<[^<>]*>/gi, ' ');
+  return page.replaceAll(/<(style|script)\b[^]*?(?:<\/\1>|$)|<[^<>]*>|&nbsp;/gi, ' ');
 }
 
 function isTimeout({ name }: Error): boolean {

@@ -10,6 +10,9 @@ import type { System } from '../../cluster/system.ts';
 import type { CustomFault, FaultContext, Test } from './test.ts';
 import type { TestClients } from './test-clients.ts';
 import { toJson } from './to-json.ts';
+import { abortAfter, waitUntil } from '../../base/timers.ts';
+import type { Injector } from '../../runner/run/run-extension.ts';
+import { describeDisturbance, type Disturbances } from './disturbances.ts';
 
 interface ActiveFault {
   readonly fault: Fault;
@@ -18,6 +21,8 @@ interface ActiveFault {
   readonly nodes: Set<NodeName>;
   /** The ids of the kills that end with the fault. */
   readonly kills: Map<NodeName, number>;
+  /** The functions that end its disturbance of each service in `nodes`. */
+  readonly ends: (() => void)[];
   /** What `start` returned, if it did something. */
   started?: unknown;
   error?: string;
@@ -26,6 +31,7 @@ interface ActiveFault {
 export interface FaultEnvironment {
   readonly system: Pick<System, 'inject' | 'undo' | 'exec' | 'erase'>;
   readonly clients: TestClients;
+  readonly disturbances: Disturbances;
   /** All services, including those that no client connects to. */
   readonly services: readonly NodeName[];
   onMistake(error: WorkloadError): void;
@@ -51,11 +57,17 @@ export class CustomFaults {
     this.#environment = environment;
   }
 
-  has(id: number): boolean {
-    return this.#active.has(id);
+  toInjector(): Injector {
+    return {
+      inject: (fault, done) => void this.#inject(fault).then(done),
+      undo: (id, done) =>
+        this.#active.has(id)
+          ? void this.#undo(id).then(done)
+          : this.#environment.system.undo(id, done),
+    };
   }
 
-  async inject(fault: Fault): Promise<FaultReport> {
+  async #inject(fault: Fault): Promise<FaultReport> {
     const definition = listCustomFaults(this.#environment.clients.test).find(
       ({ name }) => name === fault.shape,
     );
@@ -63,7 +75,7 @@ export class CustomFaults {
       const error = `the test no longer has the fault "${fault.shape}"`;
       return { id: fault.id, nodes: [], links: [], counters: {}, bitten: false, error };
     }
-    const active: ActiveFault = { fault, definition, nodes: new Set(), kills: new Map() };
+    const active: ActiveFault = { fault, definition, nodes: new Set(), kills: new Map(), ends: [] };
     this.#active.set(fault.id, active);
     await this.#call(active, 'start', async (context) => {
       const started = await definition.start(context);
@@ -73,27 +85,31 @@ export class CustomFaults {
   }
 
   /** Calls `stop`, and then restarts the services that the fault killed. */
-  async undo(id: number): Promise<FaultReport> {
+  async #undo(id: number): Promise<FaultReport> {
     const active = this.#active.get(id) as ActiveFault;
     this.#active.delete(id);
     const { definition, started } = active;
     const stop = async (context: FaultContext<unknown>): Promise<unknown> =>
       definition.stop?.(context, started);
     // The system may reject the step until it has recovered from the fault itself.
-    for (let attempt = 1; started !== undefined && attempt <= STOP_ATTEMPTS; attempt++) {
-      if (await this.#call(active, 'stop', stop, attempt)) break;
-      await new Promise((resolve) => setTimeout(resolve, STOP_RETRY_MS));
-    }
+    let attempt = 0;
+    if (started !== undefined)
+      await waitUntil(() => this.#call(active, 'stop', stop, ++attempt), {
+        intervalMs: STOP_RETRY_MS,
+        timeoutMs: TIMEOUT_MS,
+        isCancelled: () => attempt >= STOP_ATTEMPTS,
+      });
     for (const killId of active.kills.values()) {
       const { error } = await this.#ask((done) => this.#environment.system.undo(killId, done));
       if (error !== undefined) active.error ??= error;
     }
+    for (const end of active.ends) end();
     return this.#report(active);
   }
 
   /** Heals the faults that are still active, because a service that hermes did not start outlives the run. */
   async undoAll(): Promise<string[]> {
-    const reports = await Promise.all([...this.#active.keys()].map((id) => this.undo(id)));
+    const reports = await Promise.all([...this.#active.keys()].map((id) => this.#undo(id)));
     return reports.flatMap(({ error }) => error ?? []);
   }
 
@@ -114,7 +130,7 @@ export class CustomFaults {
     try {
       const user = await clients.openUser(pickNode());
       const extra = { ...this.#createActions(active), random: random(fault.params['seed'] ?? 0) };
-      const options = { subject, signal: AbortSignal.timeout(TIMEOUT_MS), extra, pickNode };
+      const options = { subject, signal: abortAfter(TIMEOUT_MS), extra, pickNode };
       await user.call(run, options).finally(() => user.close());
       if (step === 'stop') delete active.error;
       return true;
@@ -126,7 +142,7 @@ export class CustomFaults {
   }
 
   #createActions(active: ActiveFault): Pick<FaultContext<unknown>, 'kill' | 'exec'> {
-    const { system, services } = this.#environment;
+    const { system, services, disturbances } = this.#environment;
     const select = (call: string, service: string): NodeName => {
       if (system.exec === undefined)
         throw new WorkloadError(
@@ -135,6 +151,7 @@ export class CustomFaults {
         );
       const [node] = matchNodes(call, service, services) as [NodeName];
       active.nodes.add(node);
+      active.ends.push(disturbances.begin(describeDisturbance({ ...active.fault, nodes: [node] })));
       return node;
     };
     return {

@@ -46,11 +46,20 @@ export async function createTestExtension(
     impliedOptions: { ...impliedOptions, ...complete(impliedOptions.address ?? request.address) },
     resolveSubject: (flags) => resolveTestSubject(flags, test, system),
     resolveWorkload: (flags) => resolveTestWorkload(flags, test),
-    async attach({ plan, flags, options: { signal } }) {
+    async attach({ plan, flags, options: { signal, logDir } }) {
       const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
       const proxies = services.filter((name) => plan.services?.reasons?.[name] === 'proxy');
       const { attachTest } = await import('./test-run.ts');
-      return attachTest({ test: test.value, system, plan, signal, flags, services, proxies });
+      return attachTest({
+        test: test.value,
+        system,
+        plan,
+        signal,
+        flags,
+        services,
+        proxies,
+        logDir,
+      });
     },
     addResults: async (_, { results, logTails }) => ({
       isTest: true,

@@ -1,7 +1,6 @@
 /** Lets a test's code reach the services of the system by their names. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkloadError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -10,6 +9,7 @@ import { LOOPBACK } from '../../cluster/ports.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { findDefaultPort, type HostPort } from '../../cluster/target/address.ts';
 import { dial } from '../../cluster/target/dial.ts';
+import { abortAfter, waitUntil } from '../../base/timers.ts';
 
 /** A process may listen on the loopback address of either IPv4 or IPv6, and may reject any other name in a `Host` header. */
 export const LOCALHOST = 'localhost';
@@ -125,12 +125,10 @@ export class Network {
   }
 
   async #awaitService(to: HostPort): Promise<void> {
-    const deadline = AbortSignal.timeout(FIRST_DIAL_MS);
-    while (!deadline.aborted && !this.#closed.signal.aborted) {
-      const socket = await this.connect(to, deadline).catch(ignore);
-      if (socket) return void socket.destroy();
-      await sleep(RETRY_MS);
-    }
+    const signal = AbortSignal.any([abortAfter(FIRST_DIAL_MS), this.#closed.signal]);
+    const accepts = async (): Promise<boolean> =>
+      (await this.connect(to, signal).catch(ignore))?.destroy() !== undefined;
+    await waitUntil(accepts, { intervalMs: RETRY_MS, signal });
   }
 
   #track(socket: Socket, host?: string): Socket {

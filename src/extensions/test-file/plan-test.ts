@@ -69,16 +69,17 @@ function restartsNodes({ kind, shape }: Fault): boolean {
 }
 
 /** Makes each fault wait until the system has recovered from the previous one, unless the schedule times them itself. */
-function awaitRestarts(faults: readonly Fault[]): readonly Fault[] {
-  if (!faults.some(restartsNodes) || faults.some(({ sequence }) => sequence !== undefined))
-    return faults;
+function awaitRecoveries(faults: readonly Fault[], isApplication: boolean): readonly Fault[] {
+  const isTimed = faults.some(({ sequence }) => sequence !== undefined);
+  if (isTimed || !(isApplication || faults.some(restartsNodes))) return faults;
+  const check = isApplication && { checksRecovery: true };
   let delayNs = 0;
   let endNs = 0;
   return faults.map((fault) => {
     const gapNs = endNs > 0 && fault.kind === 'power' ? WRITE_NS : 0;
     delayNs = Math.max(delayNs, endNs + gapNs - fault.atNs);
     endNs = fault.atNs + delayNs + fault.forNs;
-    return { ...fault, atNs: fault.atNs + delayNs, sequence: 0, recoveryNs: RECOVERY_NS };
+    return { ...fault, atNs: fault.atNs + delayNs, sequence: 0, recoveryNs: RECOVERY_NS, ...check };
   });
 }
 
@@ -156,7 +157,8 @@ function delayUsualFaults(request: PlanRequest, planning: FaultPlanning): DrawnF
   const delayS = openingMs(measureLoadMs(request)) / 1000;
   const timeLimitS = request.timeLimitS && request.timeLimitS - delayS;
   const { words, schedule, owed } = planNemesis({ ...request, timeLimitS }, planning);
-  const faults = awaitRestarts(schedule.faults).map((fault) => ({
+  const isApplication = planning.context.services !== undefined;
+  const faults = awaitRecoveries(schedule.faults, isApplication).map((fault) => ({
     ...fault,
     atNs: fault.atNs + Math.round(delayS * 1e9),
   }));

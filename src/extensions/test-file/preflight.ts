@@ -2,7 +2,6 @@
  * Calls the functions of a test alone before its run, on keys that no assertion sees. A test that cannot work then ends
  * within seconds, with the response that shows why.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { raceAbort } from '../../base/aborted.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
@@ -14,6 +13,7 @@ import { isTimeoutError, isUnavailability } from './call-errors.ts';
 import type { TestClients } from './test-clients.ts';
 import { drawInput } from './test-workload.ts';
 import type { UserClient } from './user-client.ts';
+import { abortAfter, waitUntil } from '../../base/timers.ts';
 
 export interface PreflightOptions {
   readonly actions: readonly string[];
@@ -83,13 +83,13 @@ export class Preflight {
   /** Resolves with false if the attempts have failed for too long. */
   async #retry(isDone: () => boolean, attempt: () => Promise<void>): Promise<boolean> {
     const startMs = performance.now();
-    for (let attempts = 0; !isDone() && !this.#hasFailedAssert(); attempts++) {
-      const limitMs = this.#hasFailedWith(isUnavailability) ? UNAVAILABLE_MS : REJECTED_MS;
-      if (performance.now() - startMs > limitMs) return false;
-      if (attempts > 0) await sleep(RETRY_MS);
-      await attempt();
-    }
-    return true;
+    const isOver = (): boolean => isDone() || this.#hasFailedAssert();
+    const isCancelled = (): boolean =>
+      performance.now() - startMs >
+      (this.#hasFailedWith(isUnavailability) ? UNAVAILABLE_MS : REJECTED_MS);
+    return (
+      isOver() || waitUntil(() => attempt().then(isOver), { intervalMs: RETRY_MS, isCancelled })
+    );
   }
 
   /** Resolves with the input of the call if it succeeds. */
@@ -111,7 +111,7 @@ export class Preflight {
     let user: UserClient | undefined;
     try {
       user = await this.#clients.openUser(nodes[this.#calls % nodes.length]);
-      await raceAbort(call(user, AbortSignal.timeout(timeoutMs)), signal);
+      await raceAbort(call(user, abortAfter(timeoutMs)), signal);
       return true;
     } catch (error) {
       signal.throwIfAborted();

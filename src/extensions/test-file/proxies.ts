@@ -4,6 +4,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { HttpResponse } from './test.ts';
+import type { Injector } from '../../runner/run/run-extension.ts';
 
 const RESENT_METHODS: ReadonlySet<string> = new Set(['PUT', 'DELETE']);
 const PROXY_SERVER = /nginx|openresty|envoy|haproxy|caddy|traefik|kong|apache|varnish/i;
@@ -18,13 +19,20 @@ export class Proxies {
     this.#services = services;
   }
 
-  startFault(id: number): void {
-    this.#activeFaults.add(id);
-    this.#startedFaults += 1;
-  }
-
-  endFault(id: number): void {
-    this.#activeFaults.delete(id);
+  /** Returns an injector whose faults this object knows of. */
+  follow(injector: Injector): Injector {
+    return {
+      inject: (fault, done) => {
+        this.#activeFaults.add(fault.id);
+        this.#startedFaults += 1;
+        injector.inject(fault, done);
+      },
+      undo: (id, done) =>
+        injector.undo(id, (report) => {
+          this.#activeFaults.delete(id);
+          done(report);
+        }),
+    };
   }
 
   /** Call this before a request is sent. The returned function says whether its response may be that to a duplicate. */

@@ -1,113 +1,164 @@
 /**
- * Checks that the system recovers from its faults: each action that succeeded on a fresh key before them is tried again
- * on fresh keys. The attempts follow the final observations and are no calls of the history, so no assertion sees them.
+ * Checks that the system recovers from each fault by itself. Any later fault might repair it, so the faults end with the
+ * first one from which it has not recovered.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Op, Value } from '../../base/operation.ts';
-import { random } from '../../base/random.ts';
-import type { ActionRecovery, Recovery } from '../../checkers/assertions/observations.ts';
+import { duration } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
+import { waitUntil } from '../../base/timers.ts';
+import type { ActionRecovery } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { describeFailure, isUnavailability } from './call-errors.ts';
-import type { Preflight } from './preflight.ts';
-import type { TestClients } from './test-clients.ts';
-import { drawInput } from './test-workload.ts';
+import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
+import { isUnavailability } from './call-errors.ts';
+import type { Deadline, RecoveryProbe } from './recovery-probe.ts';
+import type { ServiceMonitor } from './service-monitor.ts';
 
-export interface RecoveryOptions {
-  /** How long each action is tried, and how long one attempt may take. */
-  readonly limitMs: number;
-  readonly timeoutMs: number;
-  isCancelled(): boolean;
-}
+export const RECOVERY: Obligation = {
+  name: 'recovery',
+  level: 'requested',
+  reason: 'not-recovered',
+  problem: 'The run ended before the system was seen to recover from its last fault',
+  remedy: 'let the run finish',
+};
 
-const FIRST_GAP_MS = 200;
-const MAX_GAP_MS = 2000;
-const MAX_QUOTED_RESPONSES = 3;
+/** The load itself may keep a slow system from recovering, so the system also gets this long without it. */
+const UNLOADED_MS = 3000;
+const ANNOUNCE_AFTER_MS = 5000;
+const POLL_MS = 50;
 
 export class RecoveryCheck {
-  readonly #clients: TestClients;
-  readonly #random = random(1);
-  /** The only action that has been invoked on each key, or null once the key is no longer fresh. */
-  readonly #freshKeys = new Map<number, string | null>();
-  /** The inputs with which each action succeeded on a fresh key. */
-  readonly #inputs: Map<string, Value[]>;
-  #nextKey = 0;
-  #nextId = 0;
+  readonly #run: RunControls;
+  readonly #probe: RecoveryProbe;
+  readonly #services: Pick<ServiceMonitor, 'settle' | 'restarts'>;
+  readonly #limitMs: number;
+  /** For each instance, when the latest call that it has served began. */
+  readonly #servedNs = new Map<unknown, number>();
+  #completions = 0;
+  #wasDisturbed = false;
+  #isConfirmed = true;
+  /** The fault that the system is recovering from, if it had recovered from all earlier ones. */
+  #fault: string | undefined;
+  /** The attempts after that fault, if they failed until the time was up. */
+  #failure: readonly ActionRecovery[] | undefined;
+  #isStopped = false;
+  #isClosed = false;
 
-  constructor(clients: TestClients, preflight: Preflight | undefined) {
-    this.#clients = clients;
-    this.#inputs = new Map(preflight?.freshInputs);
+  constructor(
+    run: RunControls,
+    probe: RecoveryProbe,
+    services: Pick<ServiceMonitor, 'settle' | 'restarts'>,
+    settleMs: number,
+  ) {
+    this.#run = run;
+    this.#probe = probe;
+    this.#services = services;
+    // A short `settle` describes the system's background work, and need not allow for a restart.
+    this.#limitMs = Math.max(settleMs, run.plan.final.timeoutMs);
   }
 
-  /** Receives each event of the workload's clients. */
-  take(event: HistoryEvent, invocation: HistoryEvent, isBeforeFaults: boolean): void {
-    const { f, value, id = 0 } = invocation;
-    const key = invocation.key as number;
-    this.#nextKey = Math.max(this.#nextKey, key + 1);
-    this.#nextId = Math.max(this.#nextId, id + 1);
-    if (!isBeforeFaults && event === invocation) this.#freshKeys.set(key, null);
-    // A concurrent call of another action may have created what this one needs.
-    const isFresh = getOrCreate(this.#freshKeys, key, () => f) === f;
-    if (isFresh && event.type === 'ok') getOrCreate(this.#inputs, f, () => []).push(value);
-    if (!isFresh || event !== invocation) this.#freshKeys.set(key, null);
+  get evidence(): Evidence {
+    if (this.#failure === undefined) return { name: RECOVERY.name, isMet: this.#isConfirmed };
+    return {
+      name: RECOVERY.name,
+      isMet: false,
+      problem: `After ${this.#fault}, the system did not serve for ${duration(this.#limitMs)}, and recovered only once the run was ending`,
+      remedy: 'raise "settle" if it is allowed to take longer, or lower --rate',
+    };
   }
 
-  async run(options: RecoveryOptions): Promise<Recovery> {
-    // The final reads of a workload use the ids that follow those of the actions.
-    this.#nextId += this.#nextKey * this.#clients.nodes.length;
-    const actions = [...this.#inputs].map(([f, inputs]) => this.#retry(f, inputs, options));
-    return { actions: await Promise.all(actions) };
+  take(event: HistoryEvent, invocation: HistoryEvent = event): void {
+    this.#probe.take(event, invocation, !this.#wasDisturbed);
+    if (event === invocation) return;
+    this.#completions += 1;
+    if (event.error !== 'timeout' && !isUnavailability(new Error(event.error)))
+      this.#servedNs.set(invocation.node, invocation.time);
   }
 
-  async #retry(
-    action: string,
-    inputs: readonly Value[],
-    options: RecoveryOptions,
-  ): Promise<ActionRecovery> {
-    const startMs = performance.now();
-    const counts = new Map<string, number>();
-    let isUnavailable = true;
-    for (let attempts = 1; ; attempts++) {
-      const waitedMs = Math.round(performance.now() - startMs);
-      try {
-        await this.#attempt(action, inputs, attempts, options.timeoutMs);
-        return { action, outcome: 'recovered', attempts, waitedMs, responses: [] };
-      } catch (error) {
-        const text = describeFailure(error);
-        counts.set(text, (counts.get(text) ?? 0) + 1);
-        isUnavailable &&= isUnavailability(error);
-      }
-      if (waitedMs >= options.limitMs || options.isCancelled()) {
-        const failure = isUnavailable ? 'unavailable' : 'rejected';
-        const outcome = waitedMs >= options.limitMs ? failure : 'interrupted';
-        const responses = Array.from(counts, ([text, count]) => ({ text, count }))
-          .toSorted((a, b) => b.count - a.count)
-          .slice(0, MAX_QUOTED_RESPONSES);
-        return { action, outcome, attempts, waitedMs, responses };
-      }
-      await sleep(Math.min(attempts * FIRST_GAP_MS, MAX_GAP_MS));
+  /** Must be called when a fault begins. */
+  disturb(): void {
+    this.#wasDisturbed = true;
+    this.#isConfirmed = false;
+  }
+
+  /** Waits for the recovery from a fault that has been healed. If there is none, this stops the run and returns false. */
+  async confirm(fault: string): Promise<boolean> {
+    this.disturb();
+    this.#fault = fault;
+    if (this.#isStopped) return true;
+    const notice = `waiting up to ${duration(this.#limitMs)} for the system to recover from ${fault}`;
+    const timer = setTimeout(
+      () => this.#isStopped || this.#run.announce([notice]),
+      ANNOUNCE_AFTER_MS,
+    );
+    const deadline = { timeoutMs: this.#limitMs, isCancelled: () => this.#isStopped };
+    const failure = await this.#awaitRecovery(deadline).finally(() => clearTimeout(timer));
+    // No fault follows a stop, so the final check continues a wait that it has cut short.
+    if (this.#isStopped) return true;
+    this.#failure = failure;
+    this.#isConfirmed = failure === undefined;
+    if (this.#isConfirmed) this.#fault = undefined;
+    else this.#run.stop();
+    return this.#isConfirmed;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Records the attempts that decide the recovery. They follow the final observations, which they might affect. */
+  async conclude(): Promise<void> {
+    const run = this.#run;
+    // A crash already explains any failure to recover.
+    if (!this.#wasDisturbed || run.hasCrash() || (run.isHurried() && this.#isConfirmed)) return;
+    run.enter('probing');
+    const earlier = this.#failure?.filter(hasFailed) ?? [];
+    const last = await this.#probe.run({
+      timeoutMs: earlier.length > 0 ? UNLOADED_MS : this.#limitMs,
+      isCancelled: () => this.#isClosed || run.isHurried(),
+    });
+    if (this.#isClosed) return;
+    const actions = earlier.length === 0 ? last : last.map((each) => combine(earlier, each));
+    this.#isConfirmed = !actions.some(hasFailed);
+    run.recorder.observe('recovery', { actions, ...given({ fault: this.#fault }) });
+  }
+
+  close(): void {
+    this.#isStopped = this.#isClosed = true;
+  }
+
+  /** Returns the attempts if the system has not recovered. A service that had to be restarted gets the whole time again. */
+  async #awaitRecovery(deadline: Deadline): Promise<readonly ActionRecovery[] | undefined> {
+    await this.#services.settle();
+    const { restarts } = this.#services;
+    const failure = await this.#test(deadline);
+    await this.#services.settle();
+    const wasRestarted = this.#services.restarts > restarts && !this.#isStopped;
+    return failure !== undefined && wasRestarted ? this.#test(deadline) : failure;
+  }
+
+  async #test(deadline: Deadline): Promise<readonly ActionRecovery[] | undefined> {
+    const { plan } = this.#run;
+    if (plan.clients.preflight === true) {
+      const actions = await this.#probe.run(deadline);
+      return actions.some(hasFailed) ? actions : undefined;
     }
+    // A call outside the history could affect the verdict of this test, so the load has to show the recovery.
+    const healedNs = this.#run.nowNs();
+    const isServing = (): boolean =>
+      this.#completions >= (plan.operations?.length ?? plan.ops) ||
+      [...this.#servedNs.values()].filter((ns) => ns >= healedNs).length >= this.#probe.instances;
+    return (await waitUntil(isServing, { intervalMs: POLL_MS, ...deadline })) ? undefined : [];
   }
+}
 
-  /** Each attempt has a new client, and the services take turns. */
-  async #attempt(
-    f: string,
-    inputs: readonly Value[],
-    attempt: number,
-    timeoutMs: number,
-  ): Promise<void> {
-    const { test, nodes } = this.#clients;
-    // An earlier input is known to be acceptable, but a new one is needed if the system demands unique ones.
-    const isNew = typeof test.generator !== 'object' && this.#random.chance(1, 2);
-    const value = isNew ? drawInput(test, f, this.#random) : this.#random.pick(inputs);
-    const op: Op = { f, value, key: this.#nextKey++, id: this.#nextId++ };
-    const user = await this.#clients.openUser(nodes[attempt % nodes.length]);
-    const signal = AbortSignal.timeout(timeoutMs);
-    try {
-      await this.#clients.callPrepare(user, op.key, signal);
-      await this.#clients.callAction(user, op, signal);
-    } finally {
-      user.close();
-    }
-  }
+function hasFailed({ outcome }: ActionRecovery): boolean {
+  return outcome !== 'recovered';
+}
+
+/** The short wait without load proves an outage only together with the long one before it. */
+function combine(earlier: readonly ActionRecovery[], last: ActionRecovery): ActionRecovery {
+  if (last.outcome !== 'unavailable') return last;
+  return (
+    earlier.find(({ action }) => action === last.action) ?? { ...last, outcome: 'interrupted' }
+  );
 }

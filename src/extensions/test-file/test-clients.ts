@@ -62,7 +62,7 @@ export class TestClients {
     return Array.from(this.#preparations.keys(), (key) => this.nameKey(key));
   }
 
-  /** Negative keys are those of the preflight. */
+  /** Negative keys are those of the preflight and of the attempts after a fault. */
   nameKey(key: number): string {
     return `${this.nodes[0]?.run}-${key < 0 ? `p${-key}` : key}`;
   }

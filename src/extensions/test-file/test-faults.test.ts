@@ -17,7 +17,11 @@ const services = {
 };
 
 function plan(faults: Test['faults'], overrides: Partial<TestFaultOptions> = {}): readonly Fault[] {
-  const schedule = planTestFaults(
+  return planSchedule(faults, overrides)?.faults ?? [];
+}
+
+function planSchedule(faults: Test['faults'], overrides: Partial<TestFaultOptions>) {
+  return planTestFaults(
     { actions: {}, ...(faults && { faults }) },
     {
       services,
@@ -31,7 +35,6 @@ function plan(faults: Test['faults'], overrides: Partial<TestFaultOptions> = {})
       ...overrides,
     },
   );
-  return schedule?.faults ?? [];
 }
 
 const nodesOf = (faults: readonly Fault[]): string[] =>
@@ -94,4 +97,15 @@ test('the listed faults run in turn, and a pattern reaches each of its services'
   expect(nodesOf(faults.filter(({ kind }) => kind === 'pause'))).toEqual(['worker1', 'worker2']);
   expect(plan([])).toEqual([]);
   expect(() => plan([pause('wroker*')])).toThrow("pause('wroker*')");
+});
+
+test('a listed fault is owed although the time limit leaves it out, for each service that it names', () => {
+  const faults = [pause('api', '10s'), kill('api', '1s'), kill('db*', '1s')];
+  const schedule = planSchedule(faults, { durationMs: 10_000 });
+  expect(schedule?.faults.map(({ kind }) => kind)).toEqual(['pause']);
+  expect(schedule?.owed).toEqual([
+    { kind: 'pause', origin: 'named' },
+    { kind: 'kill', nodes: ['api'], origin: 'named' },
+    { kind: 'kill', nodes: ['db1', 'db2'], origin: 'named' },
+  ]);
 });

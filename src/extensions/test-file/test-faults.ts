@@ -127,7 +127,14 @@ function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] 
   const { durationMs = Infinity, intervalMs } = options;
   let atNs = openingMs(durationMs) * 1e6;
   const faults = steps.map(({ gapMs = GAP_MS, ...step }): Fault => {
-    const fault = { ...step, id: 0, atNs, sequence: 0, recoveryNs: RECOVERY_NS };
+    const fault = {
+      ...step,
+      id: 0,
+      atNs,
+      sequence: 0,
+      recoveryNs: RECOVERY_NS,
+      checksRecovery: true,
+    };
     atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;
     return fault;
   });

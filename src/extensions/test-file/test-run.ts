@@ -5,7 +5,7 @@ import { describeException, toUserError } from '../../base/modules/user-exceptio
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { FaultReport } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
@@ -35,7 +35,17 @@ import { catchStrayErrors, isMistake } from './user-code.ts';
 import { given } from '../../base/given.ts';
 import { retry } from '../../base/timers.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Injector, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { Injector, Roles, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import { raceAbort } from '../../base/aborted.ts';
+import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import { logTails } from '../../runner/run/run-logs.ts';
+import { describeDisturbance, Disturbances } from './disturbances.ts';
+import { withWriters } from './persistence.ts';
+import { RECOVERY, RecoveryCheck } from './recovery.ts';
+import { RecoveryProbe } from './recovery-probe.ts';
+import { type Exit, oweUptime, ServiceMonitor } from './service-monitor.ts';
+import { listPorts } from './service-ports.ts';
+import { getSettleMs } from './settling.ts';
 
 export interface TestRunOptions {
   readonly test: Test;
@@ -47,12 +57,15 @@ export interface TestRunOptions {
   /** All services, including those that no client connects to. */
   readonly services: readonly NodeName[];
   readonly proxies: readonly NodeName[];
+  readonly logDir: string;
 }
 
 const TEARDOWN_TIMEOUT_MS = 60_000;
 const CONNECT_RETRY_MS = 250;
 /** The preflight's ids lie below this one if the run's start at 1. They fit into a column of 32 bits. */
 const PREFLIGHT_ID = 2e9;
+/** The ids of the attempts after a fault begin this far below those of the preflight. */
+const PROBE_ID_OFFSET = 250_000;
 
 export async function attachTest(options: TestRunOptions): Promise<TestRun> {
   return new TestRun(options, await describeAddress(options.flags, options.system.kind));
@@ -62,6 +75,11 @@ export class TestRun implements RunExtension {
   readonly recordsUserData = true;
   readonly runsUserCode = true;
   readonly firstId: number | undefined;
+  readonly disturbances: Disturbances;
+  /** It exists once the run has started, and so does `recovery` unless the preflight has failed. */
+  services!: ServiceMonitor;
+  recovery: RecoveryCheck | undefined;
+  readonly #createdMs = performance.now();
   readonly #options: TestRunOptions;
   readonly #address: Address;
   readonly #proxies: Proxies;
@@ -71,17 +89,21 @@ export class TestRun implements RunExtension {
   #faults: CustomFaults | undefined;
   #run: RunControls | undefined;
   #monitor: TestMonitor | undefined;
-  #preflight: Preflight | undefined;
+  #probe!: RecoveryProbe;
   #failedPreflight: FailedPreflight | undefined;
   /** The exits during the preflight, which the run has not seen. */
   readonly #exits: SystemEvent[] = [];
   #hasStrayError = false;
+  #isFinished = false;
   #closed: Promise<string[]> | undefined;
 
   constructor(options: TestRunOptions, address: Address) {
     this.#options = options;
     this.#address = address;
     this.#proxies = new Proxies(options.proxies);
+    const { application = [], kubernetes } = options.plan.services ?? {};
+    // Kubernetes restarts its containers by itself.
+    this.disturbances = new Disturbances(kubernetes ? [] : application, () => performance.now());
     // Processes and libraries may use a database that outlives the run.
     const keepsData = options.system.kind !== 'other' || isAlreadyRunning(options.flags);
     this.firstId = keepsData ? randomInt(1, 2000) * 1e6 + 1 : undefined;
@@ -120,48 +142,62 @@ export class TestRun implements RunExtension {
     this.#system = system;
     const clients = this.#useClients(system.infos ?? []);
     const { test, plan, signal } = this.#options;
-    if (plan.clients.preflight !== true) return;
+    const { timeoutMs } = plan.clients;
     system.onEvent((event) => {
       if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
         this.#exits.push(event);
     });
-    this.#preflight = new Preflight(clients, {
-      actions: listUsedActions(test, plan),
-      firstId: this.preflightId,
-      timeoutMs: plan.clients.timeoutMs,
-      signal,
+    const actions = listUsedActions(test, plan);
+    const preflight =
+      plan.clients.preflight &&
+      new Preflight(clients, { actions, firstId: this.preflightId, timeoutMs, signal });
+    this.#failedPreflight = await preflight?.run();
+    this.#probe = new RecoveryProbe(clients, {
+      inputs: preflight?.freshInputs,
+      areInstances: plan.nodes.every(
+        (node) =>
+          plan.services?.application?.includes(node) ?? isAlreadyRunning(this.#options.flags),
+      ),
+      firstId: this.preflightId - PROBE_ID_OFFSET,
+      timeoutMs,
     });
-    this.#failedPreflight = await this.#preflight.run();
+    if (preflight !== undefined) await raceAbort(this.#probe.countInstances(), signal);
+  }
+
+  reviseRoles(roles: Roles): { roles: Roles } | undefined {
+    return roles.processes && { roles: withWriters(roles, this.clients.nodes[0] as NodeInfo) };
   }
 
   wrapInjector(injector: Injector): Injector {
-    const { clients } = this;
-    const builtIn = withClientFaults(injector, clients.network);
-    const exec =
-      this.#options.system.kind === 'processes'
-        ? createExec(this.#options.system, this.#system)
-        : this.#system.exec;
-    const erase = isOnKubernetes(this.#options.flags) ? undefined : this.#system.erase;
-    const faults = new CustomFaults({
+    const { clients, disturbances } = this;
+    const { system, flags, services: names } = this.#options;
+    const services = this.#monitorServices(withClientFaults(injector, clients.network));
+    this.services = services;
+    const builtIn = { inject: services.inject.bind(services), undo: services.undo.bind(services) };
+    const exec = system.kind === 'processes' ? createExec(system, this.#system) : this.#system.exec;
+    const erase = isOnKubernetes(flags) ? undefined : this.#system.erase;
+    this.#faults = new CustomFaults({
       system: { ...builtIn, ...given({ exec, erase }) },
       clients,
-      services: this.#options.services,
+      disturbances,
+      services: names,
       onMistake: (error) => this.#reportMistake(error),
     });
-    this.#faults = faults;
+    const active = new Map<number, Fault>();
+    const custom = this.#proxies.follow(this.#faults.toInjector());
     return {
       inject: (fault, done) => {
-        this.#proxies.startFault(fault.id);
-        if (fault.kind === 'custom') void faults.inject(fault).then(done);
-        else builtIn.inject(fault, done);
+        active.set(fault.id, fault);
+        this.recovery?.disturb();
+        (fault.kind === 'custom' ? custom : builtIn).inject(fault, done);
       },
       undo: (id, done) => {
-        const end = (report: FaultReport): void => {
-          this.#proxies.endFault(id);
+        const fault = active.get(id) as Fault;
+        (fault.kind === 'custom' ? custom : builtIn).undo(id, (report) => {
+          if (fault.checksRecovery === true && report.left !== true)
+            this.#awaitRecovery({ ...fault, nodes: report.nodes });
           done(report);
-        };
-        if (faults.has(id)) void faults.undo(id).then(end);
-        else builtIn.undo(id, end);
+        });
       },
     };
   }
@@ -173,24 +209,57 @@ export class TestRun implements RunExtension {
       run.recorder.observe('failed-preflight', this.#failedPreflight);
       return run.stop();
     }
-    this.#monitor = new TestMonitor(run, this.#system, this.clients, this.#preflight);
+    const settleMs = getSettleMs(this.#options.test);
+    this.#monitor = new TestMonitor(run, this.#system, this.clients);
+    this.recovery = new RecoveryCheck(run, this.#probe, this.services, settleMs);
+    this.services.start();
+  }
+
+  excusesExit(exit: Exit): boolean {
+    return this.services.takeExit(exit);
   }
 
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
     this.#monitor?.take(event, invocation);
+    this.recovery?.take(event, invocation);
+  }
+
+  stopLoad(): void {
+    this.recovery?.stop();
   }
 
   get observe(): RunExtension['observe'] {
-    return this.#failedPreflight === undefined ? this.#monitor?.observe : (done) => done();
+    if (this.#failedPreflight !== undefined) return (done) => done();
+    const observe = this.#monitor?.observe;
+    return (
+      observe &&
+      ((done) => void this.services.settle().then(() => this.#isFinished || observe(done)))
+    );
   }
 
   conclude(done: () => void): void {
-    if (this.#monitor === undefined) done();
-    else this.#monitor.checkRecovery(done);
+    const { recovery } = this;
+    if (recovery === undefined) return done();
+    for (const text of this.#monitor?.listFailures() ?? []) this.#run?.emit({ type: 'note', text });
+    void this.services
+      .settle(true)
+      .then(() => recovery.conclude())
+      .then(done);
   }
 
   finish(): void {
+    this.#isFinished = true;
     this.#monitor?.close();
+    this.recovery?.close();
+    if (this.#run !== undefined) this.services.close();
+  }
+
+  listObligations(): Obligation[] {
+    return [RECOVERY, ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime)];
+  }
+
+  listEvidence(): Evidence[] {
+    return this.recovery === undefined ? [] : [this.recovery.evidence, ...this.services.evidence];
   }
 
   /** Heals the custom faults, calls `teardown` and closes every connection. Returns whatever remains. */
@@ -199,10 +268,33 @@ export class TestRun implements RunExtension {
   }
 
   async #close(): Promise<string[]> {
+    this.finish();
     const left = [...((await this.#faults?.undoAll()) ?? []), ...(await this.#tearDown())];
     this.#clients?.network.close();
     this.#stopCatching();
     return left;
+  }
+
+  #monitorServices(injector: Injector): ServiceMonitor {
+    const { plan, logDir } = this.#options;
+    const startupMs = Math.round(performance.now() - this.#createdMs);
+    return new ServiceMonitor({
+      injector: this.#proxies.follow(injector),
+      disturbances: this.disturbances,
+      ports: listPorts(this.#options, this.clients),
+      isOwner: plan.services !== undefined,
+      closedLimitMs: Math.max(plan.final.timeoutMs, 2 * startupMs),
+      emit: (event) => this.#run?.emit(event),
+      readLog: (service) => logTails(logDir)[service] ?? [],
+      isCancelled: () =>
+        this.#isFinished || this.#run?.isHurried() === true || this.#run?.hasCrash() === true,
+    });
+  }
+
+  /** Postpones the other faults until the system has recovered from this one. */
+  #awaitRecovery(fault: Fault): void {
+    const resume = this.#run?.suspendFaults();
+    void this.recovery?.confirm(describeDisturbance(fault).text).then(resume);
   }
 
   #useClients(nodes: readonly NodeInfo[]): TestClients {

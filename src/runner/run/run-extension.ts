@@ -35,7 +35,7 @@ export interface RunExtension {
   wrapSession?(session: Session, client: number | undefined): Session;
   wrapInjector?(injector: Injector): Injector;
   /** Called just before the first operation. */
-  start?(run: RunControls, injector: Injector): void;
+  start?(run: RunControls): void;
   /** Performs a phase before the load and the faults. It must end soon after `stopLoad`. */
   open?(): Promise<void>;
   describeOpening?(): Progress['opening'];

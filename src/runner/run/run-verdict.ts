@@ -4,7 +4,7 @@
  * unmet obligation makes it unknown. Invalid outranks unknown, which outranks valid. If the
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
-import { capitalize, formatSeconds } from '../../base/format.ts';
+import { capitalize, duration, formatSeconds } from '../../base/format.ts';
 import { maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -138,17 +138,27 @@ function collectAnomalies(historyVerdict: Verdict, { violation }: RunEvents): re
 }
 
 function crashAnomaly(
-  { node, code, signal, log, timeNs }: Crash,
+  { node, code, signal, log, timeNs, closedMs }: Crash,
   panics: readonly Panic[],
 ): Anomaly {
   const exitStatus = signal === null ? `with code ${code}` : `on ${signal}`;
+  const [form, event] =
+    closedMs === undefined
+      ? [
+          `exited ${exitStatus}`,
+          `exited unexpectedly ${exitStatus}, ${formatSeconds(timeNs, 1)} into the run.`,
+        ]
+      : [
+          'closed its port',
+          `closed its port ${formatSeconds(timeNs - closedMs * 1e6, 1)} into the run, and did not reopen it within ${duration(closedMs)}. Its command kept running, as a file watcher does after a crash.`,
+        ];
   const panic = panics.find((each) => each.node === node);
   const lines = panic?.excerpt ?? log;
   const evidence = panic === undefined ? quoteLog(log) : ` ${panicText(panic)}`;
   return {
     type: 'crash',
-    form: panic === undefined ? `exited ${exitStatus}` : maskNumbers(panic.excerpt[0] ?? ''),
-    why: `${node} exited unexpectedly ${exitStatus}, ${formatSeconds(timeNs, 1)} into the run.${evidence}`,
+    form: panic === undefined ? form : maskNumbers(panic.excerpt[0] ?? ''),
+    why: `${node} ${event}${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
   };

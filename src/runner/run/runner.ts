@@ -199,8 +199,7 @@ export class Runner {
     clock.begin();
     this.#options.onProgress?.(() => this.#progress());
     this.#monitor.start(plan.faults.length > 0);
-    for (const extension of this.#extensions)
-      extension.start?.(this.#createControls(), this.#injector);
+    for (const extension of this.#extensions) extension.start?.(this.#createControls());
     const opening = this.#extensions.find((each) => each.open);
     if (opening === undefined) return this.#startLoad(0);
     this.#working.add('opening');

@@ -38,7 +38,7 @@ export function planLayout(all: readonly Instance[], address: string, scope: Fau
     spared: [],
     application: select((each) => !isDependency(each)),
     data: select(isDependency),
-    persistent: select(({ command, env }) => /\bDATA_DIR\b/.test(command + JSON.stringify(env))),
+    persistent: select(namesDataDirectory),
     processes: { ports: all.map(({ name, port = null }) => [name, port] as const) },
   };
   const names = new Set(parseAddressList(address).hosts.flatMap((host) => match(host, all)));
@@ -64,6 +64,12 @@ function match({ host, port }: HostPort, all: readonly Instance[]): string[] {
     `"address" has the port ${port}, which is not the "port" of any process.`,
     `Name the process instead, as in address: 'http://${service}'. If it ignores $PORT, also give it port: ${port}.`,
   );
+}
+
+/** Redis writes its first snapshot only when it stops, so its files do not show that it is persistent. */
+function namesDataDirectory({ command, env = {} }: Instance): boolean {
+  const text = [command, ...Object.values(env)].join(' ');
+  return /\bDATA_DIR\b/.test(text) && !/--save\s+(?:''|"")/.test(text);
 }
 
 function isDependency({ service, command }: Instance): boolean {

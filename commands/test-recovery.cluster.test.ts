@@ -1,0 +1,90 @@
+/** A later fault must not hide that a service was down or broken, and a service may exit when it loses a dependency. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { start } from '../src/cli/start.case.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const root = testDirectory();
+const state = usePrivateStateDirectory();
+afterAll(() => state.remove());
+
+const APPLICATION = `
+  const { Redis } = require(${JSON.stringify(createRequire(import.meta.url).resolve('ioredis'))});
+  const { PORT, API1_PORT, REDIS_URL, MODE } = process.env;
+  const isFirst = PORT === API1_PORT;
+  const retryStrategy = MODE === 'no-reconnect' && isFirst ? null : () => 10;
+  const redis = new Redis(REDIS_URL, { retryStrategy }).on('error', () => {});
+  let hasLostRedis = false;
+  redis.on('close', () => (MODE === 'exit' ? process.exit(1) : (hasLostRedis = true)));
+  let calls = 0;
+  require('node:http').createServer(({ url }, response) => {
+    if (MODE === 'crash' && isFirst && ++calls === 15) throw new Error('a rare crash');
+    if (MODE === 'standby' && isFirst === hasLostRedis) return response.writeHead(503).end();
+    redis.incr(url).then(() => response.end(), () => response.writeHead(500).end());
+  }).listen(PORT);`;
+
+async function run(mode: string, members: string, command = 'exec node app.cjs') {
+  const directory = mkdtempSync(join(root, mode));
+  const file = join(directory, 'app.hermes.ts');
+  writeFileSync(join(directory, 'app.cjs'), APPLICATION);
+  writeFileSync(
+    file,
+    `import { defineTest, kill, restart } from '${resolve('dist/src/api.js')}';
+    export default defineTest({
+      processes: {
+        redis: { command: 'redis-server --bind 127.0.0.1 --port $PORT --dir $DATA_DIR' },
+        api: { command: '${command}', instances: 2, env: { MODE: '${mode}', REDIS_URL: 'redis://localhost:$REDIS_PORT' } },
+      },
+      settle: '200ms',
+      failover: '0.345s',
+      actions: { add: ({ http, key }) => http.post('/' + key) },
+      always: { bounded: ({ ok }) => ok.length < 1000 },
+      ${members} });`,
+  );
+  const { code, stdout } = await start(['fuzz', file, '--seed', '1', '--store', directory]).ended;
+  return { code, summary: stdout.replaceAll(/\s+/g, ' ') };
+}
+
+const RESTART = `faults: [restart('redis', '100ms')], timeLimit: 5`;
+
+describe.concurrent('an application', () => {
+  test.for([
+    [`faults: [restart('redis', '100ms'), kill('api1', '100ms')]`, 'the restart of redis'],
+    [
+      `faults: [restart('redis', '100ms'), kill('api1', '100ms')], opsPerKey: 0`,
+      'the restart of redis',
+    ],
+    ['', 'the reset in the schedule of key \\d+'],
+  ] as const)(
+    'fails if one instance does not reconnect, although a kill follows (%#)',
+    async ([members, fault]) => {
+      const { code, summary } = await run('no-reconnect', members);
+      expect(code, summary).toBe(1);
+      expect(summary).toMatch(new RegExp(`After ${fault}, it failed \\d+ times on api1 in`));
+    },
+  );
+
+  test('passes if its active instance has become the standby', async () => {
+    const { code, summary } = await run('standby', RESTART);
+    expect(code, summary).toBe(0);
+  });
+
+  test('is restarted if it exits while its dependency is down', async () => {
+    const { code, summary } = await run('exit', RESTART);
+    expect(code, summary).toBe(0);
+    expect(summary).toContain('api1 exited during the restart of redis, and was restarted');
+  });
+
+  test('has crashed if its port stays closed under a file watcher', async () => {
+    const { code, summary } = await run(
+      'crash',
+      'faults: [], timeLimit: 3',
+      'node --watch app.cjs',
+    );
+    expect(code, summary).toBe(1);
+    expect(summary).toMatch(/api1 crashed api1 closed its port .* Error: a rare crash/);
+  });
+});

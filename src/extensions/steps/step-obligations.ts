@@ -1,0 +1,82 @@
+/** Lists what the schedules of a run owe, and what they have shown. It is pure. */
+import { joinList, plural } from '../../base/format.ts';
+import { nameStem } from '../../cluster/roles/evidence.ts';
+import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+
+/** What the schedules have reached. The names are those of single instances. */
+export interface Reach {
+  /** The services at either end of a step that a call has taken, and of one that a schedule has disturbed. */
+  readonly seen: readonly string[];
+  readonly disturbed: readonly string[];
+  /** The number of crashes between two writes that no schedule has covered. */
+  readonly crashesLeft: number;
+  readonly unlearnedActions: readonly string[];
+}
+
+const CRASHES = 'crashes between writes';
+const MORE_TIME = '--nemesis steps runs every schedule';
+
+/** Returns the name that all instances of a service share. */
+export function nameGroup(service: string): string {
+  return service.includes(':') ? service : nameStem(service);
+}
+
+/** `connected` lists the dependencies that the application has connected to, some of which hermes did not start. */
+export function listStepObligations(
+  { steps, services }: Pick<Plan, 'steps' | 'services'>,
+  connected: readonly string[],
+): Obligation[] {
+  // Neither the random runs of a hunt nor a replay is meant to cover the steps.
+  if (steps === undefined || steps.budgetMs === 0 || steps.schedule !== undefined) return [];
+  const all = [...steps.services.race, ...(services?.data ?? []), ...connected];
+  const groups = new Set(all.filter((name) => !services?.spared.includes(name)).map(nameGroup));
+  const remedy = services?.processes
+    ? 'hermes relays only the TCP connections without TLS whose addresses "env" names'
+    : 'hermes relays only the TCP connections without TLS between services';
+  const common = { level: 'default', reason: 'nothing-to-check' } as const;
+  const crashes = {
+    ...common,
+    name: CRASHES,
+    problem: 'no crash between two writes was tried',
+    remedy,
+  };
+  return [
+    ...Array.from(groups, (group) => ({
+      ...common,
+      name: nameSteps(group),
+      problem: `no step of ${group} was disturbed`,
+      remedy,
+    })),
+    ...(steps.services.kill.length > 0 ? [crashes] : []),
+  ];
+}
+
+export function listStepEvidence({
+  seen,
+  disturbed,
+  crashesLeft,
+  unlearnedActions,
+}: Reach): Evidence[] {
+  const gaps = [
+    crashesLeft > 0 && `${plural(crashesLeft, 'crash', 'crashes')} between two writes`,
+    unlearnedActions.length > 0 && `the steps of ${joinList(unlearnedActions)}`,
+  ].filter((gap) => gap !== false);
+  return [
+    ...seen.map((service) => ({
+      name: nameSteps(service),
+      isMet: disturbed.includes(service),
+      remedy: MORE_TIME,
+    })),
+    {
+      name: CRASHES,
+      isMet: gaps.length === 0,
+      problem: `the run left out ${joinList(gaps)}`,
+      remedy: MORE_TIME,
+    },
+  ];
+}
+
+function nameSteps(service: string): string {
+  return `steps of ${nameGroup(service)}`;
+}

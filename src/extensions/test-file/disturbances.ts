@@ -1,0 +1,82 @@
+/** Remembers what has disturbed the services of an application, and decides whether that explains an exit. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+
+export interface Disturbance {
+  /** A noun phrase, such as `the restart of redis`. */
+  readonly text: string;
+  /** The services that it acts on, and those whose connections it disturbs. */
+  readonly targets: readonly NodeName[];
+  readonly disconnected: readonly NodeName[];
+}
+
+/** A service may exit this long after its connection was disturbed. */
+export const EXIT_GRACE_MS = 2000;
+const NETWORK_KINDS: readonly FaultKind[] = ['disconnect', 'loss', 'link', 'messages'];
+
+export function describeDisturbance({
+  kind,
+  shape,
+  nodes,
+  links,
+}: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links'>): Disturbance {
+  const targets = [nodes].flat();
+  const name = kind === 'custom' ? `fault "${shape}"` : kind;
+  const text = `the ${name}${kind === 'custom' || targets.length === 0 ? '' : ` of ${targets.join(', ')}`}`;
+  // A service must survive the loss of a client.
+  const isNetwork = NETWORK_KINDS.includes(kind) && shape !== 'clients';
+  return { text, targets, disconnected: [...links.flat(), ...(isNetwork ? targets : [])] };
+}
+
+export class Disturbances {
+  readonly #application: readonly NodeName[];
+  readonly #nowMs: () => number;
+  /** When each disturbance ended, which is infinite while it lasts. */
+  readonly #endsMs = new Map<Disturbance, number>();
+  readonly #connections = new Set<string>();
+
+  constructor(application: readonly NodeName[], nowMs: () => number) {
+    this.#application = application;
+    this.#nowMs = nowMs;
+  }
+
+  /** One part of the application depends on another only if it was seen to connect to it. */
+  addConnection(from: NodeName, to: NodeName): void {
+    this.#connections.add(`${from} ${to}`);
+  }
+
+  /** Returns the function that ends the disturbance. */
+  begin(disturbance: Disturbance): () => void {
+    this.#endsMs.set(disturbance, Infinity);
+    return () => void this.#endsMs.set(disturbance, this.#nowMs());
+  }
+
+  /** Returns the latest disturbance of one of the service's dependencies, if it may cause an exit now. */
+  explain(service: NodeName): Disturbance | undefined {
+    if (!this.#application.includes(service)) return undefined;
+    return this.#list(EXIT_GRACE_MS).findLast((each) => this.#affects(each, service));
+  }
+
+  isTarget(service: NodeName): boolean {
+    return this.#list(0).some(({ targets }) => targets.includes(service));
+  }
+
+  /** Returns whether a fault is active on the service or on one of its dependencies, so that it might not start. */
+  isBlocked(service: NodeName): boolean {
+    return (
+      this.isTarget(service) ||
+      this.#list(0).some((each) => each.targets.length > 0 && this.#affects(each, service))
+    );
+  }
+
+  #list(graceMs: number): Disturbance[] {
+    const nowMs = this.#nowMs();
+    return [...this.#endsMs].flatMap(([each, endMs]) => (endMs + graceMs > nowMs ? each : []));
+  }
+
+  #affects({ targets, disconnected }: Disturbance, service: NodeName): boolean {
+    const isDependency = (node: NodeName): boolean =>
+      !this.#application.includes(node) || this.#connections.has(`${service} ${node}`);
+    return disconnected.includes(service) || targets.some(isDependency);
+  }
+}

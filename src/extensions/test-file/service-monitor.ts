@@ -1,0 +1,244 @@
+/**
+ * Keeps the services of an application running as a supervisor would, and notices those that are down for no reason.
+ *
+ * Many services exit by design when they lose a dependency, and are then restarted. A file watcher outlives its server, so
+ * a port that stays closed counts as an exit.
+ */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { redact } from '../../base/secrets.ts';
+import { waitUntil } from '../../base/timers.ts';
+import type { SystemEvent } from '../../cluster/system.ts';
+import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import type { Injector } from '../../runner/run/run-extension.ts';
+import {
+  describeDisturbance,
+  type Disturbance,
+  type Disturbances,
+  EXIT_GRACE_MS,
+} from './disturbances.ts';
+
+export type Exit = Extract<SystemEvent, { type: 'exit' }>;
+
+export interface ServiceMonitorOptions {
+  readonly injector: Injector;
+  readonly disturbances: Disturbances;
+  /** For each service that listens, a function that resolves with whether its port refuses connections. */
+  readonly ports: ReadonlyMap<NodeName, () => Promise<boolean>>;
+  /** Whether hermes started the services. Otherwise, a closed port may also be that of a tunnel, and proves no crash. */
+  readonly isOwner: boolean;
+  /** How long a port may stay closed, as it does while a file watcher restarts its server. */
+  readonly closedLimitMs: number;
+  emit(event: SystemEvent): void;
+  readLog(service: NodeName): readonly string[];
+  isCancelled(): boolean;
+}
+
+/** The kills get ids that neither a planned nor a custom fault has. */
+const FIRST_ID = 2_000_000;
+const WATCH_MS = 1000;
+const POLL_MS = 50;
+/** A dependency may reject connections for a while after it has opened its port, so a restart can fail for this long. */
+const RESTART_MS = 30_000;
+const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000, timeoutMs: RESTART_MS };
+
+export function oweUptime(service: NodeName): Obligation {
+  return {
+    name: `uptime of ${service}`,
+    level: 'requested',
+    reason: 'not-recovered',
+    problem: `${service} was not accepting connections at the end of the run`,
+    remedy: 'check in its log whether it has crashed',
+  };
+}
+
+export class ServiceMonitor implements Injector {
+  restarts = 0;
+  readonly #options: ServiceMonitorOptions;
+  readonly #faults = new Map<number, { readonly fault: Fault; end(): void }>();
+  readonly #omitted = new Set<number>();
+  readonly #checks = new Map<NodeName, Promise<void>>();
+  /** The pending restarts, and for those in progress, the functions that report another exit. */
+  readonly #restarting = new Map<NodeName, Promise<void>>();
+  readonly #onExit = new Map<NodeName, () => void>();
+  /** The services whose port has not been seen open since a fault restarted them. */
+  readonly #starting = new Set<NodeName>();
+  /** The latest exit of each service since its last restart. */
+  readonly #exits = new Map<NodeName, Exit>();
+  readonly #down = new Set<NodeName>();
+  readonly #notes = new Set<string>();
+  #timer: NodeJS.Timeout | undefined;
+  #lastRefusalMs = -Infinity;
+  #isClosed = false;
+  #nextId = FIRST_ID;
+
+  constructor(options: ServiceMonitorOptions) {
+    this.#options = options;
+  }
+
+  get evidence(): Evidence[] {
+    return Array.from(this.#options.ports.keys(), (service) => ({
+      name: oweUptime(service).name,
+      isMet: !this.#down.has(service),
+    }));
+  }
+
+  start(): void {
+    if (this.#options.isOwner) this.#timer = setInterval(() => void this.#checkPorts(), WATCH_MS);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+  }
+
+  /** A fault could revive a service that has just crashed, or excuse its crash, so the ports are checked first. */
+  inject(fault: Fault, done: (report: FaultReport) => void): void {
+    const startMs = performance.now();
+    void this.#checkPorts().then(() => {
+      // After a wait for a closed port, the fault's time has passed, and it would be healed at once.
+      if (!this.#isClosed && this.#lastRefusalMs < startMs) return this.#inject(fault, done);
+      this.#omitted.add(fault.id);
+      done(reportOmission(fault.id));
+    });
+  }
+
+  undo(id: number, done: (report: FaultReport) => void): void {
+    if (this.#omitted.has(id)) return done(reportOmission(id));
+    this.#options.injector.undo(id, (report) => {
+      const active = this.#faults.get(id);
+      if (active?.fault.awaitsRestart === false || report.error !== undefined)
+        for (const node of report.nodes) this.#starting.add(node);
+      this.#end(id);
+      done(report);
+    });
+  }
+
+  /** Returns whether a disturbance explains the exit, in which case the service is restarted. */
+  takeExit(exit: Exit): boolean {
+    const { node: service, log } = exit;
+    this.#exits.set(service, exit);
+    if (this.#down.has(service)) return false;
+    this.#onExit.get(service)?.();
+    if (this.#restarting.has(service)) return true;
+    const cause = this.#options.disturbances.explain(service);
+    if (cause !== undefined) this.#scheduleRestart(service, cause, log);
+    return cause !== undefined;
+  }
+
+  /** Resolves once the services that have exited run again. */
+  async awaitRestarts(): Promise<void> {
+    await Promise.all(this.#restarting.values());
+  }
+
+  /** Resolves once every service either runs or is known to be down. No fault may be active. */
+  async settle(isFinal = false): Promise<void> {
+    if (this.#options.isOwner || isFinal) await this.#checkPorts();
+    await this.awaitRestarts();
+  }
+
+  /** Kills a service, calls `whileDown`, and starts it again. Returns whether it was running. */
+  async restart(service: NodeName, whileDown?: () => void): Promise<boolean> {
+    const id = this.#nextId++;
+    const fault: Fault = {
+      id,
+      kind: 'kill',
+      shape: 'one',
+      nodes: [service],
+      links: [],
+      params: {},
+      atNs: 0,
+      forNs: 0,
+    };
+    const report = await new Promise<FaultReport>((done) => this.#inject(fault, done));
+    whileDown?.();
+    const exited = new Promise<void>((resolve) => this.#onExit.set(service, resolve));
+    await Promise.race([exited, new Promise((done) => this.undo(id, done))]);
+    this.#end(id);
+    return report.bitten;
+  }
+
+  #inject(fault: Fault, done: (report: FaultReport) => void): void {
+    const end = this.#options.disturbances.begin(describeDisturbance(fault));
+    this.#faults.set(fault.id, { fault, end });
+    this.#options.injector.inject(fault, done);
+  }
+
+  #end(id: number): void {
+    this.#faults.get(id)?.end();
+    this.#faults.delete(id);
+  }
+
+  #scheduleRestart(service: NodeName, cause: Disturbance, log: readonly string[]): void {
+    const error = log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s/.test(line));
+    const text = `${service} exited during ${cause.text}, and was restarted`;
+    if (!this.#notes.has(text))
+      this.#options.emit({ type: 'note', text: `${text}${error ? ` (${redact(error)})` : ''}` });
+    this.#notes.add(text);
+    this.restarts += 1;
+    this.#restarting.set(
+      service,
+      this.#revive(service).finally(() => this.#restarting.delete(service)),
+    );
+  }
+
+  async #revive(service: NodeName): Promise<void> {
+    const { disturbances, isCancelled } = this.#options;
+    const staysUp = async (): Promise<boolean> => {
+      const isFree = (): boolean => !disturbances.isBlocked(service);
+      if (!(await waitUntil(isFree, { intervalMs: POLL_MS, isCancelled }))) return false;
+      await this.restart(service, () => this.#exits.delete(service));
+      return !this.#exits.has(service);
+    };
+    if (await waitUntil(staysUp, { ...RESTART_POLLING, isCancelled })) return;
+    this.#markDown(service, this.#exits.get(service));
+  }
+
+  async #checkPorts(): Promise<void> {
+    const checks = Array.from(this.#options.ports, ([service, isClosed]) =>
+      getOrCreate(this.#checks, service, () =>
+        this.#checkPort(service, isClosed).finally(() => this.#checks.delete(service)),
+      ),
+    );
+    await Promise.all(checks);
+  }
+
+  async #checkPort(service: NodeName, isClosed: () => Promise<boolean>): Promise<void> {
+    const { disturbances, closedLimitMs, readLog, isCancelled } = this.#options;
+    const isExempt = (): boolean =>
+      disturbances.isTarget(service) || this.#restarting.has(service) || this.#down.has(service);
+    if (isExempt()) return;
+    if (!(await isClosed())) return void this.#starting.delete(service);
+    if (this.#starting.has(service)) return;
+    const cause = disturbances.explain(service);
+    const timeoutMs = cause === undefined ? closedLimitMs : EXIT_GRACE_MS;
+    const isOver = async (): Promise<boolean> => {
+      this.#lastRefusalMs = performance.now();
+      return !(await isClosed()) || isExempt();
+    };
+    if (await waitUntil(isOver, { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled })) return;
+    const log = readLog(service);
+    const exit: Exit = {
+      type: 'exit',
+      node: service,
+      code: null,
+      signal: null,
+      closedMs: timeoutMs,
+      log,
+    };
+    if (cause === undefined) this.#markDown(service, exit);
+    else this.#scheduleRestart(service, cause, log);
+  }
+
+  /** A wait that was cut short proves no crash. */
+  #markDown(service: NodeName, exit: Exit | undefined): void {
+    const { isOwner, isCancelled, emit } = this.#options;
+    this.#down.add(service);
+    if (exit !== undefined && isOwner && !isCancelled()) emit(exit);
+  }
+}
+
+function reportOmission(id: number): FaultReport {
+  return { id, nodes: [], links: [], counters: {}, bitten: false };
+}
