@@ -44,8 +44,8 @@ async function run(mode: string, members: string, command = 'exec node app.cjs')
       always: { bounded: ({ ok }) => ok.length < 1000 },
       ${members} });`,
   );
-  const { code, stdout } = await start(['fuzz', file, '--seed', '1', '--store', directory]).ended;
-  return { code, summary: stdout.replaceAll(/\s+/g, ' ') };
+  const { code, stdout, stderr } = await start(['fuzz', file, '--seed', '1', '--store', directory]).ended;
+  return { code, summary: (stdout || stderr).replaceAll(/\s+/g, ' ') };
 }
 
 const RESTART = `faults: [restart('redis', '100ms')], timeLimit: 5`;

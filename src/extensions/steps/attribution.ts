@@ -137,7 +137,7 @@ export class Attribution {
   /** Returns whether the step is periodic, in which case a call that kept taking it would never be over. */
   #forgetPeriodic({ step, signature }: Sighting, isNamed: boolean): boolean {
     const { renewals } = this.#tracer;
-    if (renewals.has(signature) && this.calls.every(({ outcome }) => outcome)) return true;
+    if (renewals.has(signature) && this.calls.some(({ outcome }) => outcome)) return true;
     // The steps of a long job name its key too, but they differ in their parameters.
     const isSame = (each: TakenStep): boolean =>
       each.isLate &&
@@ -151,7 +151,7 @@ export class Attribution {
     // After a disturbance, the step may instead be part of a retry.
     if (this.trapped !== undefined) return !isNamed;
     if (isNamed) renewals.add(signature);
-    else this.#tracer.addBackground(step);
+    this.#tracer.addBackground(step);
     call.steps = call.steps.filter((each) => !isSame(each));
     return true;
   }

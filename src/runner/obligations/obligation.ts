@@ -77,6 +77,6 @@ export function explainUnmet(unmet: readonly Obligation[]): string {
 function groupByRemedy(unmet: readonly Obligation[]): [problems: string, remedy: string][] {
   return Array.from(
     Map.groupBy(unmet, ({ remedy }) => remedy),
-    ([remedy, group]) => [[...new Set(group.map(({ problem }) => problem))].join('; '), remedy],
+    ([remedy, group]) => [[...new Set(group.map(({ problem }) => problem))].join(', and '), remedy],
   );
 }
