@@ -193,9 +193,11 @@ describe.concurrent('the schedules', () => {
 
   test('end although the application keeps renewing its keys', async () => {
     const directory = save('lease', `${COUNTED}, faults: []`);
-    const { code, summary, results } = await run(directory, ['fuzz', '--nemesis', 'steps']);
+    const flags = ['--time-limit', '6', '--failover', '2.345'];
+    const { code, summary, results, read } = await run(directory, ['fuzz', ...flags]);
     expect(code, summary).toBe(0);
-    expect(results().steps?.schedules.race?.covered).toBeGreaterThan(0);
+    expect(results().steps?.isAlone).toBe(false);
+    expect(JSON.parse(read('plan.json')).steps.stallMs).toBe(3518);
   });
 
   test('explain a failure in a hunt', async () => {

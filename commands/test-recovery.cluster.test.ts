@@ -39,12 +39,13 @@ async function run(mode: string, members: string, command = 'exec node app.cjs')
         api: { command: '${command}', instances: 2, env: { MODE: '${mode}', REDIS_URL: 'redis://localhost:$REDIS_PORT' } },
       },
       settle: '200ms',
-      failover: '0.345s',
+      failover: 0.345,
       actions: { add: ({ http, key }) => http.post('/' + key) },
       always: { bounded: ({ ok }) => ok.length < 1000 },
       ${members} });`,
   );
-  const { code, stdout, stderr } = await start(['fuzz', file, '--seed', '1', '--store', directory]).ended;
+  const { code, stdout, stderr } = await start(['fuzz', file, '--seed', '1', '--store', directory])
+    .ended;
   return { code, summary: (stdout || stderr).replaceAll(/\s+/g, ' ') };
 }
 

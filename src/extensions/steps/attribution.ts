@@ -137,7 +137,9 @@ export class Attribution {
   /** Returns whether the step is periodic, in which case a call that kept taking it would never be over. */
   #forgetPeriodic({ step, signature }: Sighting, isNamed: boolean): boolean {
     const { renewals } = this.#tracer;
-    if (renewals.has(signature) && this.calls.some(({ outcome }) => outcome)) return true;
+    const shapes = step.requests.map(({ shape }) => shape);
+    const isRenewal = shapes.every((shape) => renewals.has(shape));
+    if (isRenewal && this.calls.some(({ outcome }) => outcome)) return true;
     // The steps of a long job name its key too, but they differ in their parameters.
     const isSame = (each: TakenStep): boolean =>
       each.isLate &&
@@ -150,7 +152,7 @@ export class Attribution {
     if (call === undefined) return false;
     // After a disturbance, the step may instead be part of a retry.
     if (this.trapped !== undefined) return !isNamed;
-    if (isNamed) renewals.add(signature);
+    if (isNamed) for (const shape of shapes) renewals.add(shape);
     this.#tracer.addBackground(step);
     call.steps = call.steps.filter((each) => !isSame(each));
     return true;

@@ -37,7 +37,7 @@ export class Tracer implements LinkListener {
   readonly links = new Set<Link>();
   /** The dependencies that a service has connected to with TLS. */
   readonly encrypted = new Set<string>();
-  /** The signatures of the steps that keep recurring for a key after its call has returned, such as a lease's renewal. */
+  /** The shapes of the requests that keep recurring for a key after its call has returned, such as a lease's renewal. */
   readonly renewals = new Set<string>();
   /** The steps before the first action are background work. */
   phase: 'starting' | 'idle' | 'running' = 'starting';
