@@ -5,7 +5,14 @@ import store from './target.ts';
 
 const subject = store.createSubject({});
 
-const PLAN = { protocol: 'hermes', bugs: [], nemesis: [], faults: [], nodes: ['n1', 'n2', 'n3'] };
+const PLAN = {
+  protocol: 'hermes',
+  workload: {},
+  bugs: [],
+  nemesis: [],
+  faults: [],
+  nodes: ['n1', 'n2', 'n3'],
+};
 
 function warnings(runtime: string, ...bugs: string[]): string[] {
   return listWarnings({ ...PLAN, runtime, bugs } as unknown as Plan, subject);

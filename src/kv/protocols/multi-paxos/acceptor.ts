@@ -44,7 +44,7 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
   const whole = buildPromise(s, m.behind);
   const spareBytes = getBatchBytes(s.config) - (whole.state?.bytes.length ?? 0);
   if (m.ballot > s.promised) {
-    // PX-2: a candidate that lacks a large snapshot must lose to a more current node, which sends it in chunks.
+    // PX-11: a candidate that lacks a large snapshot must lose to a more current node, which sends it in chunks.
     if (spareBytes < 0 && isActiveVoter(s, s.config.self)) {
       s.seen = Math.max(s.seen, m.ballot);
       return;
