@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
-import type { HistoryEvent } from '../../history/event.ts';
 import { nameDiskSteps } from './name-disk-steps.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -13,25 +12,21 @@ const run = {
   ],
   crashes: [{ node: 'n1', timeNs: 4e9 }],
 } as unknown as RunRecord;
-const events = [
-  { index: 0, type: 'invoke', process: 0, time: 4e9 },
-  { index: 1, type: 'ok', process: 0, time: 5e9 },
-] as HistoryEvent[];
 
 function explain(anomaly: Partial<Anomaly>): string | undefined {
   const verdict = {
     valid: false,
     anomalies: [{ why: 'It failed', ...anomaly }],
   } as unknown as Invalid;
-  return (nameDiskSteps(verdict, run, { events }) as Invalid).anomalies[0]?.why;
+  return (nameDiskSteps(verdict, run) as Invalid).anomalies[0]?.why;
 }
 
 test('a crash names the earlier steps of its node', () => {
   expect(explain({ operations: [], detail: { node: 'n1' } })).toBe(
-    'It failed. This followed a kill of n1 before the sync of log (at 1.0 s).',
+    'It failed. This followed a kill of n1 at 1.0 s before the sync of log.',
   );
 });
 
-test('a wrong response names the earlier steps of all nodes', () => {
-  expect(explain({ operations: [0] })).toMatch(/n1 .*, then a power loss of n2 .* \(at 2.0 s\)\.$/);
+test('a divergence names the steps of all nodes', () => {
+  expect(explain({ operations: [] })).toMatch(/n1 .*, then a power loss of n2 .*, then a kill/);
 });

@@ -1,8 +1,6 @@
 /** Adds to the evidence of a failure the disk steps at which nodes were crashed just before it. */
 import { formatSeconds } from '../../base/format.ts';
-import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
-import type { History } from '../../history/event.ts';
 import { formatMoment } from '../../nemesis/fault-text.ts';
 import { describeMoment, type FaultRecord } from './fault-record.ts';
 import type { RunRecord } from './run-record.ts';
@@ -13,7 +11,6 @@ const MAX_NAMED = 3;
 export function nameDiskSteps(
   verdict: Verdict,
   { faults, crashes, notRecovered }: Pick<RunRecord, 'faults' | 'crashes' | 'notRecovered'>,
-  { events }: Pick<History, 'events'>,
 ): Verdict {
   const atSteps = faults.filter(({ step }) => step !== undefined);
   if (verdict.valid === true || atSteps.length === 0) return verdict;
@@ -21,12 +18,11 @@ export function nameDiskSteps(
     if (verdict.reason !== 'not-recovered' && verdict.reason !== 'not-served') return verdict;
     return { ...verdict, why: appendSteps(verdict.why, atSteps, notRecovered[0]?.node) };
   }
-  const ends = new Map(
-    sortByTime(verdict.anomalies, events).map((each) => [each.anomaly, each.endNs]),
-  );
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
-    const node = anomaly.operations.length === 0 ? anomaly.detail?.['node'] : undefined;
-    const endNs = crashes.find((crash) => crash.node === node)?.timeNs ?? ends.get(anomaly);
+    // The report lists the faults near the operations that an anomaly cites.
+    if (anomaly.operations.length > 0) return anomaly;
+    const node = anomaly.detail?.['node'];
+    const endNs = crashes.find((crash) => crash.node === node)?.timeNs;
     return { ...anomaly, why: appendSteps(anomaly.why, atSteps, node, endNs) };
   });
   return { ...verdict, anomalies };
@@ -50,5 +46,5 @@ function appendSteps(
 function describeCrash(record: FaultRecord): string {
   const { fault, nodes, startNs = 0 } = record;
   const kind = fault.kind === 'power' ? 'a power loss' : 'a kill';
-  return `${kind} of ${nodes[0]} ${formatMoment(describeMoment(record))} (at ${formatSeconds(startNs, 1)})`;
+  return `${kind} of ${nodes[0]} at ${formatSeconds(startNs, 1)} ${formatMoment(describeMoment(record))}`;
 }
