@@ -76,12 +76,10 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const catchUp = tolerates(mode, CATCH_UP) && { nemesis: CATCH_UP };
   const flags = { ...given({ nodes }), valueBytes: HEAVY_SIZES[0], ...catchUp };
   const heavy = drawHeavyRound(seed, withFlags(defaults, flags));
-  return [
-    ...contended,
-    ...steps,
-    ...(heavy ? [heavy] : []),
-    ...listBasicRounds(random(seed), space, mode, nodes),
-  ];
+  const rounds = [...contended, ...steps, ...listBasicRounds(random(seed), space, mode, nodes)];
+  // If every run starts a cluster, the contended rounds of the other modes take minutes.
+  const position = space.isolatesRuns ? contended.length + steps.length : workloads.length;
+  return heavy === undefined ? rounds : rounds.toSpliced(position, 0, heavy);
 }
 
 /**
