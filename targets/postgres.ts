@@ -114,13 +114,11 @@ const ROLE_LOGIN = { ...SQL_LOGIN, options: ' ' };
 
 const MAINTENANCE: NonNullable<Target['maintenance']> = {
   async checkpoint(node, signal) {
-    await retainWal(node, signal);
     await execute(primaryAddress(node), 'SELECT pg_switch_wal()', signal);
     await execute(node, 'CHECKPOINT', signal);
   },
   vacuum: (node, signal) => execute(primaryAddress(node), `VACUUM ${sqlKeys(node).table}`, signal),
   async 'vacuum-full'(node, signal) {
-    await retainWal(node, signal);
     await execute(primaryAddress(node), `VACUUM FULL ${sqlKeys(node).table}`, signal);
   },
 };
@@ -196,11 +194,12 @@ function sqlKeys(node: NodeInfo): SqlKeys {
   return { table: needsNamespace(node) ? runNamespace(node) : SQL_TABLE, run: node.run };
 }
 
-/** Without this setting, a checkpoint would remove the WAL that a lagging standby needs, and it would never catch up. */
-async function retainWal(node: NodeInfo, signal: AbortSignal): Promise<void> {
-  if (node.places?.length === 1) return;
-  await execute(primaryAddress(node), "ALTER SYSTEM SET wal_keep_size = '1GB'", signal);
-  await execute(primaryAddress(node), 'SELECT pg_reload_conf()', signal);
+/**
+ * Returns the command that retains this many WAL segments of 1 MB. The setting's name comes from the sample configuration,
+ * because PostgreSQL 13 replaced `wal_keep_segments` with `wal_keep_size`.
+ */
+function retainWal(segments: number): string {
+  return `sed -n 's/^#\\(wal_keep_s[a-z]*\\) .*/\\1 = ${segments}/p' data/postgresql.conf >> data/postgresql.auto.conf`;
 }
 
 async function execute(node: Endpoint, statement: string, signal: AbortSignal): Promise<void> {
@@ -241,7 +240,11 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
       'data',
       ...Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`]),
     ],
-    before: [['sh', '-c', isPrimary ? initdbScript : baseBackupScript]],
+    before: [
+      ['sh', '-c', isPrimary ? initdbScript : baseBackupScript],
+      // A checkpoint would otherwise remove the WAL that a lagging standby needs, and it would never catch up.
+      ['sh', '-c', retainWal(isPrimary && places.length > 1 ? 2048 : 0)],
+    ],
     // A crash during start-up can leave the lock file empty. PostgreSQL then refuses to start by design, and expects an
     // operator or a service script such as Debian's `pg_ctlcluster` to remove the file.
     beforeEach: [['sh', '-c', '[ -s data/postmaster.pid ] || rm -f data/postmaster.pid']],
