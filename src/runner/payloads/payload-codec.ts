@@ -39,7 +39,7 @@ export class PayloadCodec {
     return Number.isSafeInteger(value) ? this.#generate(value as number) : value;
   };
 
-  /** Reverses `encode`. A damaged payload becomes a description, which the checkers report as a value that nobody wrote. */
+  /** Reverses `encode`. A damaged payload becomes a description, which the checkers report as a value that was never written. */
   readonly decode = (value: Value): Value => {
     if (Array.isArray(value)) return value.map(this.decode);
     const text = toText(value);
@@ -82,7 +82,7 @@ function toText(value: Value): string | undefined {
   return typeof bytes === 'string' ? Buffer.from(bytes, 'base64').toString('latin1') : undefined;
 }
 
-/** The description quotes nothing, because the damage may consist of somebody else's data. */
+/** The description quotes nothing, because the damage may consist of another application's data. */
 function describeDamage(id: number, actual: string, expected: string): string {
   let offset = 0;
   while (offset < expected.length && actual[offset] === expected[offset]) offset++;
