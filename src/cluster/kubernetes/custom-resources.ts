@@ -24,12 +24,16 @@ const CLOUD_GROUPS: readonly string[] = [
   'pulumi.com',
 ];
 /** Crossplane's claims and third-party providers have arbitrary groups, but often one of these fields in their `spec`. */
-const CROSSPLANE_FIELD = /^(?:forProvider|crossplane|composition(?:Ref|Selector))$/;
+const CROSSPLANE_FIELD =
+  /^(?:forProvider|crossplane|composition(?:Revision)?(?:Ref|Selector)|compositionUpdatePolicy|compositeDeletePolicy|writeConnectionSecretToRef|publishConnectionDetailsTo)$/;
+/** This annotation makes Crossplane adopt an existing resource. */
+const EXTERNAL_NAME = 'crossplane.io/external-name';
 
 export function rejectCloudResources(objects: readonly ApiObject[]): void {
   const found = objects.filter(
     (object) =>
       CLOUD_GROUPS.some((group) => `.${getGroup(object)}`.endsWith(`.${group}`)) ||
+      object.metadata.annotations?.[EXTERNAL_NAME] !== undefined ||
       Object.keys(object.spec ?? {}).some((field) => CROSSPLANE_FIELD.test(field)),
   );
   if (found.length === 0) return;

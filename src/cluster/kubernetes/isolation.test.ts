@@ -61,9 +61,17 @@ test.each([
   ['dbforpostgresql.azure.com', {}],
   ['s3.aws.m.upbound.io', {}],
   ['platform.example.com', { compositionRef: { name: 'postgres' } }],
+  ['platform.example.com', { writeConnectionSecretToRef: { name: 'db' } }],
+  ['platform.example.com', { compositeDeletePolicy: 'Foreground' }],
 ])('rejects a cloud resource of the group %s', (group, spec) => {
   const resource = object('Database', { apiVersion: `${group}/v1`, spec });
   expect(() => rejectCloudResources([resource])).toThrow(`: Database/db (${group}).`);
+});
+
+test('rejects a Crossplane claim that adopts an existing resource', () => {
+  const metadata = { name: 'db', annotations: { 'crossplane.io/external-name': 'orders' } };
+  const claim = { apiVersion: 'platform.example.com/v1', kind: 'Database', metadata };
+  expect(() => rejectCloudResources([claim])).toThrow('Database/db');
 });
 
 test('lists the custom resources of other controllers, and does not reject them', () => {
