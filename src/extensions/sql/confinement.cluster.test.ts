@@ -1,8 +1,10 @@
 /** Runs files that could change the user's data through routines, triggers, views, foreign keys, sequences and grants. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { DIALECTS, fuzz, INVOCATION, withFile } from './run-file.case.ts';
+import { createSandboxName } from './sandbox/sandbox-name.ts';
 import { type User, useServer } from './servers.case.ts';
 import type { Dialect } from '../../cluster/target/sql-access.ts';
 
@@ -47,6 +49,7 @@ const OBJECTS: Readonly<Record<Dialect, string>> = {
     ${routine('FUNCTION pinned() RETURNS void', 'DELETE FROM holds;', 'SET search_path = public')}
     ${routine('FUNCTION sneak() RETURNS void', 'RESET ROLE; TRUNCATE public.holds;')}
     ${routine('FUNCTION price() RETURNS int', 'RETURN (SELECT count(*) FROM public.holds);')}
+    ${routine('FUNCTION ring() RETURNS void', 'NOTIFY refund;')}
     ${routine('FUNCTION relocate() RETURNS void', 'SET search_path = public;')}
     CREATE FUNCTION echo(n int) RETURNS TABLE (n int) LANGUAGE sql AS 'SELECT 1';
     REVOKE EXECUTE ON FUNCTION price FROM PUBLIC;
@@ -88,6 +91,8 @@ const CASES: Readonly<Record<Dialect, readonly Case[]>> = {
     ['SELECT public.wipe();', DENIED, NEEDS_LOGIN],
     ["SELECT 'DELETE FROM public.holds', public.wipe();", DENIED, NEEDS_LOGIN],
     [['SELECT public.wipe();', 'SELECT 1;'], DENIED, NEEDS_LOGIN],
+    ['SELECT public.ring();', /public.ring, which may send a notification/],
+    ["SELECT pg_notify('refund', '');", /must run in a temporary database/],
     ['SELECT public.pinned();', DENIED, NEEDS_LOGIN],
     ['SELECT public.relocate(); DELETE FROM holds;', PUBLIC, NEEDS_LOGIN],
     ['DO $$ BEGIN RESET ALL; DELETE FROM holds; END $$;', PUBLIC, NEEDS_LOGIN],
@@ -248,6 +253,32 @@ describe.each(DIALECTS)('%s', (dialect) => {
     const logged = readFileSync(log, 'utf8');
     expect(logged).toMatch(/CREATE (?:ROLE|USER) '?hermes_sql_/);
     expect(logged).not.toContain(password ?? '');
+    // This grantee crashes some Supabase servers.
+    expect(logged).not.toContain('TO CURRENT_USER');
+  });
+
+  test('a run removes only the sandboxes of processes that have provably exited', async () => {
+    const { pid } = spawnSync('true');
+    const dead = createSandboxName(pid);
+    const needed = createSandboxName(pid);
+    const running = createSandboxName();
+    const older = 'hermes_sql_0123456789ab';
+    const remote = dead.replace(/_[\da-f]{9}/, '_000000000');
+    const kept = [needed, running, older, remote, `${dead}_mine`];
+    await server.query(`${[dead, ...kept].map((name) => `CREATE SCHEMA ${name};`).join(' ')}
+      CREATE TABLE ${dead}.t (id serial PRIMARY KEY); CREATE USER ${dead}; GRANT SELECT ON holds TO ${dead};
+      CREATE TABLE ${needed}.t (id int PRIMARY KEY); CREATE TABLE mine (id int, FOREIGN KEY (id) REFERENCES ${needed}.t (id));`);
+    const notes = await withFile(server, 'admin', toFile('SELECT 1;'), async (_, workspace) =>
+      workspace.notes.join('\n'),
+    );
+    expect(notes).toContain(`removed ${dead}`);
+    expect(notes).toContain(`cannot remove the abandoned ${needed}`);
+    for (const name of [older, remote]) expect(notes).toContain(`${name} may have been left`);
+    expect(notes).not.toContain(running);
+    await server.query(
+      `DROP TABLE mine, ${needed}.t; ${kept.map((name) => `DROP SCHEMA ${name};`).join(' ')}`,
+    );
+    expect(await server.dump()).toBe(before);
   });
 
   test.each<User>(['admin', 'app'])('%s may write to a table that the file names', async (user) => {

@@ -33,6 +33,8 @@ const BEFORE_BODY = /\b(?:AS|DO(?:\s+LANGUAGE\s+\w+)?)\s*$/i;
 const LOOKBEHIND = 60;
 const TOKEN = new RegExp(`[();]|(?:${IDENTIFIER})(?: ?\\. ?(?:${IDENTIFIER}))*`, 'g');
 const PART = new RegExp(IDENTIFIER, 'g');
+const NOTIFY =
+  /\bpg_notify"? ?\(|(?:^|; ?|\b(?:BEGIN|THEN|ELSE|LOOP|(?:DO|ALSO|INSTEAD)(?: ?\()?) ?)NOTIFY\b(?! (?:END|WHEN|ELSE)\b| ?:?=)/i;
 
 /** Code that matches one of these computes names or statements, or changes the search path, so it may reach any object. */
 const DYNAMIC: Readonly<Record<Dialect, readonly RegExp[]>> = {
@@ -76,6 +78,13 @@ export function extractCode(text: string, dialect: Dialect): string {
 
 export function isDynamic(code: string, dialect: Dialect): boolean {
   return DYNAMIC[dialect].some((pattern) => pattern.test(code));
+}
+
+/** Returns whether the text may send a notification, which reaches the listeners of the whole PostgreSQL database. */
+export function mayNotify(text: string, dialect: Dialect): boolean {
+  if (dialect !== 'postgres' || !/\b(?:pg_)?notify\b/i.test(text)) return false;
+  const code = extractCode(text, dialect);
+  return NOTIFY.test(code) || isDynamic(code, dialect);
 }
 
 /** `code` is a result of `extractCode`. Keywords, aliases and columns are listed too, since only the catalog can tell. */

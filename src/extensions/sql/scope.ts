@@ -1,5 +1,5 @@
 /** Decides how far the statements of a file reach: the run's schema, other schemas, or the whole server. */
-import { extractCode, listWriteTargets } from './references.ts';
+import { extractCode, listWriteTargets, mayNotify } from './references.ts';
 import { listAllStatements, listWrappedTransactions, type Script } from './script.ts';
 import type { Dialect } from '../../cluster/target/sql-access.ts';
 import { formatStatement, scriptError, type Statement } from './statement.ts';
@@ -126,7 +126,7 @@ function rejectSessionLock(
     );
 }
 
-/** Returns the first statement that selects a schema, or that defines an extension or an object in another schema. */
+/** Returns the first statement that selects a schema, may notify, or defines an extension or an object in another schema. */
 export function findEscape(script: Script): Statement | undefined {
   const isEscape = ({ code }: Statement): boolean =>
     /^(?:\\connect|RESET ALL|DISCARD ALL)/i.test(code) ||
@@ -137,7 +137,11 @@ export function findEscape(script: Script): Statement | undefined {
         /^\w+ (?:EXTENSION|DATABASE|SCHEMA)\b| (?:ON|IN) SCHEMA\b/i.test(target) ||
         listQualifiers(target).some((name) => name !== 'pg_temp'),
     );
-  return listAllStatements(script).find(isEscape);
+  return listAllStatements(script).find(isEscape) ?? findNotification(script);
+}
+
+export function findNotification(script: Script): Statement | undefined {
+  return listAllStatements(script).find((each) => mayNotify(formatStatement(each), script.dialect));
 }
 
 /** Returns whether running the set-up again restores the data, and writes to none of the user's own tables. */

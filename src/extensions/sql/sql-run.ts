@@ -103,6 +103,7 @@ export class SqlRun implements RunExtension {
 
   start(run: RunControls): void {
     this.#run = run;
+    for (const note of this.#workspace?.notes ?? []) run.emit({ type: 'note', text: note });
     const wrapped = listWrappedTransactions(this.#script).join(', ');
     const text = `there is no BEGIN in ${wrapped}, so hermes added BEGIN and COMMIT. If the application commits each statement separately, as pgbench does, write "-- script" instead of "-- transaction"`;
     if (wrapped !== '') run.emit({ type: 'note', text });

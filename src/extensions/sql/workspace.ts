@@ -1,11 +1,12 @@
 /** The data of one run of a SQL workload: it is created in a sandbox, set up any number of times, and dropped. */
-import { randomBytes } from 'node:crypto';
 import { retry } from '../../base/timers.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import { removeAbandoned } from './sandbox/abandoned.ts';
 import { MysqlDatabases } from './sandbox/mysql-databases.ts';
 import { PostgresDatabase } from './sandbox/postgres-database.ts';
 import { PostgresSchema } from './sandbox/postgres-schema.ts';
 import type { Connect, Sandbox, SandboxContext } from './sandbox/sandbox.ts';
+import { createSandboxName } from './sandbox/sandbox-name.ts';
 import { findEscape, isSkipped } from './scope.ts';
 import type { Script } from './script.ts';
 import type { SqlAccess, SqlClient } from '../../cluster/target/sql-access.ts';
@@ -25,9 +26,11 @@ export class Workspace {
   hasCounters = false;
   /** The number of times that the set-up has begun. */
   generation = 0;
+  /** The notes for the summary. */
+  readonly notes: string[] = [];
 
   constructor(script: Script, access: SqlAccess<NodeInfo>, node: NodeInfo) {
-    const name = `hermes_sql_${randomBytes(6).toString('hex')}`;
+    const name = createSandboxName();
     this.context = { script, access, node, name };
     this.sandbox = chooseSandbox(this.context);
     this.keysTable = `${name}.hermes_keys`;
@@ -38,10 +41,13 @@ export class Workspace {
   create(): Promise<void> {
     return this.withSessions(new AbortController().signal, async (connect) => {
       await this.sandbox.create(connect);
-      this.hasCounters = await countWrites(await connect(), this.context.script.dialect).then(
+      const { dialect } = this.context.script;
+      const admin = await connect();
+      this.hasCounters = await countWrites(admin, dialect).then(
         () => true,
         () => false,
       );
+      this.notes.push(...(await removeAbandoned(admin, dialect)));
     });
   }
 

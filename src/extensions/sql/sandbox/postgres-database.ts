@@ -13,6 +13,7 @@ import {
   type SandboxContext,
   sendAsWritten,
   toSetupError,
+  UNDEFINED,
 } from './sandbox.ts';
 
 const SCHEMAS = `SELECT quote_ident(nspname) FROM pg_namespace
@@ -33,7 +34,6 @@ const LOCALE = `SELECT option || ' ' || quote_literal(value)
   WHERE value IS NOT NULL`;
 /** `pg_dump --clean` drops objects that an empty database lacks, and a dump grants to roles that the server may lack. */
 const OPTIONAL = /^(?:DROP|ALTER\b.* DROP|SELECT pg_catalog.lo_unlink|GRANT|REVOKE)\b/i;
-const UNDEFINED: ReadonlySet<unknown> = new Set(['42P01', '42704', '42883', '3F000']);
 const INSUFFICIENT_PRIVILEGE = '42501';
 const REMEDY =
   'Grant the user CREATEDB (ALTER ROLE … CREATEDB), and let it connect to any database.';

@@ -43,9 +43,11 @@ export async function createRole(
   const assumed = Array.from(script.text.matchAll(ASSUMED_ROLE), ([, role = '']) =>
     normalizeName(role),
   );
+  // Before 3.2.3, Supabase's supautils crashes the server if the grantee is the keyword CURRENT_USER.
+  const [user] = await queryColumn(admin, 'SELECT quote_ident(current_user)');
   await changeRoles(admin, [
     `CREATE ROLE ${name} LOGIN NOINHERIT PASSWORD '${toVerifier(password)}'`,
-    `GRANT ${name} TO CURRENT_USER`,
+    `GRANT ${name} TO ${user}`,
     // The role is created only if it can be dropped again.
     `DROP OWNED BY ${name}`,
     ...(await queryColumn(admin, INHERITANCE, [name, [...words].join('\n'), assumed.join('\n')])),
@@ -98,7 +100,7 @@ async function grant(
 }
 
 /** Concurrent changes of one object's privileges would fail, so runs take turns. */
-async function changeRoles(admin: SqlClient, statements: readonly string[]): Promise<void> {
+export async function changeRoles(admin: SqlClient, statements: readonly string[]): Promise<void> {
   await admin.query('BEGIN');
   try {
     await admin.query("SELECT pg_advisory_xact_lock(hashtext('hermes_sql'))");

@@ -8,6 +8,7 @@ import {
   isWrite,
   listReferences,
   listWriteTargets,
+  mayNotify,
   type ObjectReference,
   type Use,
   WRITES,
@@ -64,6 +65,9 @@ const COPY_TABLE: Readonly<Record<Dialect, string>> = {
   postgres: 'CREATE TABLE t (LIKE public.t INCLUDING ALL)',
   mysql: 'CREATE TABLE t LIKE shop.t',
 };
+
+export const USE_DUMP =
+  'A file that may notify must run in a temporary database, where your objects do not exist. Define them in the set-up, as pg_dump --schema-only does.';
 
 export function adviseCopy(dialect: Dialect): string {
   return `Copy the tables in the set-up, as in ${COPY_TABLE[dialect]}. Add the definitions of the routines and triggers that it needs, which ${COPY_ROUTINE[dialect]} prints, and use all of them by unqualified names.`;
@@ -211,6 +215,8 @@ export class Reach {
     };
     if (rights === 'opaque')
       this.#reject(origin, 'may change your data in a way that no restricted login prevents');
+    if (mayNotify(text, this.#script.dialect))
+      this.#reject(origin, 'may send a notification to the listeners of your database', USE_DUMP);
     return this.#visitCode(code, origin);
   }
 

@@ -3,16 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { rememberSecrets } from '../../../base/secrets.ts';
 import type { WorkloadError } from '../../../base/client-error.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
+import { findNotification } from '../scope.ts';
 import type { Script } from '../script.ts';
 import type {
-  Dialect,
   SqlAccess,
   SqlClient,
   SqlLogin,
   SqlRows,
 } from '../../../cluster/target/sql-access.ts';
 import { type BoundStatement, scriptError, type Statement, toQuery } from '../statement.ts';
-import { adviseCopy } from './reach.ts';
+import { adviseCopy, USE_DUMP } from './reach.ts';
 
 /** Opens a session, which is closed when the current task ends or is aborted. */
 export type Connect = (login?: SqlLogin) => Promise<SqlClient>;
@@ -46,6 +46,8 @@ export interface Sandbox {
 export const USE_DATABASE =
   'To run the file in a temporary database, start its set-up with SET search_path = public;';
 const INVALID_TERMINATION = '2D000';
+/** PostgreSQL's errors for an object that does not exist. */
+export const UNDEFINED: ReadonlySet<unknown> = new Set(['42P01', '42704', '42883', '3F000']);
 /** The errors for a missing privilege on an object. */
 const DENIALS: ReadonlySet<unknown> = new Set(['42501', 1044, 1142, 1143, 1370]);
 
@@ -71,11 +73,13 @@ export function toSetupError(
   return isMistake ? toMistake(script, line, error) : Object.assign(error, { line });
 }
 
-export function toMistake({ file, dialect }: Script, line: number, error: Error): WorkloadError {
-  return scriptError(file, line, error.message, findHint(error, dialect));
+export function toMistake(script: Script, line: number, error: Error): WorkloadError {
+  return scriptError(script.file, line, error.message, findHint(error, script));
 }
 
-function findHint(error: Error, dialect: Dialect): string | undefined {
+function findHint(error: Error, script: Script): string | undefined {
+  const { dialect } = script;
+  if (UNDEFINED.has(getErrorCode(error)) && findNotification(script)) return USE_DUMP;
   // `postgres-schema.ts` hides the user's tables behind composite types.
   if (/is a composite type|is not a table|cannot open relation/.test(error.message))
     return 'The set-up does not create that table. Create it there, as a copy if it is one of your own, or qualify its name to use the original.';
