@@ -3,7 +3,7 @@ import { plural } from '../../base/format.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { endsRound, explainFewChanges, isRejected } from './invariants-changes.ts';
-import { countKeys, createAnomaly, type Property, withResult } from './property.ts';
+import { countKeys, createAnomaly, notCheckable, type Property, withResult } from './property.ts';
 
 /** The operation that evaluates the invariants. Its result lists the violated ones. */
 export const INVARIANTS = 'invariants';
@@ -29,6 +29,10 @@ export const invariants: Property = {
   requires: 'It requires the history of a SQL workload.',
 
   check({ all, header }) {
+    // A missing constraint can cause a violation, and a missing trigger can hide one.
+    const { omissions } = header;
+    if (Array.isArray(omissions) && omissions.length > 0)
+      return notCheckable(`${omissions.join('; ')}.`);
     const checks = all.filter((call) => call.invoke.f === INVARIANTS && isOk(call));
     const transactions = all.filter((call) => call.invoke.f !== INVARIANTS);
     const first = checks

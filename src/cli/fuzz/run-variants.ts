@@ -29,7 +29,9 @@ export async function runVariants(options: SessionOptions): Promise<FuzzOutcome>
   const shown = (batches.findLast(({ valid }) => valid !== true) ?? batches.at(-1))?.last;
   if (hasModes && shown !== undefined && shown.verdict.valid !== true)
     options.print(`${formatRun(shown, { verbose: options.verbosity === 'verbose' })}\n`);
-  else if (hasModes) for (const note of shown?.results.notes ?? []) options.print(`note: ${note}`);
+  else if (hasModes)
+    for (const note of new Set(batches.flatMap(({ last }) => last?.results.notes ?? [])))
+      options.print(`note: ${note}`);
   const rows = variants.map(({ label }, i) => [label, formatBatchLine(batches[i])]);
   for (const line of aligned(hasModes ? rows : rows.slice(batches.length))) options.print(line);
   if (options.against !== undefined) printComparisons(batches, variants.length / 2, options);

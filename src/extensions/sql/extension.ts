@@ -1,5 +1,6 @@
 /** Runs a SQL file as the workload. */
 import { UserError } from '../../base/user-error.ts';
+import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
@@ -16,13 +17,22 @@ export function createSqlExtension(): Extension {
       isSqlFile(path)
         ? import('./sql-workload.ts').then((module) => module.loadSqlWorkload(path))
         : undefined,
-    amendPlan: addVariables,
+    amendPlan: (plan, request, context) => addVariables(planLevel(plan, request, context), request),
     async attach({ plan, workload }) {
       if (!isSqlFile(workload.module?.path)) return undefined;
       const { SqlRun } = await import('./sql-run.ts');
-      return new SqlRun((workload as SqlWorkload).script, plan.workload.variables ?? {});
+      return new SqlRun((workload as SqlWorkload).script, plan.workload);
     },
   };
+}
+
+/** A target's default mode suits the built-in workloads. A running cluster records that mode even if none was named. */
+function planLevel(plan: Plan, request: PlanRequest, { mode, modes }: PlanContext): Plan {
+  const isNamed = request.mode !== undefined || (mode !== undefined && mode !== modes[0]?.name);
+  // A target without modes names its level itself.
+  if (isNamed || modes.length === 0 || !isSqlFile(plan.workload.module)) return plan;
+  const { mode: _, ...rest } = plan;
+  return { ...rest, workload: { ...plan.workload, usesServerLevel: true } };
 }
 
 function addVariables(plan: Plan, { define }: PlanRequest): Plan {

@@ -4,6 +4,7 @@ import { Definite, Unavailable } from '../../base/operation.ts';
 import { CONFLICTS, type Violation } from '../../checkers/properties/invariants.ts';
 import { Effects } from './effects.ts';
 import { interpret, type Invocation } from './interpreter.ts';
+import { BYPASS_POLICIES } from './sandbox/postgres-policies.ts';
 import { getErrorCode, toMistake, toSetupError } from './sandbox/sandbox.ts';
 import type { Dialect, SqlClient, SqlRows } from '../../cluster/target/sql-access.ts';
 import { bindKey, type BoundStatement, scriptError } from './statement.ts';
@@ -75,12 +76,11 @@ export class ScriptSession {
 
   /** Evaluates all invariants on one snapshot. */
   findViolations(key: number): Promise<Violation[]> {
-    const { access, script } = this.#workspace.context;
+    const { context, isolation } = this.#workspace;
+    const { script } = context;
     // Under PostgreSQL's SERIALIZABLE, a plain snapshot may show a state that no serial order has.
     const level =
-      access.dialect === 'postgres' && access.isolation === 'serializable'
-        ? access.isolation
-        : 'repeatable read';
+      script.dialect === 'postgres' && isolation === 'serializable' ? isolation : 'repeatable read';
     return this.#inTransaction(`${level}, READ ONLY`, async () => {
       const violations: Violation[] = [];
       for (const [name, statement] of script.invariants) {
@@ -96,7 +96,7 @@ export class ScriptSession {
   /** Runs a transaction. Throws `Definite` if it has certainly changed nothing. */
   async transact(invocation: Invocation, step?: Stepper): Promise<[Variables, Effects]> {
     const { context, sandbox } = this.#workspace;
-    const { script, access } = context;
+    const { script } = context;
     const effects = new Effects(this.#workspace, this.client);
     const statements = (script.transactions.get(invocation.name) ?? []).filter(
       (each) => 'code' in each,
@@ -105,7 +105,7 @@ export class ScriptSession {
     const transaction = new Transaction({
       client: this.client,
       dialect: script.dialect,
-      level: access.isolation,
+      level: this.#workspace.isolation,
       selection: sandbox.selection,
       script: statements,
       autocommits,
@@ -164,6 +164,7 @@ export class ScriptSession {
     if (context.script.dialect === 'postgres') {
       await this.client.query(`BEGIN ISOLATION LEVEL ${characteristics}`);
       await this.client.query(sandbox.selection);
+      if (this.#workspace.supplement.forcesPolicies) await this.client.query(BYPASS_POLICIES);
       return;
     }
     await this.#selectDatabase();

@@ -29,6 +29,9 @@ export type Command =
 /** The values that `--define` gives to variables. */
 export type Definitions = Readonly<Record<string, string>>;
 
+/** Describes something that affects the transactions in production, but is missing from the sandbox. */
+export type Omission = Readonly<Record<'problem' | 'remedy', string>>;
+
 export interface Script {
   readonly file: string;
   readonly text: string;
@@ -45,6 +48,8 @@ export interface Script {
   readonly isKeyed: boolean;
   /** Whether any part of the file mentions `:key`. */
   readonly hasKey: boolean;
+  /** The first set-up of a run determines this, and the header of its history depends on it. */
+  supplement?: { readonly omissions: readonly Omission[]; readonly propagatesWrites: boolean };
 }
 
 const PLAIN_COMMANDS = ['else', 'endif', 'startpipeline', 'syncpipeline', 'endpipeline'] as const;

@@ -23,6 +23,7 @@ import { scriptError } from './statement.ts';
 import { formatVariables } from './value.ts';
 import { Workspace } from './workspace.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
 /** The `setup` hook can be interrupted, but is limited to a minute. A longer set-up continues after it. */
@@ -32,6 +33,7 @@ const DROP_TIMEOUT_MS = 25_000;
 export class SqlRun implements RunExtension {
   readonly #script: Script;
   readonly #variables: Definitions;
+  readonly #usesServerLevel: boolean;
   readonly #ending = new AbortController();
   /** The client of each transaction, which the history does not record. */
   readonly #clients = new Map<string, number>();
@@ -45,9 +47,10 @@ export class SqlRun implements RunExtension {
   #isAttached = false;
   #run: RunControls | undefined;
 
-  constructor(script: Script, variables: Definitions) {
+  constructor(script: Script, { variables = {}, usesServerLevel }: Plan['workload']) {
     this.#script = script;
     this.#variables = variables;
+    this.#usesServerLevel = usesServerLevel === true;
   }
 
   wrapTarget(base: Target): Target {
@@ -103,7 +106,11 @@ export class SqlRun implements RunExtension {
 
   start(run: RunControls): void {
     this.#run = run;
-    for (const note of this.#workspace?.notes ?? []) run.emit({ type: 'note', text: note });
+    const { isolation, notes, supplement } = this.#workspace as Workspace;
+    const origin = this.#usesServerLevel ? ", the server's default (change with --mode)" : '';
+    const level = `the isolation level was ${isolation.toUpperCase()}${origin}`;
+    for (const note of [level, ...supplement.notes, ...notes])
+      run.emit({ type: 'note', text: note });
     const wrapped = listWrappedTransactions(this.#script).join(', ');
     const text = `there is no BEGIN in ${wrapped}, so hermes added BEGIN and COMMIT. If the application commits each statement separately, as pgbench does, write "-- script" instead of "-- transaction"`;
     if (wrapped !== '') run.emit({ type: 'note', text });
@@ -147,8 +154,10 @@ export class SqlRun implements RunExtension {
     const { file, invariants } = this.#script;
     const workspace = (this.#workspace = new Workspace(this.#script, this.#access, node));
     await workspace.create();
+    if (this.#usesServerLevel) await workspace.adoptServerLevel(signal);
     const startMs = performance.now();
     await workspace.setUp(signal);
+    this.#script.supplement = workspace.supplement;
     this.#gate = new SetupGate(workspace, performance.now() - startMs, signal);
     const [[name] = []] = await workspace.withSessions(signal, async (connect) => {
       const session = new ScriptSession(workspace, await connect(workspace.sandbox.login));

@@ -103,7 +103,14 @@ function createWorkload(name: string, script: Script): Workload<State> {
     needsContention: true,
     checks: [INVARIANTS, 'stats'],
     get header() {
-      return { keyed: script.isKeyed, unobservedLines: listUnobservedLines(script) };
+      const omissions = (script.supplement?.omissions ?? []).map(
+        ({ problem, remedy }) => `${problem} (${remedy})`,
+      );
+      return {
+        keyed: script.isKeyed,
+        unobservedLines: listUnobservedLines(script),
+        ...(omissions.length > 0 && { omissions }),
+      };
     },
     mix: fromKeys([...script.transactions.keys()], () => 1),
     // Most anomalies need transactions that meet on data that no other has changed yet.

@@ -339,7 +339,10 @@ describe.each(DIALECTS)('%s', (dialect) => {
       const { valid, again, notes } = JSON.parse(stdout) as Results;
       expect(valid, stderr).toBe(true);
       expect(again).toContain('--define step=2 --define scale=3 --define start=12');
-      expect(notes).toEqual([expect.stringContaining('hermes added BEGIN and COMMIT')]);
+      expect(notes).toEqual([
+        'the isolation level was READ COMMITTED',
+        expect.stringContaining('hermes added BEGIN and COMMIT'),
+      ]);
       const replayed = await start(['replay', '--store', join(server.dir, 'runs')]).ended;
       expect(replayed.code, replayed.stdout + replayed.stderr).toBe(0);
     },

@@ -1,5 +1,6 @@
 /** The data of one run of a SQL workload: it is created in a sandbox, set up any number of times, and dropped. */
 import { retry } from '../../base/timers.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { removeAbandoned } from './sandbox/abandoned.ts';
 import { MysqlDatabases } from './sandbox/mysql-databases.ts';
@@ -7,18 +8,27 @@ import { PostgresDatabase } from './sandbox/postgres-database.ts';
 import { PostgresSchema } from './sandbox/postgres-schema.ts';
 import type { Connect, Sandbox, SandboxContext } from './sandbox/sandbox.ts';
 import { createSandboxName } from './sandbox/sandbox-name.ts';
+import { Supplement } from './sandbox/supplement.ts';
 import { findEscape, isSkipped } from './scope.ts';
 import type { Script } from './script.ts';
-import type { SqlAccess, SqlClient } from '../../cluster/target/sql-access.ts';
+import type { Dialect, SqlAccess, SqlClient } from '../../cluster/target/sql-access.ts';
 import { bindKey } from './statement.ts';
 import { countWrites, listIndirectWrites } from './writes.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const RETRY_DELAY_MS = 200;
+/** In MySQL, the target has already changed the session's level, and the variable's name depends on the version. */
+const DEFAULT_LEVEL: Readonly<Record<Dialect, string>> = {
+  postgres: 'SHOW default_transaction_isolation',
+  mysql: "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')",
+};
 
 export class Workspace {
   readonly context: SandboxContext;
   readonly sandbox: Sandbox;
+  readonly supplement: Supplement;
+  /** The level at which each transaction starts. */
+  isolation: string;
   /** The table that has a row for each key that was set up, and the negative number of the current set-up. */
   readonly keysTable: string;
   readonly indirectWrites: ReadonlySet<string>;
@@ -33,6 +43,8 @@ export class Workspace {
     const name = createSandboxName();
     this.context = { script, access, node, name };
     this.sandbox = chooseSandbox(this.context);
+    this.supplement = new Supplement(this.context, this.sandbox);
+    this.isolation = access.isolation;
     this.keysTable = `${name}.hermes_keys`;
     this.indirectWrites = listIndirectWrites(script);
   }
@@ -41,6 +53,7 @@ export class Workspace {
   create(): Promise<void> {
     return this.withSessions(new AbortController().signal, async (connect) => {
       await this.sandbox.create(connect);
+      await this.supplement.addSettings(connect);
       const { dialect } = this.context.script;
       const admin = await connect();
       this.hasCounters = await countWrites(admin, dialect).then(
@@ -48,6 +61,17 @@ export class Workspace {
         () => false,
       );
       this.notes.push(...(await removeAbandoned(admin, dialect)));
+    });
+  }
+
+  /** Replaces the level of the target's mode with the one that the user's sessions get by default. */
+  adoptServerLevel(signal: AbortSignal): Promise<void> {
+    return this.withSessions(signal, async (connect) => {
+      const { rows } = await (await connect()).query(DEFAULT_LEVEL[this.context.script.dialect]);
+      const level = rows[0]?.at(-1);
+      if (!level)
+        throw new UserError('the server reports no default isolation level.', 'Add --mode.');
+      this.isolation = level.toLowerCase().replace('-', ' ');
     });
   }
 
@@ -64,9 +88,13 @@ export class Workspace {
       await client.query(`CREATE TABLE ${this.keysTable} (id bigint PRIMARY KEY) ${engine}`);
       await access.checkTable?.(client, this.keysTable, node);
       await this.sandbox.load(client, statements, connect);
-      await client.query(`INSERT INTO ${this.keysTable} VALUES (${-generation})`);
       // The set-up may have left a transaction open, or disabled autocommit.
       await client.query('BEGIN');
+      await client.query('COMMIT');
+      if (generation === 1) await this.supplement.addObjects(connect);
+      else await this.supplement.repeat(connect);
+      await client.query('BEGIN');
+      await client.query(`INSERT INTO ${this.keysTable} VALUES (${-generation})`);
       await client.query('COMMIT');
     });
   }

@@ -57,7 +57,8 @@ export function listIndirectWrites(script: Script): Set<string> {
 
 /** Returns the lines that write only to tables that no invariant reads, so that they cannot violate one. */
 export function listUnobservedLines(script: Script): number[] {
-  const { setup, keySetup, invariants } = script;
+  const { setup, keySetup, invariants, supplement } = script;
+  if (supplement?.propagatesWrites) return [];
   if ([...setup, ...keySetup].some(({ code }) => !WRITE.test(code) && DERIVED.test(code)))
     return [];
   const observed = new Set(

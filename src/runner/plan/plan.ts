@@ -116,6 +116,8 @@ export interface Plan {
     readonly txnLength?: number;
     /** The variables that `--define` gives a SQL workload. */
     readonly variables?: Readonly<Record<string, string>>;
+    /** Whether a SQL workload runs at the server's default isolation level, instead of that of the mode. */
+    readonly usesServerLevel?: true;
     /** The version of the workload's generator, if it declares one. */
     readonly revision?: number;
   };

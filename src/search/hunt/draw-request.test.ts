@@ -128,6 +128,12 @@ test('a SQL file runs only in the modes that support one', async () => {
   ]);
 });
 
+test("a SQL file runs at the default level of the user's server", async () => {
+  const address = 'postgres://127.0.0.1:7700/shop';
+  const { space } = await draw({ address, workload: 'examples/sql/booking.sql' }, 0);
+  expect(space.workloads[0]?.modes.map(({ name }) => name)).toEqual([undefined]);
+});
+
 test('a mode with stale reads gets only the workloads that tolerate them', async () => {
   const { space } = await draw({ protocol: 'raft', mode: 'local' }, 0);
   expect(space.workloads.map(({ name }) => name)).toEqual([

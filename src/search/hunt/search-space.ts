@@ -54,9 +54,14 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
   const skipped: Skipped[] = [];
   const isConfigurable =
     request.address === undefined && request.cluster === undefined && request.compose === undefined;
-  const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
-    surveyFaults(mode, request, context),
-  );
+  // On the user's server, a SQL file runs at that server's default level, which the name of a mode would override.
+  const usesServerLevel = !isConfigurable && request.mode === undefined && isSqlFile(named);
+  const candidates = selectModes(request, context, isConfigurable, skipped)
+    .map((mode) => surveyFaults(mode, request, context))
+    .map(({ name, ...rest }): SurveyedMode => ({
+      ...rest,
+      ...(!usesServerLevel && name && { name }),
+    }));
   const tolerant = candidates.filter(({ faults }) => faults.length > 0);
   const modes = tolerant.length > 0 ? tolerant : candidates;
   for (const choice of candidates)

@@ -71,7 +71,7 @@ export async function readCatalog(client: SqlClient): Promise<Catalog> {
 }
 
 /** Unlike the information schema, SHOW GRANTS includes the privileges of the active roles. */
-async function seesTriggers(client: SqlClient, database: string): Promise<boolean> {
+export async function seesTriggers(client: SqlClient, database: string): Promise<boolean> {
   // A server without accounts rejects the statement, and shows everything.
   const grants = await queryColumn(client, 'SHOW GRANTS').catch(() => ['GRANT ALL ON *.*']);
   return grants.some((grant) => {

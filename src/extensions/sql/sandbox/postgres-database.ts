@@ -39,7 +39,7 @@ const REMEDY =
   'Grant the user CREATEDB (ALTER ROLE … CREATEDB), and let it connect to any database.';
 
 export class PostgresDatabase implements Sandbox {
-  readonly login: SqlLogin;
+  login: SqlLogin;
   selection = '';
   readonly #context: SandboxContext;
   readonly #escape: Statement;

@@ -1,6 +1,7 @@
 /** The temporary role of a run in a private schema. Its sessions log in as it, so RESET ROLE cannot leave it. */
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import type { Use } from '../references.ts';
+import type { Script } from '../script.ts';
 import type { SqlClient, SqlLogin } from '../../../cluster/target/sql-access.ts';
 import { IDENTIFIER, normalizeName } from '../statement-kinds.ts';
 import { EXTENSION_SCHEMAS } from './postgres-catalog.ts';
@@ -40,9 +41,7 @@ export async function createRole(
   { words }: Reach,
 ): Promise<SqlLogin> {
   const password = createPassword();
-  const assumed = Array.from(script.text.matchAll(ASSUMED_ROLE), ([, role = '']) =>
-    normalizeName(role),
-  );
+  const assumed = listAssumedRoles(script);
   // Before 3.2.3, Supabase's supautils crashes the server if the grantee is the keyword CURRENT_USER.
   const [user] = await queryColumn(admin, 'SELECT quote_ident(current_user)');
   await changeRoles(admin, [
@@ -53,6 +52,10 @@ export async function createRole(
     ...(await queryColumn(admin, INHERITANCE, [name, [...words].join('\n'), assumed.join('\n')])),
   ]);
   return { user: name, password };
+}
+
+export function listAssumedRoles({ text }: Script): string[] {
+  return Array.from(text.matchAll(ASSUMED_ROLE), ([, role = '']) => normalizeName(role));
 }
 
 /** Passes on those of the user's privileges that the file needs. Throws if the user cannot. */

@@ -64,6 +64,7 @@ const REMEDY = `Grant the user CREATEROLE (ALTER ROLE … CREATEROLE) and the gr
 export class PostgresSchema implements Sandbox {
   login: SqlLogin;
   selection = '';
+  reachedCode: Iterable<string> = [];
   readonly #context: SandboxContext;
   /** This schema precedes those of the extensions, and has a placeholder for each object there that the run could name. */
   readonly #shadow: string;
@@ -86,6 +87,7 @@ export class PostgresSchema implements Sandbox {
     const path = [name, this.#shadow, ...schemas].join(',');
     this.selection = `SET LOCAL search_path = ${path}`;
     const reach = await findReach(admin, this.#context);
+    this.reachedCode = reach.routines;
     this.#exists = true;
     await createSchema(admin, this.#shadow).catch((error: Error) => {
       throw new UserError(

@@ -70,7 +70,7 @@ export const USE_DUMP =
   'A file that may notify must run in a temporary database, where your objects do not exist. Define them in the set-up, as pg_dump --schema-only does.';
 
 export function adviseCopy(dialect: Dialect): string {
-  return `Copy the tables in the set-up, as in ${COPY_TABLE[dialect]}. Add the definitions of the routines and triggers that it needs, which ${COPY_ROUTINE[dialect]} prints, and use all of them by unqualified names.`;
+  return `Copy the tables in the set-up, as in ${COPY_TABLE[dialect]}. Add the definitions of the routines that it needs, which ${COPY_ROUTINE[dialect]} prints, and use all of them by unqualified names.`;
 }
 
 export class Reach {
@@ -82,6 +82,8 @@ export class Reach {
   readonly calls = new Set<string>();
   /** The user's schemas that this code names. */
   readonly schemas = new Set<string>();
+  /** The definitions of the user's routines that the file can run. */
+  readonly routines = new Set<string>();
   readonly #script: Script;
   readonly #catalog: Catalog;
   readonly #objects = new Map<string, Map<string, CatalogObject[]>>();
@@ -201,8 +203,10 @@ export class Reach {
     if (this.#visited.has(visit)) return;
     this.#visited.add(visit);
     for (const action of await this.#catalog.listActions(object))
-      if (action.uses === '' || permitted.some((each) => action.uses.includes(each)))
+      if (action.uses === '' || permitted.some((each) => action.uses.includes(each))) {
+        if (object.kind === 'ROUTINE') this.routines.add(action.code);
         await this.#visitAction(action, origin);
+      }
   }
 
   #visitAction({ label, code: text, rights }: Action, caller: Origin): Promise<void> {

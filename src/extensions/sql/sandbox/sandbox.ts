@@ -28,7 +28,9 @@ export interface SandboxContext {
 
 export interface Sandbox {
   /** How the workload's sessions log in. */
-  readonly login: SqlLogin;
+  login: SqlLogin;
+  /** The user's own code that the file can run, whose unqualified names refer to the sandbox. */
+  readonly reachedCode?: Iterable<string>;
   /** The statement that makes unqualified names refer to the sandbox. In PostgreSQL, it lasts for one transaction. */
   readonly selection: string;
   /** Creates what lasts for the whole run. Throws a `UserError` if the user lacks a privilege. */

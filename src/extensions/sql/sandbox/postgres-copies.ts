@@ -1,0 +1,101 @@
+/** Reads from PostgreSQL's catalog what the copy of a table lacks, and whether that would stay inside the sandbox. */
+import type { SqlClient } from '../../../cluster/target/sql-access.ts';
+import { extractCode, isDynamic, listReferences } from '../references.ts';
+import { type Copy, type Dependent, describeForeignKey } from './copies.ts';
+import { listAssumedRoles } from './postgres-role.ts';
+import { queryColumn, queryRecords, type SandboxContext } from './sandbox.ts';
+
+type Row = Record<'kind' | 'name' | 'verbs' | 'code' | 'statements' | 'obstacle', string>;
+
+const FOREIGN_KEYS = `SELECT pg_get_constraintdef(oid) AS definition, quote_ident(conname) AS name FROM pg_constraint c
+  WHERE conrelid = to_regclass($1) AND contype = 'f'
+    AND NOT EXISTS (SELECT FROM pg_constraint WHERE oid = c.conparentid AND conrelid = c.conrelid)`;
+
+/**
+ * `$1` is the original, `$2` the copy, and `$3` lists the roles that the file assumes. A function of the set-up replaces
+ * the trigger function of that name. The mask 60 selects the events of a trigger.
+ */
+const DEPENDENTS = `WITH t AS (SELECT to_regclass($1) AS id, oid::regclass AS copy, relnamespace AS sandbox FROM pg_class WHERE oid = to_regclass($2)),
+  assumed AS (SELECT oid FROM pg_roles WHERE lower(rolname) = ANY (string_to_array($3, '\n')))
+  SELECT 'trigger' AS kind, quote_ident(tgname) AS name, substring(definition FROM ' (?:BEFORE|AFTER) .* ON ') AS verbs,
+    concat(substring(definition FROM ' WHEN (.*) EXECUTE '), '; ', CASE WHEN own.oid IS NULL THEN f.prosrc ELSE quote_ident(f.proname) END) AS code,
+    array_to_json(array_remove(ARRAY[
+      CASE WHEN own.oid IS NULL THEN replace(pg_get_functiondef(f.oid), 'FUNCTION ' || routine, 'FUNCTION ' || unqualified) END,
+      replace(replace(definition, format(' ON %s ', id), format(' ON %s ', copy)), routine, unqualified)], NULL)) AS statements,
+    CASE WHEN tgconstrrelid <> 0 THEN 'it refers to ' || tgconstrrelid::regclass
+      WHEN own.oid IS NOT NULL THEN NULL
+      WHEN lanname <> 'plpgsql' THEN 'its function is not in PL/pgSQL'
+      WHEN f.prosecdef OR f.proconfig IS NOT NULL THEN 'its function has its own rights or settings'
+      WHEN EXISTS (SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid JOIN pg_class c ON c.oid = tgrelid
+        WHERE proname = f.proname AND prosrc <> f.prosrc AND relnamespace::regnamespace::text !~ '^hermes_sql_')
+        THEN 'another trigger function has the same name' END AS obstacle
+    FROM t JOIN pg_trigger g ON tgrelid = id JOIN pg_proc f ON f.oid = tgfoid JOIN pg_language l ON l.oid = prolang
+      LEFT JOIN pg_proc own ON own.pronamespace = sandbox AND own.proname = f.proname AND own.pronargs = 0,
+      pg_get_triggerdef(g.oid) AS definition, format('%s.%I(', f.pronamespace::regnamespace, f.proname) AS routine,
+      format('%I(', f.proname) AS unqualified
+    WHERE NOT tgisinternal AND tgenabled IN ('O', 'A')
+      AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = copy AND tgfoid IN (f.oid, own.oid) AND tgtype & g.tgtype & 60 <> 0)
+  UNION ALL SELECT 'rule', quote_ident(rulename), (ARRAY['', 'UPDATE', 'INSERT', 'DELETE'])[ev_type::text::int], '', '[]',
+    'hermes does not copy rules' FROM t JOIN pg_rewrite ON ev_class = id WHERE ev_type <> '1' AND ev_enabled IN ('O', 'A')
+  UNION ALL SELECT '', 'row level security', 'SELECT INSERT UPDATE DELETE', code,
+    array_to_json(format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY, %s FORCE ROW LEVEL SECURITY', copy,
+      CASE WHEN NOT relforcerowsecurity THEN 'NO' END) || policies), NULL
+    FROM t JOIN pg_class ON oid = id, LATERAL (SELECT string_agg(concat('SELECT ', qual, ', ', with_check), '; ') AS code,
+      array_agg(format('CREATE POLICY %I ON %s AS %s FOR %s TO %s %s %s', policyname, copy, permissive, cmd,
+        (SELECT string_agg(quote_ident(r), ', ') FROM unnest(roles) AS r), 'USING (' || qual || ')', 'WITH CHECK (' || with_check || ')')) AS policies
+      FROM pg_policies WHERE format('%I.%I', schemaname, tablename) = id::text AND EXISTS (SELECT FROM unnest(roles) AS r
+        WHERE CASE r WHEN 'public' THEN true ELSE row_security_active(id) AND pg_has_role(r, 'USAGE')
+          OR EXISTS (SELECT FROM assumed WHERE pg_has_role(assumed.oid, r, 'USAGE')) END)) AS p
+    WHERE relrowsecurity AND (row_security_active(id) OR EXISTS (TABLE assumed))`;
+
+/** Lists the references `$2` that may lead out of the sandbox `$1`. A volatile function may have any effect. */
+const OUTSIDE = `WITH objects AS (
+    SELECT relnamespace AS space, lower(relname) AS name, false AS routine, false AS harmless FROM pg_class WHERE relkind NOT IN ('i', 'I')
+    UNION ALL SELECT typnamespace, lower(typname), false, typtype = 'e' FROM pg_type WHERE typtype IN ('d', 'e')
+    UNION ALL SELECT pronamespace, lower(proname), true, (oid < 16384 OR oid IN (SELECT objid FROM pg_depend WHERE deptype = 'e'))
+      AND (provolatile <> 'v' OR proname ~ '^(clock_timestamp|random|(next|curr)val|gen_random_.*|uuid_generate_v4|uuidv.)$') FROM pg_proc)
+  SELECT nspname || '.' || r.name FROM json_to_recordset($2) AS r (schema text, name text, "isCall" bool)
+    JOIN objects o ON o.name = r.name AND ("isCall" OR NOT routine) JOIN pg_namespace n ON n.oid = space
+  WHERE CASE WHEN schema IS NOT NULL THEN lower(nspname) = schema AND NOT harmless
+    ELSE nspname !~ '^(hermes_sql_|pg_temp|information_schema$)' AND NOT (harmless AND routine)
+      AND (r.name, routine) NOT IN (SELECT name, routine FROM objects WHERE space = $1::regnamespace) END`;
+const UTILITY =
+  /(?:;|\b(?:BEGIN|THEN|ELSE|LOOP)) ?(ALTER|CREATE|DROP|GRANT|REVOKE|REASSIGN|COMMENT|SECURITY|IMPORT|COPY|LOAD|LISTEN|NOTIFY|(?:RE)?SET)\b/i;
+
+/** `admin` is a session of the user. Its search path must be empty, so that the server qualifies names. */
+export async function listDependents(
+  admin: SqlClient,
+  { name: sandbox, script }: SandboxContext,
+  copy: Copy,
+  copies: readonly Copy[],
+): Promise<Dependent[]> {
+  const tables = [`${copy.schema}.${copy.table}`, `${sandbox}.${copy.name}`] as const;
+  const own = (await queryColumn(admin, FOREIGN_KEYS, [tables[1]])).join();
+  const keys = await queryRecords<Record<'name' | 'definition', string>>(admin, FOREIGN_KEYS, [
+    tables[0],
+  ]);
+  const dependents = keys.flatMap((key) => describeForeignKey(copy, key, own, copies));
+  const roles = listAssumedRoles(script).join('\n');
+  for (const row of await queryRecords<Row>(admin, DEPENDENTS, [...tables, roles]))
+    dependents.push({
+      ...row,
+      copy,
+      isUsed: (usage) => usage.has(copy.name, row.verbs),
+      effect: row.code,
+      statements: JSON.parse(row.statements) as string[],
+      obstacle: row.obstacle || (await findObstacle(admin, sandbox, row.code)),
+    });
+  return dependents;
+}
+
+async function findObstacle(
+  admin: SqlClient,
+  sandbox: string,
+  text: string,
+): Promise<string | undefined> {
+  const code = extractCode(text, 'postgres');
+  if (isDynamic(code, 'postgres')) return 'it computes a name or a statement';
+  const references = JSON.stringify(listReferences(code, 'postgres'));
+  const [name = UTILITY.exec(code)?.[1]] = await queryColumn(admin, OUTSIDE, [sandbox, references]);
+  return name && `it uses ${name}, which is not confined to the sandbox`;
+}

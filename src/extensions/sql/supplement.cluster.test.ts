@@ -1,0 +1,146 @@
+/** Checks that a sandbox has the level, the foreign keys, the triggers, the policies and the settings of production. */
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { start } from '../../cli/start.case.ts';
+import type { Dialect } from '../../cluster/target/sql-access.ts';
+import { DIALECTS, fuzz, INVOCATION, withFile } from './run-file.case.ts';
+import { type User, useServer } from './servers.case.ts';
+
+/** `COPY t` in a set-up stands for the dialect's LIKE. The outcome is the omissions, an error, or the rows of the query. */
+type Case = readonly [
+  setup: string,
+  transaction: string,
+  query: string,
+  outcome: RegExp,
+  user?: User,
+];
+
+const TABLES = `CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE seats (free int); INSERT INTO seats VALUES (9);
+  CREATE TABLE members (team int, age int, CONSTRAINT belongs FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE);
+  CREATE TABLE alarms (id int);`;
+const trigger = (name: string, event: string, body: string): string =>
+  `CREATE FUNCTION ${name}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${body}; RETURN NULL; END $$;
+  CREATE TRIGGER ${name} AFTER ${event} FOR EACH ROW EXECUTE FUNCTION ${name}();`;
+const ROOMS = `CREATE TABLE rooms (tenant int); ALTER TABLE rooms OWNER TO admin; ALTER TABLE rooms ENABLE ROW LEVEL SECURITY;
+  CREATE POLICY own ON rooms TO app, maker USING (tenant = current_setting('app.tenant')::int);
+  CREATE POLICY every ON rooms TO pg_monitor USING (true);`;
+const OBJECTS: Readonly<Record<Dialect, string>> = {
+  postgres: `${TABLES} ${ROOMS} ${trigger('vacate', 'DELETE ON members', 'UPDATE seats SET free = free + 1')}
+    ${trigger('ring', 'INSERT ON alarms', "PERFORM pg_notify('a', '')")} ${trigger('shout', 'UPDATE ON alarms', 'NOTIFY a')}
+    ${trigger('compute', 'DELETE ON alarms', "EXECUTE 'DELETE FROM public.seats'")}
+    GRANT SELECT ON ALL TABLES IN SCHEMA public TO app, maker WITH GRANT OPTION;
+    ALTER DATABASE shop SET timezone = 'Asia/Tokyo'; ALTER ROLE maker SET app.motto = 'a b\\c';
+    ALTER DATABASE shop SET default_transaction_isolation = 'repeatable read';`,
+  mysql: `${TABLES} CREATE TRIGGER vacate AFTER DELETE ON members FOR EACH ROW UPDATE seats SET free = free + 1;
+    CREATE TRIGGER ring AFTER INSERT ON alarms FOR EACH ROW DO get_lock('a', 0);
+    GRANT SELECT ON crm.* TO app; SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED;`,
+};
+
+const CLUB = `COPY teams; COPY members; COPY seats;
+  INSERT INTO teams VALUES (1); INSERT INTO members VALUES (1, 1); INSERT INTO seats VALUES (0);`;
+const SEATS = 'SELECT * FROM seats';
+const ONE = 'SELECT 1';
+const ORDER = 'INSERT INTO orders (slot) VALUES (1)';
+const SETTINGS = "SELECT current_setting('timezone'), current_setting('app.motto', true)";
+const IN_DATABASE = 'SET search_path = public;';
+const evict = (setup: string, outcome: RegExp, user: User, table = 'rooms'): Case => [
+  `${setup} INSERT INTO rooms VALUES (:key), (2), (2);`,
+  `SET LOCAL app.tenant = 1; DELETE FROM ${table}`,
+  'SELECT count(*) FROM rooms',
+  outcome,
+  user,
+];
+
+const COMMON: readonly Case[] = [
+  [CLUB, 'INSERT INTO members VALUES (2, 1)', ONE, /^23\d+ .*foreign key/],
+  [CLUB, 'DELETE FROM teams', 'SELECT count(*) FROM members', /^0$/],
+  [CLUB, 'DELETE FROM members', SEATS, /^1$/, 'app'],
+  [`${CLUB} DELETE FROM teams;`, 'DELETE FROM teams', ONE, /key .?belongs.*the server responded/],
+  ['COPY members;', 'UPDATE members SET team = 1', ONE, /key .?belongs.*does not copy \S+teams/],
+  ['COPY members;', 'UPDATE members SET age = 1 WHERE team = 1', ONE, /^1$/],
+  ['COPY members;', 'DELETE FROM members', ONE, /trigger vacate.*it uses \S*seats/],
+  ['COPY orders;', ORDER, ONE, /trigger logs.*it uses \w+\.log/],
+  ['COPY alarms;', 'INSERT INTO alarms VALUES (1)', ONE, /trigger ring.*(?:pg_notify|get_lock)/],
+];
+const CASES: Readonly<Record<Dialect, readonly Case[]>> = {
+  postgres: [
+    [CLUB, 'DELETE FROM teams', SEATS, /^1$/],
+    [`${CLUB} DROP TRIGGER IF EXISTS vacate ON members;`, 'DELETE FROM members', SEATS, /^0$/],
+    [
+      `${CLUB} CREATE TRIGGER mine AFTER DELETE ON members FOR EACH ROW EXECUTE FUNCTION public.vacate();`,
+      'DELETE FROM members',
+      SEATS,
+      /^1$/,
+    ],
+    [
+      `${CLUB} CREATE PROCEDURE expel() LANGUAGE sql AS 'DELETE FROM members';`,
+      'CALL expel()',
+      SEATS,
+      /^1$/,
+    ],
+    ['COPY alarms;', 'UPDATE alarms SET id = 1', ONE, /trigger shout.*NOTIFY/],
+    ['COPY alarms;', 'DELETE FROM alarms', ONE, /trigger compute.*computes/],
+    evict('COPY rooms;', /^2$/, 'app'),
+    evict('COPY rooms;', /^2$/, 'maker'),
+    evict('COPY rooms;', /^0$/, 'admin'),
+    evict(IN_DATABASE + ROOMS, /^2$/, 'maker'),
+    evict(ROOMS.replace('TO admin', 'TO maker'), /^0$/, 'maker'),
+    evict(
+      `${ROOMS} CREATE VIEW v AS TABLE rooms;`,
+      /policies of rooms.*owner's rights/,
+      'app',
+      'v',
+    ),
+    ['', ONE, SETTINGS, /^Asia\/Tokyo,a b\\c$/, 'maker'],
+    [IN_DATABASE, ONE, SETTINGS, /^Asia\/Tokyo,a b\\c$/, 'maker'],
+    [`ALTER DATABASE crm SET "TimeZone" TO 'Europe/Oslo';`, ONE, SETTINGS, /^Europe\/Oslo,$/],
+    ['', 'NOTIFY refund', 'SELECT current_database()', /^hermes_sql_/],
+  ],
+  mysql: [
+    [`${CLUB} DROP TRIGGER IF EXISTS vacate;`, 'DELETE FROM members', SEATS, /^0$/],
+    ['CREATE TABLE t LIKE crm.orders;', 'DELETE FROM t', ONE, /TRIGGER ON crm/, 'app'],
+  ],
+};
+
+describe.each(DIALECTS)('%s', (dialect) => {
+  const server = useServer(dialect);
+  const like = dialect === 'postgres' ? '(LIKE public.$1 INCLUDING ALL)' : 'LIKE shop.$1';
+  const toFile = (setup: string, transaction: string, query: string): string =>
+    `-- setup\n${setup.replaceAll(/COPY (\w+)/g, `CREATE TABLE $1 ${like}`)}\n-- transaction t\n${transaction};\n-- invariant i\n${query}`;
+  const runs = join(server.dir, 'runs');
+
+  beforeAll(async () => void (await server.query(OBJECTS[dialect])));
+
+  test('a transaction has its effect in production, or the omission is named', async () => {
+    const before = await server.dump();
+    for (const [setup, body, query, expected, user = 'admin'] of [...COMMON, ...CASES[dialect]]) {
+      const text = toFile(setup, body, query);
+      const outcome = await withFile(server, user, text, async (session, { supplement }) => {
+        await session.prepareKey(1);
+        await session.transact(INVOCATION);
+        return (
+          supplement.omissions[0]?.problem ?? String((await session.findViolations(1))[0]?.[3])
+        );
+      }).catch((error: Error) => error.message);
+      expect.soft(outcome, `${user}: ${text}`).toMatch(expected);
+    }
+    expect(await server.dump()).toBe(before);
+  });
+
+  test('an omission makes a violation or a pass unknown, also for hermes check', async () => {
+    const query = `SELECT * FROM alarms WHERE ${dialect === 'postgres'}`;
+    const text = toFile('COPY alarms;', 'INSERT INTO alarms VALUES (:key)', query);
+    const run = await fuzz(server, 'admin', text, '--ops', '60', '--json').ended;
+    const check = await start(['check', join(runs, 'latest'), '--json']).ended;
+    for (const { code, stdout, stderr } of [run, check])
+      expect([code, stdout], stderr).toEqual([2, expect.stringContaining('the trigger ring')]);
+  });
+
+  test("without --mode, a file runs at the server's level", async () => {
+    const flags = ['--workload', 'examples/sql/booking.sql', '--store', runs, '--json'];
+    const { code, stdout } = await start(['fuzz', '--address', server.url('app'), ...flags]).ended;
+    const level = dialect === 'postgres' ? 'REPEATABLE READ' : 'READ COMMITTED';
+    expect([code, stdout]).toEqual([1, expect.stringContaining(`${level}, the server's default`)]);
+    expect(stdout).toContain(`ISOLATION LEVEL ${level}`);
+  });
+});
