@@ -23,6 +23,7 @@ import { scriptError } from './statement.ts';
 import { formatVariables } from './value.ts';
 import { Workspace } from './workspace.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
+import type { Obligation } from '../../runner/obligations/obligation.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
@@ -122,6 +123,16 @@ export class SqlRun implements RunExtension {
       if (runs > 0) this.#run?.emit({ type: 'note', text });
     }
     done();
+  }
+
+  /** No evidence can meet these. They apply to custom checkers too, which do not read the omissions in the header. */
+  listObligations(): Obligation[] {
+    return (this.#script.supplement?.omissions ?? []).map((omission) => ({
+      ...omission,
+      name: omission.problem,
+      level: 'premise',
+      reason: 'not-applicable',
+    }));
   }
 
   async explain(history: History, signal: AbortSignal): Promise<Anomaly | undefined> {
