@@ -21,7 +21,7 @@ const HARMLESS = new Set(
 const UTILITY = /\b(?:GLOBAL|PERSIST\w*|OUTFILE|DUMPFILE|KILL|SHUTDOWN)\b/i;
 
 /** `admin` is a session of the user. */
-export async function listDependents(
+export async function listMysqlDependents(
   admin: SqlClient,
   { name: sandbox }: SandboxContext,
   copy: Copy,

@@ -63,7 +63,7 @@ const UTILITY =
   /(?:;|\b(?:BEGIN|THEN|ELSE|LOOP)) ?(ALTER|CREATE|DROP|GRANT|REVOKE|REASSIGN|COMMENT|SECURITY|IMPORT|COPY|LOAD|LISTEN|NOTIFY|(?:RE)?SET)\b/i;
 
 /** `admin` is a session of the user. Its search path must be empty, so that the server qualifies names. */
-export async function listDependents(
+export async function listPostgresDependents(
   admin: SqlClient,
   { name: sandbox, script }: SandboxContext,
   copy: Copy,

@@ -6,8 +6,8 @@ import { listStatements, type Omission } from '../script.ts';
 import { formatStatement } from '../statement.ts';
 import { Usage } from '../usage.ts';
 import { type Copy, type Dependent, listCopies, selectUsed } from './copies.ts';
-import * as mysql from './mysql-copies.ts';
-import * as postgres from './postgres-copies.ts';
+import { listMysqlDependents } from './mysql-copies.ts';
+import { listPostgresDependents } from './postgres-copies.ts';
 import { listSecuredTables } from './postgres-policies.ts';
 import { copySettings } from './postgres-settings.ts';
 import { type Connect, queryColumn, type Sandbox, type SandboxContext } from './sandbox.ts';
@@ -56,7 +56,8 @@ export class Supplement {
 
   async #completeCopies(connect: Connect, copies: readonly Copy[], usage: Usage): Promise<void> {
     const { script } = this.#context;
-    const { listDependents } = { mysql, postgres }[script.dialect];
+    const listDependents =
+      script.dialect === 'mysql' ? listMysqlDependents : listPostgresDependents;
     const admin = await connect();
     const dependents: Dependent[] = [];
     await admin.query('BEGIN');
