@@ -119,7 +119,8 @@ describe.each(DIALECTS)('%s', (dialect) => {
         await session.prepareKey(1);
         await session.transact(INVOCATION);
         return (
-          supplement.omissions[0]?.problem ?? String((await session.findViolations(1))[0]?.[3])
+          supplement.omissions.map(({ problem }) => problem).join() ||
+          String((await session.findViolations(1))[0]?.[3])
         );
       }).catch((error: Error) => error.message);
       expect.soft(outcome, `${user}: ${text}`).toMatch(expected);
