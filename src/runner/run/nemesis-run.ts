@@ -5,18 +5,15 @@
  */
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
-import { killsNodes } from '../../nemesis/constraints.ts';
-import { type Fault, type FaultReport, hasStepTriggers, nameKind } from '../../nemesis/fault.ts';
-import type { StepTrigger } from '../../nemesis/disk-steps.ts';
+import { type Fault, type FaultReport, nameKind } from '../../nemesis/fault.ts';
 import { retarget } from '../../nemesis/retarget.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { System } from '../../cluster/system.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { describeMoment, type FaultRecord } from './fault-record.ts';
-import { repeatMaintenance } from './maintenance.ts';
+import { FaultMoments, MAINTENANCE_LEAD_NS } from './fault-moments.ts';
 import { Reactions } from './reactions.ts';
-import { StepTriggers } from './step-triggers.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 
 type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
@@ -31,8 +28,6 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   cutShort: boolean;
   /** Whether the next fault in the sequence has been scheduled. */
   continued: boolean;
-  /** Whether its trap was set before the previous fault restarted its node. */
-  armed?: boolean;
 };
 
 export interface NemesisRunOptions {
@@ -74,8 +69,6 @@ const UNDO_TRIES = 5;
 const UNDO_RETRY_NS = 500e6;
 /** The delay before an ineffective kind of fault is retried, which lets the affected nodes recover. */
 const RETRY_DELAY_NS = 3e9;
-/** How long before a fault without a step its maintenance operation starts. */
-const MAINTENANCE_LEAD_NS = 300e6;
 
 function initialState(fault: Fault): FaultState {
   return {
@@ -113,7 +106,7 @@ export class NemesisRun {
   readonly #options: NemesisRunOptions;
   readonly #entries: FaultState[];
   readonly #reactions: Reactions | undefined;
-  readonly #steps: StepTriggers | undefined;
+  readonly #moments: FaultMoments;
   /** Whether the nodes are the user's running pods, which must recover from each fault before the next one. */
   readonly #outlivesRun: boolean;
   #startNs = 0;
@@ -136,14 +129,12 @@ export class NemesisRun {
     this.#outlivesRun = options.system.infos?.[0]?.service?.existing === true;
     if (options.faults.some(({ adaptive }) => adaptive))
       this.#reactions = new Reactions(options.system);
-    const { system, faults, earlierSteps } = options;
-    if (system.disks !== undefined && hasStepTriggers(faults))
-      this.#steps = new StepTriggers(system.disks, JSON.stringify(faults), earlierSteps);
+    this.#moments = new FaultMoments(options.system, options.faults, options.earlierSteps);
   }
 
   /** The disk steps of this run, if any fault waits for one. */
   get diskSteps(): StepCoverage | undefined {
-    return this.#steps?.coverage;
+    return this.#moments.steps?.coverage;
   }
 
   get records(): readonly FaultRecord[] {
@@ -178,7 +169,7 @@ export class NemesisRun {
     this.#startNs = this.#options.system.nowNs() - fromNs;
     this.#fromNs = fromNs;
     if (fromNs > 0) for (const entry of this.#entries) entry.fault = delay(entry.fault, fromNs);
-    this.#steps?.start(this.#entries.flatMap(({ nodes }) => nodes));
+    this.#moments.steps?.start(this.#entries.flatMap(({ nodes }) => nodes));
     const started = new Set<number>();
     for (const entry of this.#entries) {
       const { atNs, sequence } = entry.fault;
@@ -241,7 +232,7 @@ export class NemesisRun {
   abandon(): void {
     this.#stopped = true;
     this.#done = true;
-    this.#steps?.stop();
+    this.#moments.steps?.stop();
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
@@ -288,9 +279,15 @@ export class NemesisRun {
    */
   #scheduleAt(dueNs: number, entry: FaultState): void {
     const { after, onMessage, atStep, maintenance, forNs, waitNs = forNs } = entry.fault;
-    if (atStep !== undefined) return this.#at(dueNs, () => void this.#beginAtStep(entry, atStep));
+    const isOver = (): boolean => this.#stopped || entry.state !== 'planned';
+    const state = { isOver, isPostponed: () => this.#mustPostpone() };
+    if (atStep !== undefined)
+      return this.#at(
+        dueNs,
+        () => void this.#moments.awaitStep(entry, state, () => this.#begin(entry)),
+      );
     if (maintenance !== undefined)
-      this.#at(dueNs - MAINTENANCE_LEAD_NS, () => void this.#maintain(entry));
+      this.#at(dueNs - MAINTENANCE_LEAD_NS, () => void this.#moments.maintain(entry, isOver));
     this.#at(dueNs, () => {
       if (entry.fault.params['leaderLast'] === 1) return void this.#upgradeFollower(entry);
       if (after === undefined && onMessage === undefined) return this.#begin(entry);
@@ -309,40 +306,6 @@ export class NemesisRun {
         this.#beginIfIdle(entry);
       });
     });
-  }
-
-  async #beginAtStep(entry: FaultState, trigger: StepTrigger): Promise<void> {
-    const steps = this.#steps;
-    const [node] = entry.nodes;
-    if (steps === undefined || node === undefined) return this.#begin(entry);
-    if (entry.armed !== true) {
-      await steps.awaitRecoveries();
-      await this.#maintain(entry);
-      await steps.disarm(node);
-      await steps.arm(node, trigger);
-    }
-    const step = await steps.awaitStep(node);
-    const mayBegin = !this.#stopped && entry.state === 'planned' && !this.#mustPostpone();
-    if (mayBegin) entry.step = step;
-    else void steps.disarm(node);
-    if (!this.#stopped) this.#begin(entry);
-  }
-
-  /** Returns the next fault of the sequence if it waits for a step of the recovery from this one. */
-  #findInRecovery({ fault, nodes }: FaultState): FaultState | undefined {
-    const next = this.#findNext(fault);
-    const isSameNode = nodes.some((node) => node === next?.nodes[0]);
-    return next?.fault.atStep?.inRecovery && isSameNode && killsNodes(fault) ? next : undefined;
-  }
-
-  async #maintain(entry: FaultState): Promise<void> {
-    const { maintain, nodes } = this.#options.system;
-    const { maintenance: name } = entry.fault;
-    if (name === undefined || maintain === undefined) return;
-    const node = entry.nodes[0] ?? (nodes[entry.fault.id % nodes.length] as NodeName);
-    const isOver = (): boolean => this.#stopped || entry.state !== 'planned';
-    entry.maintenance = { name, succeeded: 0 };
-    await repeatMaintenance(entry.maintenance, () => maintain(node, name), isOver);
   }
 
   /** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
@@ -398,7 +361,8 @@ export class NemesisRun {
     const startNs = this.#now();
     entry.startNs = startNs;
     this.#record('start', entry);
-    this.#inject(entry, (report) => {
+    const { system, inject = system.inject.bind(system) } = this.#options;
+    this.#moments.inject(entry, this.#findNext(entry.fault), inject, (report) => {
       entry.state = 'on';
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
@@ -416,37 +380,12 @@ export class NemesisRun {
     });
   }
 
-  #inject(entry: FaultState, done: (report: FaultReport) => void): void {
-    const { system, inject = system.inject.bind(system) } = this.#options;
-    const { fault, nodes, step } = entry;
-    const steps = this.#steps;
-    if (steps === undefined) return inject(fault, done);
-    // A node that stops at a step of its recovery never responds.
-    const restart = this.#findInRecovery(entry) && { awaitsRestart: false };
-    inject({ ...fault, ...restart }, (report) => {
-      const killed = killsNodes(fault) && report.error === undefined ? report.nodes : [];
-      if (!killed.includes(nodes[0] as NodeName)) entry.step = undefined;
-      const trapped = fault.atStep === undefined ? [] : nodes;
-      const updates = [...new Set([...trapped, ...killed])].map((node, i) =>
-        killed.includes(node)
-          ? steps.onCrash(node, i === 0 ? step : undefined)
-          : steps.disarm(node),
-      );
-      // The traps must be gone before the nodes restart.
-      void Promise.all(updates).then(() => done(report));
-    });
-  }
-
   #end(entry: FaultState): void {
     if (entry.state !== 'on') return;
     entry.state = 'stopping';
     entry.endNs = this.#now();
-    const next = this.#stopped ? undefined : this.#findInRecovery(entry);
-    if (this.#steps === undefined || next?.fault.atStep === undefined)
-      return this.#undo(entry, UNDO_TRIES);
-    next.armed = true;
-    const arming = this.#steps.arm(next.nodes[0] as NodeName, next.fault.atStep);
-    void arming.then(() => this.#undo(entry, UNDO_TRIES));
+    const next = this.#stopped ? undefined : this.#findNext(entry.fault);
+    this.#moments.beforeHealing(entry, next, () => this.#undo(entry, UNDO_TRIES));
   }
 
   /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
@@ -460,7 +399,7 @@ export class NemesisRun {
       entry.state = 'off';
       entry.stopNs = this.#now();
       this.#applyReport(entry, report);
-      for (const node of entry.nodes) this.#steps?.onRestart(node);
+      for (const node of entry.nodes) this.#moments.steps?.onRestart(node);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
       if (this.#outlivesRun && (report.unrecovered === true || report.left === true)) {
@@ -522,7 +461,7 @@ export class NemesisRun {
     if (!allFinished || this.#done) return;
     if (!this.#stopped && !this.#retried && this.#scheduleRetries()) return;
     this.#done = true;
-    this.#steps?.stop();
+    this.#moments.steps?.stop();
     this.#options.onDone();
   }
 
