@@ -57,7 +57,7 @@ export async function concludeRun(
   const decide = (logs: readonly Verdict[]): Verdict => {
     const joined = addDamage(joinVerdicts([historyVerdict, ...logs]), plan, history);
     const decided = decideVerdict(joined, recorded, panics ?? [], run);
-    return nameDiskSteps(excuseExhaustion(decided, plan, history, tails), runRecord);
+    return nameDiskSteps(excuseExhaustion(decided, plan, history, tails), runRecord, history);
   };
   // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
   const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
+import type { Anomaly, Invalid, Unknown } from '../../checkers/verdict.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import { nameDiskSteps } from './name-disk-steps.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -18,7 +19,7 @@ function explain(anomaly: Partial<Anomaly>): string | undefined {
     valid: false,
     anomalies: [{ why: 'It failed', ...anomaly }],
   } as unknown as Invalid;
-  return (nameDiskSteps(verdict, run) as Invalid).anomalies[0]?.why;
+  return (nameDiskSteps(verdict, run, { events: [] }) as Invalid).anomalies[0]?.why;
 }
 
 test('a crash names the earlier steps of its node', () => {
@@ -29,4 +30,13 @@ test('a crash names the earlier steps of its node', () => {
 
 test('a divergence names the steps of all nodes', () => {
   expect(explain({ operations: [] })).toMatch(/n1 .*, then a power loss of n2 .*, then a kill/);
+});
+
+test('a failed recovery names the steps with which the outage began', () => {
+  const faults = [1, 2, 3, 4, 5].map((n) => ({ ...run.faults[0], step: `step ${n}`, stopNs: n }));
+  const record = { faults, notRecovered: [] } as unknown as RunRecord;
+  const outage = { valid: 'unknown', reason: 'not-recovered', why: '' } as Unknown;
+  const events = [{ type: 'ok', time: 1.5 }] as HistoryEvent[];
+  const { why } = nameDiskSteps(outage, record, { events }) as Unknown;
+  expect(why.match(/step \d/g)).toEqual(['step 2', 'step 3', 'step 4']);
 });

@@ -1,6 +1,7 @@
 /** Adds to the evidence of a failure the disk steps at which nodes were crashed just before it. */
 import { formatSeconds } from '../../base/format.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { History } from '../../history/event.ts';
 import { formatMoment } from '../../nemesis/fault-text.ts';
 import { describeMoment, type FaultRecord } from './fault-record.ts';
 import type { RunRecord } from './run-record.ts';
@@ -11,12 +12,14 @@ const MAX_NAMED = 3;
 export function nameDiskSteps(
   verdict: Verdict,
   { faults, crashes, notRecovered }: Pick<RunRecord, 'faults' | 'crashes' | 'notRecovered'>,
+  { events }: Pick<History, 'events'>,
 ): Verdict {
   const atSteps = faults.filter(({ step }) => step !== undefined);
   if (verdict.valid === true || atSteps.length === 0) return verdict;
   if (verdict.valid === 'unknown') {
     if (verdict.reason !== 'not-recovered' && verdict.reason !== 'not-served') return verdict;
-    return { ...verdict, why: appendSteps(verdict.why, atSteps, notRecovered[0]?.node) };
+    const node = notRecovered[0]?.node;
+    return { ...verdict, why: appendSteps(verdict.why, selectOnset(atSteps, events, node), node) };
   }
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
     // The report lists the faults near the operations that an anomaly cites.
@@ -26,6 +29,17 @@ export function nameDiskSteps(
     return { ...anomaly, why: appendSteps(anomaly.why, atSteps, node, endNs) };
   });
   return { ...verdict, anomalies };
+}
+
+/** The faults continue during an outage, so the relevant ones are the first after the last successful operation. */
+function selectOnset(
+  faults: readonly FaultRecord[],
+  events: History['events'],
+  node: string | undefined,
+): readonly FaultRecord[] {
+  const last = events.findLast((each) => each.type === 'ok' && (node ?? each.node) === each.node);
+  const later = faults.filter(({ stopNs = Infinity }) => stopNs > (last?.time ?? 0));
+  return later.length === 0 ? faults : later.slice(0, MAX_NAMED);
 }
 
 /** If the failure is that of one node, only the crashes of that node are named. */
