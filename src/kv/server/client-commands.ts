@@ -56,7 +56,7 @@ const HANDLERS: Readonly<Record<string, (request: HostRequest) => HostResult>> =
   quit: () => 'close',
   reset,
   info: ({ replica, words }) =>
-    toReply(infoText(infoSections(replica.status(), replica.port), words)),
+    toReply(infoText(infoSections(replica.status(), replica.port, replica.isLoading()), words)),
   command,
   config,
   dbsize: ({ replica }) => {

@@ -4,7 +4,7 @@
  */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeStatus } from '../../base/operation.ts';
-import { lacksData, type ReplicaStatus } from './status.ts';
+import type { ReplicaStatus } from './status.ts';
 
 /** The sections of `INFO`, in order. */
 export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
@@ -12,7 +12,11 @@ export type InfoSections = Readonly<Record<string, Readonly<Record<string, strin
 /** The Redis version that the replica reports, from which clients infer the available features. */
 export const REDIS_VERSION = '7.2.0';
 
-export function infoSections(status: ReplicaStatus, port: number | undefined): InfoSections {
+export function infoSections(
+  status: ReplicaStatus,
+  port: number | undefined,
+  isLoading: boolean,
+): InfoSections {
   const { counters } = status;
   const uptimeS = Math.floor(status.uptimeMs / 1000);
   const cpu = process.cpuUsage();
@@ -41,7 +45,7 @@ export function infoSections(status: ReplicaStatus, port: number | undefined): I
       maxmemory_policy: 'noeviction',
     },
     persistence: {
-      loading: Number(lacksData(status)),
+      loading: Number(isLoading),
       async_loading: 0,
       rdb_bgsave_in_progress: 0,
       aof_enabled: 0,

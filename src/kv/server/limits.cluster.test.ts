@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { Connection, eventually, show, startReplicas, waitUntilServing } from './replicas.case.ts';
+import {
+  Connection,
+  eventually,
+  show,
+  startReplicas,
+  status,
+  waitUntilServing,
+} from './replicas.case.ts';
 
 const MIB = 1024 * 1024;
 /** A busy machine must not evict a replica that is copying megabytes. */
@@ -20,6 +27,20 @@ test('a replica without the data answers as a loading Redis does, until it has c
   expect(await client.command('PING')).toBe('PONG');
   expect(await client.command('INFO persistence')).toMatch(/^loading:0/m);
   expect(await client.command('STRLEN log')).toBe(`:${8 * MIB}`);
+}, 60_000);
+
+test('a Raft replica without a leader is loading only if it has not served since its start', async () => {
+  await using cluster = await startReplicas(2, ['--protocol', 'raft']);
+  const n1 = cluster.nodes[0]!;
+  cluster.nodes[1]!.kill('SIGKILL');
+  await eventually(async () => (await status(n1)).state === 'no-lease');
+  await using before = await Connection.open(n1.port);
+  expect(await before.command('PING')).toBe('PONG');
+  n1.kill('SIGKILL');
+  await n1.exited();
+  await n1.restart();
+  await using after = await Connection.open(n1.port);
+  expect(await after.command('PING')).toMatch(/^-LOADING /);
 }, 60_000);
 
 test.each([

@@ -30,7 +30,7 @@ import { MemoryLimit } from './memory-limit.ts';
 import { PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
 import { MAX_QUEUED_BYTES } from './send-queue.ts';
-import { lacksData, ProcessStatus, type ReplicaStatus } from './status.ts';
+import { ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
 
 /** Building the status takes longer than a `PING`, so a replica that holds the data checks again only after this time. */
@@ -54,7 +54,8 @@ export class ReplicaHost implements Replica {
   readonly #effects: HostEffects;
   readonly #loop: MachineLoop;
   readonly #memory: MemoryLimit;
-  #hadDataMs = -Infinity;
+  /** The time at which this incarnation was last seen to hold the data, or undefined if it has never served. */
+  #hadDataMs: number | undefined;
   #storage!: Storage;
   #diskError: Error | undefined;
   #self: NodeRef;
@@ -172,9 +173,11 @@ export class ReplicaHost implements Replica {
 
   isLoading(): boolean {
     const nowMs = performance.now();
-    if (nowMs - this.#hadDataMs < LOADING_CHECK_MS) return false;
-    if (lacksData(this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs())))
-      return true;
+    if (nowMs - (this.#hadDataMs ?? -Infinity) < LOADING_CHECK_MS) return false;
+    const { state } = this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs());
+    // A replica that has merely lost its lease or its leader keeps its data.
+    const hasData = state === 'serving' || (state === 'no-lease' && this.#hadDataMs !== undefined);
+    if (!hasData) return true;
     this.#hadDataMs = nowMs;
     return false;
   }
@@ -317,6 +320,8 @@ export class ReplicaHost implements Replica {
   }
 
   #flush(): void {
+    // The end of loading must be recorded even if no client asks.
+    if (this.#hadDataMs === undefined && this.#loop.phase === 'running') this.isLoading();
     this.#storage.flush();
     this.#links.flush();
     this.#clients.flush();
@@ -335,7 +340,7 @@ export class ReplicaHost implements Replica {
   #onReborn(): void {
     if (this.#loop.phase !== 'running') return;
     this.#loop.phase = 'reborn';
-    this.#hadDataMs = -Infinity;
+    this.#hadDataMs = undefined;
     this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
   }
 

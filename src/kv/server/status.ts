@@ -32,11 +32,6 @@ export interface ReplicaStatus extends NodeStatus {
   }[];
 }
 
-/** Reports whether a replica has no complete copy of the data. One that merely lacks a lease or a leader keeps its copy. */
-export function lacksData({ state }: Pick<NodeStatus, 'state'>): boolean {
-  return state !== 'serving' && state !== 'no-lease';
-}
-
 /** The metrics of the replica's process. */
 export class ProcessStatus {
   readonly #startMs = performance.now();
