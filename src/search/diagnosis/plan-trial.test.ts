@@ -32,6 +32,13 @@ test('repeats a sequence on every node in turn, and keeps its faults on one node
   ).toBeGreaterThan(20);
 });
 
+test('checks the recovery after each fault, so that a repetition cannot repair the system', () => {
+  const planned = parseFaults('restart:one n1', 'kill:one n2');
+  const recipe = toRecipe(planned.map((fault) => ({ ...fault, checksRecovery: true })));
+  const checks = planTrial(recipe, 1).faults.map(({ checksRecovery }) => checksRecovery);
+  expect(new Set(checks)).toEqual(new Set([true]));
+});
+
 test('moves the links of a partition with its node', () => {
   for (const { nodes, links } of planTrial(toRecipe(parseFaults('partition:one n1')), 1).faults)
     expect(links.filter((link) => link.includes(nodes[0] ?? ''))).toHaveLength(4);

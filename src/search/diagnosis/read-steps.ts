@@ -26,7 +26,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
   // The end of the run may have cut the fault short.
   const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
-  const { awaitsRestart, awaitsServices } = planned ?? {};
+  const { awaitsRestart, awaitsServices, checksRecovery } = planned ?? {};
   const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
@@ -40,7 +40,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     atNs: start.time,
     forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
-    ...given({ awaitsRestart, awaitsServices }),
+    ...given({ awaitsRestart, awaitsServices, checksRecovery }),
     ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs }),
     ...given({ atStep: readTrigger(start, planned), maintenance }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
