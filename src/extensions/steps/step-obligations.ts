@@ -14,7 +14,7 @@ export interface Reach {
   readonly unlearnedActions: readonly string[];
 }
 
-const CRASHES = 'crashes between writes';
+const SCHEDULES = 'the essential schedules';
 const MORE_TIME = '--nemesis steps runs every schedule';
 
 /** Returns the name that all instances of a service share. */
@@ -35,10 +35,13 @@ export function listStepObligations(
     ? 'hermes relays only the TCP connections without TLS whose addresses "env" names'
     : 'hermes relays only the TCP connections without TLS between services';
   const common = { level: 'default', reason: 'nothing-to-check' } as const;
-  const crashes = {
+  const schedules = {
     ...common,
-    name: CRASHES,
-    problem: 'no crash between two writes was tried',
+    name: SCHEDULES,
+    problem:
+      steps.services.kill.length > 0
+        ? 'no crash between two writes was tried'
+        : 'no schedule was tried',
     remedy,
   };
   return [
@@ -48,7 +51,7 @@ export function listStepObligations(
       problem: `no step of ${group} was disturbed`,
       remedy,
     })),
-    ...(steps.services.kill.length > 0 ? [crashes] : []),
+    schedules,
   ];
 }
 
@@ -69,7 +72,7 @@ export function listStepEvidence({
       remedy: MORE_TIME,
     })),
     {
-      name: CRASHES,
+      name: SCHEDULES,
       isMet: gaps.length === 0,
       problem: `the run left out ${joinList(gaps)}`,
       remedy: MORE_TIME,

@@ -66,6 +66,13 @@ test('a record without the evidence for any one obligation is never a plain pass
         expect(decide({ faults: ineffective })).toBe(expected);
         expect(decide({ faults: ineffective.filter(({ bitten }) => bitten) })).toBe(expected);
       }
+      expect(
+        decideRunVerdict(
+          VALID,
+          { ...run, faults: [], evidence: [] },
+          { allowMissingFaults: false, owedFaults },
+        ),
+      ).toMatchObject({ reason: 'not-recovered' });
       for (const [i] of evidence.entries())
         expect(decide({ evidence: evidence.toSpliced(i, 1) })).toBe(i < 2 ? 'unknown' : 'weak');
     }),
@@ -95,6 +102,18 @@ test.each([
     valid: true,
     weakReason: expect.stringMatching(reason),
   });
+});
+
+test('an action is owed even if no service may be killed', () => {
+  const services = { race: OWN, kill: [], reset: [], stall: [] };
+  const owed = listStepObligations(
+    { steps: { budgetMs: 1, stallMs: 1, isAlone: false, services } },
+    [],
+  );
+  expect(findUnmet(owed, listStepEvidence(REACH))).toEqual([]);
+  expect(findUnmet(owed, listStepEvidence({ ...REACH, unlearnedActions: ['pay'] }))).toMatchObject([
+    { problem: 'the run left out the steps of pay' },
+  ]);
 });
 
 test('each custom fault must take effect in one run of a batch', () => {

@@ -41,11 +41,15 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
     checkVacuity(run, requirements) ?? checkUpdates(run, requirements),
     checkFaultLength(run, requirements) ?? checkFailover(run, requirements),
   ];
+  // A failure to recover ends the faults, and so it is the cause of the missing ones.
+  const rank = ({ reason }: Obligation): number => Number(reason !== 'not-recovered');
   return [
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),
     ...findUnmet(run.obligations ?? [], run.evidence ?? []),
-  ].filter((unmet) => unmet !== undefined);
+  ]
+    .filter((unmet) => unmet !== undefined)
+    .toSorted((a, b) => rank(a) - rank(b));
 }
 
 function checkVacuity(

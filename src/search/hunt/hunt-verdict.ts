@@ -76,7 +76,10 @@ function explainMissingFaults({
   }));
   const owed = namedFaults.map((kind): OwedFault => ({ kind, origin: 'named' }));
   const [missing] = findMissingFaults(owed, effects);
-  return missing && `${missing.problem}. Allow more time with --for, or request other faults.`;
+  return (
+    missing &&
+    `${missing.problem}. Allow more time with --for or longer runs with --time-limit, or request other faults.`
+  );
 }
 
 function asSentence(text: string): string {
