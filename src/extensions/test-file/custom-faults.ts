@@ -57,13 +57,13 @@ export class CustomFaults {
     this.#environment = environment;
   }
 
-  toInjector(): Injector {
+  /** Returns an injector that leaves all other kinds to `builtIn`. */
+  wrap(builtIn: Injector): Injector {
     return {
-      inject: (fault, done) => void this.#inject(fault).then(done),
+      inject: (fault, done) =>
+        fault.kind === 'custom' ? void this.#inject(fault).then(done) : builtIn.inject(fault, done),
       undo: (id, done) =>
-        this.#active.has(id)
-          ? void this.#undo(id).then(done)
-          : this.#environment.system.undo(id, done),
+        this.#active.has(id) ? void this.#undo(id).then(done) : builtIn.undo(id, done),
     };
   }
 

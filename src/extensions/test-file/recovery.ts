@@ -9,7 +9,7 @@ import type { ActionRecovery } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
-import { isUnavailability } from './call-errors.ts';
+import { RecoveryLoad } from './recovery-load.ts';
 import type { Deadline, RecoveryProbe } from './recovery-probe.ts';
 import type { ServiceMonitor } from './service-monitor.ts';
 
@@ -31,9 +31,7 @@ export class RecoveryCheck {
   readonly #probe: RecoveryProbe;
   readonly #services: Pick<ServiceMonitor, 'settle' | 'restarts'>;
   readonly #limitMs: number;
-  /** For each instance, when the latest call that it has served began. */
-  readonly #servedNs = new Map<unknown, number>();
-  #completions = 0;
+  readonly #load: RecoveryLoad;
   #wasDisturbed = false;
   #isConfirmed = true;
   /** The fault that the system is recovering from, if it had recovered from all earlier ones. */
@@ -52,6 +50,7 @@ export class RecoveryCheck {
     this.#run = run;
     this.#probe = probe;
     this.#services = services;
+    this.#load = new RecoveryLoad(run.plan.operations?.length ?? run.plan.ops);
     // A short `settle` describes the system's background work, and need not allow for a restart.
     this.#limitMs = Math.max(settleMs, run.plan.final.timeoutMs);
   }
@@ -61,17 +60,14 @@ export class RecoveryCheck {
     return {
       name: RECOVERY.name,
       isMet: false,
-      problem: `After ${this.#fault}, the system did not serve for ${duration(this.#limitMs)}, and recovered only once the run was ending`,
+      problem: `After ${this.#fault}, the system did not recover within ${duration(this.#limitMs)} under the load`,
       remedy: 'raise "settle" if it is allowed to take longer, or lower --rate',
     };
   }
 
   take(event: HistoryEvent, invocation: HistoryEvent = event): void {
     this.#probe.take(event, invocation, !this.#wasDisturbed);
-    if (event === invocation) return;
-    this.#completions += 1;
-    if (event.error !== 'timeout' && !isUnavailability(new Error(event.error)))
-      this.#servedNs.set(invocation.node, invocation.time);
+    this.#load.take(event, invocation);
   }
 
   /** Must be called when a fault begins. */
@@ -145,8 +141,8 @@ export class RecoveryCheck {
     // A call outside the history could affect the verdict of this test, so the load has to show the recovery.
     const healedNs = this.#run.nowNs();
     const isServing = (): boolean =>
-      this.#completions >= (plan.operations?.length ?? plan.ops) ||
-      [...this.#servedNs.values()].filter((ns) => ns >= healedNs).length >= this.#probe.instances;
+      this.#load.hasEnded(this.#run.nowNs()) ||
+      this.#load.countServing(healedNs) >= this.#probe.instances;
     return (await waitUntil(isServing, { intervalMs: POLL_MS, ...deadline })) ? undefined : [];
   }
 }

@@ -41,7 +41,7 @@ const WATCH_MS = 1000;
 const POLL_MS = 50;
 /** A dependency may reject connections for a while after it has opened its port, so a restart can fail for this long. */
 const RESTART_MS = 30_000;
-const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000, timeoutMs: RESTART_MS };
+const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
 export function oweUptime(service: NodeName): Obligation {
   return {
@@ -85,7 +85,7 @@ export class ServiceMonitor implements Injector {
   }
 
   start(): void {
-    if (this.#options.isOwner) this.#timer = setInterval(() => void this.#checkPorts(), WATCH_MS);
+    this.#timer = setInterval(() => void this.#checkPorts(), WATCH_MS);
   }
 
   close(): void {
@@ -133,9 +133,19 @@ export class ServiceMonitor implements Injector {
   }
 
   /** Resolves once every service either runs or is known to be down. No fault may be active. */
-  async settle(isFinal = false): Promise<void> {
-    if (this.#options.isOwner || isFinal) await this.#checkPorts();
+  async settle(): Promise<void> {
+    await this.#checkPorts();
     await this.awaitRestarts();
+  }
+
+  /** Requires every port to be open, including those that prove no crash, such as that of a service which is still starting. */
+  async conclude(): Promise<void> {
+    const { ports, closedLimitMs: timeoutMs, isCancelled } = this.#options;
+    const polling = { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled };
+    const checks = Array.from(ports, async ([service, isClosed]) => {
+      if (!(await waitUntil(async () => !(await isClosed()), polling))) this.#down.add(service);
+    });
+    await Promise.all(checks);
   }
 
   /** Kills a service, calls `whileDown`, and starts it again. Returns whether it was running. */
@@ -185,17 +195,23 @@ export class ServiceMonitor implements Injector {
 
   async #revive(service: NodeName): Promise<void> {
     const { disturbances, isCancelled } = this.#options;
+    let deadlineMs = performance.now() + RESTART_MS;
+    const isOver = (): boolean => isCancelled() || performance.now() >= deadlineMs;
     const staysUp = async (): Promise<boolean> => {
+      const startMs = performance.now();
       const isFree = (): boolean => !disturbances.isBlocked(service);
       if (!(await waitUntil(isFree, { intervalMs: POLL_MS, isCancelled }))) return false;
+      // A long fault must not use up the time that the service has to start.
+      deadlineMs += performance.now() - startMs;
       await this.restart(service, () => this.#exits.delete(service));
       return !this.#exits.has(service);
     };
-    if (await waitUntil(staysUp, { ...RESTART_POLLING, isCancelled })) return;
+    if (await waitUntil(staysUp, { ...RESTART_POLLING, isCancelled: isOver })) return;
     this.#markDown(service, this.#exits.get(service));
   }
 
   async #checkPorts(): Promise<void> {
+    if (!this.#options.isOwner) return;
     const checks = Array.from(this.#options.ports, ([service, isClosed]) =>
       getOrCreate(this.#checks, service, () =>
         this.#checkPort(service, isClosed).finally(() => this.#checks.delete(service)),
@@ -207,7 +223,10 @@ export class ServiceMonitor implements Injector {
   async #checkPort(service: NodeName, isClosed: () => Promise<boolean>): Promise<void> {
     const { disturbances, closedLimitMs, readLog, isCancelled } = this.#options;
     const isExempt = (): boolean =>
-      disturbances.isTarget(service) || this.#restarting.has(service) || this.#down.has(service);
+      disturbances.isTarget(service) ||
+      this.#hasCustomFault() ||
+      this.#restarting.has(service) ||
+      this.#down.has(service);
     if (isExempt()) return;
     if (!(await isClosed())) return void this.#starting.delete(service);
     if (this.#starting.has(service)) return;
@@ -231,11 +250,16 @@ export class ServiceMonitor implements Injector {
     else this.#scheduleRestart(service, cause, log);
   }
 
+  /** A custom fault may close any port by its own means, such as a request that drains a server. */
+  #hasCustomFault(): boolean {
+    return [...this.#faults.values()].some(({ fault }) => fault.kind === 'custom');
+  }
+
   /** A wait that was cut short proves no crash. */
   #markDown(service: NodeName, exit: Exit | undefined): void {
-    const { isOwner, isCancelled, emit } = this.#options;
+    const { isCancelled, emit } = this.#options;
     this.#down.add(service);
-    if (exit !== undefined && isOwner && !isCancelled()) emit(exit);
+    if (exit !== undefined && !isCancelled()) emit(exit);
   }
 }
 

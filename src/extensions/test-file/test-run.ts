@@ -171,29 +171,32 @@ export class TestRun implements RunExtension {
   wrapInjector(injector: Injector): Injector {
     const { clients, disturbances } = this;
     const { system, flags, services: names } = this.#options;
-    const services = this.#monitorServices(withClientFaults(injector, clients.network));
-    this.services = services;
-    const builtIn = { inject: services.inject.bind(services), undo: services.undo.bind(services) };
+    const monitored: Injector = {
+      inject: (fault, done) => this.services.inject(fault, done),
+      undo: (id, done) => this.services.undo(id, done),
+    };
     const exec = system.kind === 'processes' ? createExec(system, this.#system) : this.#system.exec;
     const erase = isOnKubernetes(flags) ? undefined : this.#system.erase;
     this.#faults = new CustomFaults({
-      system: { ...builtIn, ...given({ exec, erase }) },
+      system: { ...monitored, ...given({ exec, erase }) },
       clients,
       disturbances,
       services: names,
       onMistake: (error) => this.#reportMistake(error),
     });
     const active = new Map<number, Fault>();
-    const custom = this.#proxies.follow(this.#faults.toInjector());
+    this.services = this.#monitorServices(
+      this.#faults.wrap(withClientFaults(injector, clients.network)),
+    );
     return {
       inject: (fault, done) => {
         active.set(fault.id, fault);
         this.recovery?.disturb();
-        (fault.kind === 'custom' ? custom : builtIn).inject(fault, done);
+        monitored.inject(fault, done);
       },
       undo: (id, done) => {
         const fault = active.get(id) as Fault;
-        (fault.kind === 'custom' ? custom : builtIn).undo(id, (report) => {
+        monitored.undo(id, (report) => {
           if (fault.checksRecovery === true && report.left !== true)
             this.#awaitRecovery({ ...fault, nodes: report.nodes });
           done(report);
@@ -242,8 +245,9 @@ export class TestRun implements RunExtension {
     if (recovery === undefined) return done();
     for (const text of this.#monitor?.listFailures() ?? []) this.#run?.emit({ type: 'note', text });
     void this.services
-      .settle(true)
+      .settle()
       .then(() => recovery.conclude())
+      .then(() => this.services.conclude())
       .then(done);
   }
 

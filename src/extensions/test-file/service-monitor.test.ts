@@ -1,0 +1,83 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { SystemEvent } from '../../cluster/system.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { Disturbances } from './disturbances.ts';
+import { type Exit, ServiceMonitor } from './service-monitor.ts';
+
+const EXIT: Exit = { type: 'exit', node: 'api', code: 1, signal: null, log: [] };
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Monitors a model of a service, which exits on its next `failedStarts` starts. */
+function monitorModel() {
+  const api = { isClosed: false, failedStarts: 0 };
+  const crashes: SystemEvent[] = [];
+  const faults = new Map<number, Fault>();
+  const report = (id: number) => ({
+    id,
+    nodes: [faults.get(id)?.nodes ?? []].flat(),
+    links: [],
+    counters: {},
+    bitten: true,
+  });
+  const monitor: ServiceMonitor = new ServiceMonitor({
+    injector: {
+      inject(fault, done) {
+        faults.set(fault.id, fault);
+        done(report(fault.id));
+      },
+      undo(id, done) {
+        if (faults.get(id)?.kind === 'kill' && api.failedStarts-- > 0) monitor.takeExit(EXIT);
+        done(report(id));
+      },
+    },
+    disturbances: new Disturbances(['api'], () => performance.now()),
+    ports: new Map([['api', async () => api.isClosed]]),
+    isOwner: true,
+    closedLimitMs: 10_000,
+    emit: (event) => void (event.type === 'exit' && crashes.push(event)),
+    readLog: () => [],
+    isCancelled: () => false,
+  });
+  monitor.start();
+  const injectForMinute = async (fault: Partial<Fault>, effect: () => void): Promise<void> => {
+    await new Promise((done) =>
+      monitor.inject({ id: 1, nodes: [], links: [], ...fault } as Fault, done),
+    );
+    effect();
+    await vi.advanceTimersByTimeAsync(60_000);
+    monitor.undo(1, () => {});
+  };
+  return { api, crashes, monitor, injectForMinute };
+}
+
+test('a closed port is a crash only once a custom fault has ended', async () => {
+  const { api, crashes, injectForMinute } = monitorModel();
+  await injectForMinute({ kind: 'custom' }, () => (api.isClosed = true));
+  expect(crashes).toEqual([]);
+  await vi.advanceTimersByTimeAsync(15_000);
+  expect(crashes).toMatchObject([{ closedMs: 10_000 }]);
+});
+
+test.each([
+  [2, []],
+  [Infinity, [EXIT]],
+])('a restart is retried after a long fault (%d failed starts)', async (failedStarts, expected) => {
+  const { api, crashes, monitor, injectForMinute } = monitorModel();
+  api.failedStarts = failedStarts;
+  await injectForMinute({ kind: 'restart', nodes: ['db'] }, () => monitor.takeExit(EXIT));
+  await vi.advanceTimersByTimeAsync(40_000);
+  expect(crashes).toEqual(expected);
+});
+
+test.each([true, false])('a restarted service must listen at the end (%s)', async (isMet) => {
+  const { api, monitor, injectForMinute } = monitorModel();
+  await injectForMinute(
+    { kind: 'kill', nodes: ['api'], awaitsRestart: false },
+    () => (api.isClosed = true),
+  );
+  setTimeout(() => (api.isClosed = !isMet), 5000);
+  await Promise.all([monitor.conclude(), vi.advanceTimersByTimeAsync(15_000)]);
+  expect(monitor.evidence).toMatchObject([{ isMet }]);
+});
