@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mayNotify } from './references.ts';
+import { extractCode, isDynamic, mayNotify } from './references.ts';
 
 test.each([
   ["NOTIFY refund, '1'", true],
@@ -11,4 +11,13 @@ test.each([
   ["SELECT CASE WHEN a THEN notify END, 'NOTIFY me' FROM t", false],
 ])('%j may notify: %s', (text, expected) => {
   expect(mayNotify(text, 'postgres')).toBe(expected);
+});
+
+test.each([
+  ["nextval('invoices_' || NEW.year)", true],
+  ["setval('public.'::text || name, 1)", true],
+  [`nextval('public."Order_id_seq"'::regclass)`, false],
+  ["setval( 'invoices' , 1)", false],
+])('%s computes the name of a sequence: %s', (text, expected) => {
+  expect(isDynamic(extractCode(text, 'postgres'), 'postgres')).toBe(expected);
 });

@@ -42,7 +42,7 @@ const DYNAMIC: Readonly<Record<Dialect, readonly RegExp[]>> = {
     /(?<!^|GRANT )\bEXECUTE\b(?! (?:FUNCTION|PROCEDURE)\b)|\bLANGUAGE pl(?!pgsql)/i,
     /\b(?:set_config|\w+_to_xml\w*|ts_stat|ts_rewrite|crosstab\w*|lo_\w+)"? ?\(|\bU&"/i,
     /; .*\b(?:RE)?SET (?:LOCAL |SESSION )?(?:search_path|SCHEMA|ALL)\b|\bUPDATE (?:pg_catalog.)?pg_settings\b/i,
-    /\b(?:next|set)val"? ?\((?! ?"|pg_get_serial_sequence\( ?"[^"]*",)/i,
+    /\b(?:next|set)val"? ?\((?! ?"[^"]*"(?:\."[^"]*")*(?: ?:: ?[\w.]+)* ?[,)]|pg_get_serial_sequence\( ?"[^"]*",)/i,
     /\.[\w"]*(?<!:):\w|(?<!:):\w+"?\.|val ?\( ?"[^"]*:/,
   ],
   mysql: [/\bPREPARE\b|\bEXECUTE IMMEDIATE\b/i, /\.[\w`]*:\w|:\w+`?\./],
