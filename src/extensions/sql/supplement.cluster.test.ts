@@ -28,11 +28,20 @@ const OBJECTS: Readonly<Record<Dialect, string>> = {
   postgres: `${TABLES} ${ROOMS} ${trigger('vacate', 'DELETE ON members', 'UPDATE seats SET free = free + 1')}
     ${trigger('ring', 'INSERT ON alarms', "PERFORM pg_notify('a', '')")} ${trigger('shout', 'UPDATE ON alarms', 'NOTIFY a')}
     ${trigger('compute', 'DELETE ON alarms', "EXECUTE 'DELETE FROM public.seats'")}
+    CREATE EXTENSION moddatetime; CREATE TABLE posts (at timestamp);
+    CREATE TRIGGER touch BEFORE UPDATE ON posts FOR EACH ROW EXECUTE FUNCTION moddatetime(at);
+    ${trigger('occupy', 'UPDATE ON posts', 'UPDATE seats SET free = 5')} ALTER FUNCTION occupy SET search_path = public, pg_temp;
+    ${trigger('archive', 'DELETE ON posts', 'DELETE FROM seats')} ALTER FUNCTION archive SET search_path = audit;
+    SET search_path = audit; ${trigger('occupy', 'UPDATE ON log', 'NULL')} RESET search_path;
+    CREATE TABLE days (day int PRIMARY KEY CHECK (day > 0) REFERENCES teams) PARTITION BY LIST (day);
+    CREATE TABLE other_days PARTITION OF days DEFAULT; ${trigger('idle', 'DELETE ON days', 'NULL')}
+    CREATE TABLE stays (day int) PARTITION BY LIST (day); CREATE TABLE other_stays PARTITION OF stays (UNIQUE (day)) DEFAULT;
     GRANT SELECT ON ALL TABLES IN SCHEMA public TO app, maker WITH GRANT OPTION;
     ALTER DATABASE shop SET timezone = 'Asia/Tokyo'; ALTER ROLE maker SET app.motto = 'a b\\c';
     ALTER DATABASE shop SET default_transaction_isolation = 'repeatable read';`,
   mysql: `${TABLES} CREATE TRIGGER vacate AFTER DELETE ON members FOR EACH ROW UPDATE seats SET free = free + 1;
     CREATE TRIGGER ring AFTER INSERT ON alarms FOR EACH ROW DO get_lock('a', 0);
+    CREATE TRIGGER measure BEFORE UPDATE ON alarms FOR EACH ROW SET NEW.id = length('\\\\d''');
     GRANT SELECT ON crm.* TO app; SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED;`,
 };
 
@@ -80,6 +89,27 @@ const CASES: Readonly<Record<Dialect, readonly Case[]>> = {
     ],
     ['COPY alarms;', 'UPDATE alarms SET id = 1', ONE, /trigger shout.*NOTIFY/],
     ['COPY alarms;', 'DELETE FROM alarms', ONE, /trigger compute.*computes/],
+    [
+      `${CLUB} COPY posts; INSERT INTO posts VALUES (NULL);`,
+      'UPDATE posts SET at = NULL',
+      'SELECT free FROM seats, posts WHERE at IS NOT NULL',
+      /^5$/,
+    ],
+    ['COPY posts; COPY seats;', 'DELETE FROM posts', ONE, /trigger archive.*settings/],
+    ['COPY days;', 'DELETE FROM days', ONE, /^1$/],
+    ['COPY stays;', 'INSERT INTO stays VALUES (1)', ONE, /partitions.*other_stays has its own/],
+    [
+      'CREATE TABLE a (LIKE public.alarms); CREATE TABLE b AS (SELECT * FROM public.alarms);',
+      'DELETE FROM b',
+      ONE,
+      /trigger compute/,
+    ],
+    evict(ROOMS.replace('tenant =', "user = 'maker' AND $&"), /user's name/, 'maker'),
+    evict(
+      ROOMS.replace('tenant =', "current_setting('app.current_user', true) IS NULL AND $&"),
+      /^2$/,
+      'maker',
+    ),
     evict('COPY rooms;', /^2$/, 'app'),
     evict('COPY rooms;', /^2$/, 'maker'),
     evict('COPY rooms;', /^0$/, 'admin'),
@@ -97,6 +127,12 @@ const CASES: Readonly<Record<Dialect, readonly Case[]>> = {
     ['', 'NOTIFY refund', 'SELECT current_database()', /^hermes_sql_/],
   ],
   mysql: [
+    [
+      'COPY alarms; INSERT INTO alarms VALUES (0);',
+      'UPDATE alarms SET id = 1',
+      'SELECT * FROM alarms',
+      /^3$/,
+    ],
     [`${CLUB} DROP TRIGGER IF EXISTS vacate;`, 'DELETE FROM members', SEATS, /^0$/],
     ['CREATE TABLE t LIKE crm.orders;', 'DELETE FROM t', ONE, /TRIGGER ON crm/, 'app'],
   ],

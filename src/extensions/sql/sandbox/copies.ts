@@ -21,7 +21,7 @@ export interface Dependent {
 
 const ID = `(?:${IDENTIFIER})`;
 const COPY = new RegExp(
-  String.raw`^CREATE (?:OR REPLACE |UNLOGGED )?TABLE (?:IF NOT EXISTS )?(${ID})(?: ?\((?:.*?,)? ?LIKE| LIKE| AS TABLE|(?: AS)? SELECT \* FROM) (${ID})\.(${ID})`,
+  String.raw`^CREATE (?:OR REPLACE |UNLOGGED )?TABLE (?:IF NOT EXISTS )?(${ID})(?: ?\((?:.*?,)? ?LIKE| LIKE| AS TABLE|(?: AS)?[ (]+SELECT \* FROM) (${ID})\.(${ID})`,
   'i',
 );
 const FOREIGN_KEY = new RegExp(
@@ -38,7 +38,10 @@ export function listCopies({ setup }: Script): Copy[] {
     const [, name, schema = '', table = ''] = COPY.exec(code) ?? [];
     return name === undefined ? [] : [{ name, schema, table }];
   });
-  return copies.filter((copy) => findCopy(copies, copy.schema, copy.table) === copy);
+  return copies.filter((copy) => {
+    const main = findCopy(copies, copy.schema, copy.table) ?? copy;
+    return main === copy || !isSame(main.name, copy.table);
+  });
 }
 
 /** Returns nothing if one of the copy's `own` definitions has the same columns. */

@@ -18,6 +18,7 @@ const HARMLESS = new Set(
     /\s+/,
   ),
 );
+const BODY = /\bFOR\s+EACH\s+ROW\b(?:\s+(?:FOLLOWS|PRECEDES)\s+\S+)?(.*)/is;
 const UTILITY = /\b(?:GLOBAL|PERSIST\w*|OUTFILE|DUMPFILE|KILL|SHUTDOWN)\b/i;
 
 /** `admin` is a session of the user. */
@@ -41,7 +42,9 @@ export async function listMysqlDependents(
   const schema = unquote(copy.schema);
   const bodies = await queryColumn(admin, TRIGGERS, [sandbox, unquote(copy.name)]);
   const triggers = await queryRecords<Trigger>(admin, TRIGGERS, [schema, unquote(copy.table)]);
-  for (const { name, event, code, mode } of triggers.filter((each) => !bodies.includes(each.code)))
+  for (const { name, event, mode } of triggers.filter((each) => !bodies.includes(each.code))) {
+    const quoted = `\`${name.replaceAll('`', '``')}\``;
+    const code = await readBody(admin, `${copy.schema}.${quoted}`);
     dependents.push({
       kind: 'trigger',
       name,
@@ -50,10 +53,11 @@ export async function listMysqlDependents(
       effect: code,
       statements: [
         `SET sql_mode = '${mode}'`,
-        `CREATE TRIGGER \`${name.replaceAll('`', '``')}\` ${event} ON ${copy.name} FOR EACH ROW ${code}`,
+        `CREATE TRIGGER ${quoted} ${event} ON ${copy.name} FOR EACH ROW ${code}`,
       ],
       obstacle: await findObstacle(admin, schema, sandbox, code),
     });
+  }
   if (original === undefined || (triggers.length === 0 && !(await seesTriggers(admin, schema))))
     dependents.push({
       kind: 'possible',
@@ -65,6 +69,14 @@ export async function listMysqlDependents(
       obstacle: `only a user with SELECT and TRIGGER ON ${schema}.* can list them`,
     });
   return dependents;
+}
+
+/** The information schema removes the escapes from the strings in a body. Returns '' if the user may not read it. */
+function readBody(admin: SqlClient, trigger: string): Promise<string> {
+  return admin.query(`SHOW CREATE TRIGGER ${trigger}`).then(
+    ({ rows }) => BODY.exec(rows[0]?.[2] ?? '')?.[1] ?? '',
+    () => '',
+  );
 }
 
 async function findObstacle(

@@ -11,23 +11,32 @@ const FOREIGN_KEYS = `SELECT pg_get_constraintdef(oid) AS definition, quote_iden
   WHERE conrelid = to_regclass($1) AND contype = 'f'
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE oid = c.conparentid AND conrelid = c.conrelid)`;
 
+/** PostgreSQL ships these trigger functions, which affect only the new row, so a copy can share them. */
+const IS_SHARED = `(lanname IN ('c', 'internal') AND f.prosrc ~ '^(moddatetime|tsvector_update_trigger_by.*|suppress_redundant_updates_trigger)$')`;
+
 /**
- * `$1` is the original, `$2` the copy, and `$3` lists the roles that the file assumes. A function of the set-up replaces
- * the trigger function of that name. The mask 60 selects the events of a trigger.
+ * `$1` is the original, `$2` the copy, `$3` lists the roles that the file assumes, and `$4` all originals. A function of
+ * the set-up replaces the trigger function of that name. The sandbox replaces the original's schema, so a function's
+ * search path is reset if it names no other. The mask 60 selects the events of a trigger.
  */
-const DEPENDENTS = `WITH t AS (SELECT to_regclass($1) AS id, oid::regclass AS copy, relnamespace AS sandbox FROM pg_class WHERE oid = to_regclass($2)),
+const DEPENDENTS = `WITH RECURSIVE t AS (SELECT to_regclass($1) AS id, oid::regclass AS copy, relnamespace AS sandbox FROM pg_class WHERE oid = to_regclass($2)),
+  partitions (part) AS (SELECT id::oid FROM t
+    UNION SELECT oid FROM partitions JOIN pg_inherits ON inhparent = part JOIN pg_class ON oid = inhrelid AND relispartition),
   assumed AS (SELECT oid FROM pg_roles WHERE lower(rolname) = ANY (string_to_array($3, '\n')))
   SELECT 'trigger' AS kind, quote_ident(tgname) AS name, substring(definition FROM ' (?:BEFORE|AFTER) .* ON ') AS verbs,
     concat(substring(definition FROM ' WHEN (.*) EXECUTE '), '; ', CASE WHEN own.oid IS NULL THEN f.prosrc ELSE quote_ident(f.proname) END) AS code,
     array_to_json(array_remove(ARRAY[
-      CASE WHEN own.oid IS NULL THEN replace(pg_get_functiondef(f.oid), 'FUNCTION ' || routine, 'FUNCTION ' || unqualified) END,
+      CASE WHEN own.oid IS NULL AND NOT ${IS_SHARED} THEN replace(pg_get_functiondef(f.oid), 'FUNCTION ' || routine, 'FUNCTION ' || unqualified) END,
+      CASE WHEN own.oid IS NULL AND lanname = 'plpgsql' AND f.proconfig IS NOT NULL
+        THEN format('ALTER FUNCTION %s.%I() RESET search_path', sandbox::regnamespace, f.proname) END,
       replace(replace(definition, format(' ON %s ', id), format(' ON %s ', copy)), routine, unqualified)], NULL)) AS statements,
     CASE WHEN tgconstrrelid <> 0 THEN 'it refers to ' || tgconstrrelid::regclass
-      WHEN own.oid IS NOT NULL THEN NULL
+      WHEN own.oid IS NOT NULL OR ${IS_SHARED} THEN NULL
       WHEN lanname <> 'plpgsql' THEN 'its function is not in PL/pgSQL'
-      WHEN f.prosecdef OR f.proconfig IS NOT NULL THEN 'its function has its own rights or settings'
-      WHEN EXISTS (SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid JOIN pg_class c ON c.oid = tgrelid
-        WHERE proname = f.proname AND prosrc <> f.prosrc AND relnamespace::regnamespace::text !~ '^hermes_sql_')
+      WHEN f.prosecdef OR NOT string_to_array(replace(array_to_string(f.proconfig, ', '), 'search_path=', ''), ', ')
+        <@ ARRAY['""', 'pg_catalog', 'pg_temp', split_part(id::text, '.', 1)] THEN 'its function has its own rights or settings'
+      WHEN EXISTS (SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
+        WHERE proname = f.proname AND prosrc <> f.prosrc AND tgrelid IN (SELECT to_regclass(unnest(string_to_array($4, '\n')))))
         THEN 'another trigger function has the same name' END AS obstacle
     FROM t JOIN pg_trigger g ON tgrelid = id JOIN pg_proc f ON f.oid = tgfoid JOIN pg_language l ON l.oid = prolang
       LEFT JOIN pg_proc own ON own.pronamespace = sandbox AND own.proname = f.proname AND own.pronargs = 0,
@@ -37,6 +46,13 @@ const DEPENDENTS = `WITH t AS (SELECT to_regclass($1) AS id, oid::regclass AS co
       AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = copy AND tgfoid IN (f.oid, own.oid) AND tgtype & g.tgtype & 60 <> 0)
   UNION ALL SELECT 'rule', quote_ident(rulename), (ARRAY['', 'UPDATE', 'INSERT', 'DELETE'])[ev_type::text::int], '', '[]',
     'hermes does not copy rules' FROM t JOIN pg_rewrite ON ev_class = id WHERE ev_type <> '1' AND ev_enabled IN ('O', 'A')
+  UNION ALL (SELECT '', 'partitions', 'INSERT UPDATE DELETE', '', '[]', part::regclass || ' has its own triggers or constraints'
+    FROM t JOIN partitions ON part <> id JOIN (SELECT tgrelid, tableoid, oid FROM pg_trigger WHERE NOT tgisinternal
+      UNION ALL SELECT conrelid, tableoid, oid FROM pg_constraint WHERE contype IN ('c', 'f') AND conislocal
+      UNION ALL SELECT indrelid, 'pg_class'::regclass, indexrelid FROM pg_index WHERE indisunique OR indisexclusion
+    ) AS o (relation, class, member) ON relation = part
+    WHERE NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = member AND deptype = 'P')
+      AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = copy) ORDER BY part LIMIT 1)
   UNION ALL SELECT '', 'row level security', 'SELECT INSERT UPDATE DELETE', code,
     array_to_json(format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY, %s FORCE ROW LEVEL SECURITY', copy,
       CASE WHEN NOT relforcerowsecurity THEN 'NO' END) || policies), NULL
@@ -76,7 +92,8 @@ export async function listPostgresDependents(
   ]);
   const dependents = keys.flatMap((key) => describeForeignKey(copy, key, own, copies));
   const roles = listAssumedRoles(script).join('\n');
-  for (const row of await queryRecords<Row>(admin, DEPENDENTS, [...tables, roles]))
+  const originals = copies.map(({ schema, table }) => `${schema}.${table}`).join('\n');
+  for (const row of await queryRecords<Row>(admin, DEPENDENTS, [...tables, roles, originals]))
     dependents.push({
       ...row,
       copy,

@@ -22,7 +22,7 @@ const TABLES = `SELECT c.oid::regclass AS name, relname AS unqualified, relforce
     NOT (rolsuper OR rolbypassrls) AND (relforcerowsecurity OR EXISTS (
       SELECT FROM json_to_recordset($3) AS o (name text, owner text, original text) WHERE to_regclass(o.name) = c.oid
       AND pg_has_role(u.oid, coalesce(to_regrole(owner), (SELECT relowner FROM pg_class WHERE oid = to_regclass(original))), 'USAGE') IS NOT TRUE)) AS binds,
-    rolname <> current_user AND code ~* '\\m(current_user|current_role|session_user|pg_has_role)\\M' AS personal,
+    rolname <> current_user AND regexp_replace(code, $$'[^']*'$$, '', 'g') ~* '\\m((?<!")user|current_user|current_role|session_user|pg_has_role)\\M' AS personal,
     array_to_json(ARRAY[format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', c.oid::regclass),
       format('CREATE POLICY hermes_bypass ON %s USING (${BYPASSES})', c.oid::regclass)] || changes) AS statements
   FROM pg_class c, pg_roles u, LATERAL (SELECT string_agg(concat(qual, ' ', checked), ' ') AS code,
