@@ -112,6 +112,10 @@ test('masked values are equal only if the real ones are', () => {
 
 const SETTINGS = [
   ['APP_KEY', '%'],
+  ['APP_KEYS', '%'],
+  ['AUTH_SALT', '%'],
+  ['Jwt__Key', '%'],
+  ['AZURE_STORAGE', 'AccountName=shop;AccountKey=%;'],
   ['VAULT_SECRET_ID', '%'],
   ['STRIPE_SECRET_KEY', '%'],
   ['MYSQL_DSN', 'app:%@tcp(db:3306)/shop'],

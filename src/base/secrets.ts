@@ -37,7 +37,7 @@ const WORD = /[a-z\d]+/gi;
 
 /** These endings denote a secret only in a variable. In JSON, `order_key` is the application's data. */
 const KEY_VARIABLE =
-  /(?:(?<!PUBLIC|CACHE|QUEUE|LOCK|PARTITION|ROUTING|SORT|IDEMPOTENCY)_KEY|SECRET_ID)$/;
+  /(?:(?<!PUBLIC|CACHE|QUEUE|LOCK|PARTITION|ROUTING|SORT|IDEMPOTENCY)_KEYS?|SECRET_ID|_SALT|(?:__|Account)Key)$/;
 const MIN_KEY_LENGTH = 12;
 const PASSWORD_NAME = /(?:passw(?:or)?d|pwd)$/i;
 /** A value that stands for a secret or for its absence: a literal, a mask, a reference to a variable, or a path. */
@@ -49,7 +49,7 @@ const ORDINARY_VALUE = /^(?:[a-z]{1,11}|\d{1,7}|.{0,5})$/i;
 const ASSIGNED_NAME = /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["']))/g;
 const ASSIGNED_VALUE =
   /(\\?["'])((?:\\.|[^\\\n]){0,8192}?)\1|((?:Basic |Bearer )?(?:[^\s;&,'"]|[;&,](?![\w ]+=|[\s'"]|$)){1,8192})/y;
-const MENTIONS_SECRET = /pass|pw|secret|key|token|auth|cookie|credential|jwt|signature|sess/i;
+const MENTIONS_SECRET = /pass|pw|secret|key|token|auth|cookie|credential|jwt|signature|sess|salt/i;
 /** Go's MySQL driver takes `user:password@tcp(host)/database`. */
 const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]?|unix)\()/g;
 

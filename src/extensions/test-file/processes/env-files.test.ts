@@ -16,3 +16,10 @@ test('reads the environment files that a command may load, but no named pipe', (
   const files = readEnvFiles('(cd api && make) && node --env-file=config/test.env x.js', root);
   expect(files.flatMap(Object.values)).toEqual(read);
 });
+
+test('reads an unquoted # both as a comment and as part of the value', () => {
+  const directory = join(root, 'django');
+  mkdirSync(directory);
+  writeFileSync(join(directory, '.env'), 'SECRET_KEY=made#up # A comment\n');
+  expect(readEnvFiles('', directory).flatMap(Object.values)).toEqual(['made', 'made#up']);
+});

@@ -4,6 +4,8 @@ import { basename, join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 
 const ENV_FILE = /^\.env|\.env$/;
+/** Node ends an unquoted value at any `#`, but shells and python-dotenv do not. Django's keys often contain one. */
+const VALUE_WITH_HASH = /^(?:export )?(\w+) ?= ?([^\s"'#]+#\S*)/gm;
 
 type Variables = Record<string, string | undefined>;
 
@@ -13,7 +15,7 @@ export function readEnvFiles(command: string, directory: string): Variables[] {
   return Array.from(words, (word) => resolve(directory, word))
     .flatMap(listFiles)
     .filter((path) => ENV_FILE.test(basename(path)))
-    .map(readEnvFile);
+    .flatMap(readEnvFile);
 }
 
 function listFiles(path: string): string[] {
@@ -24,11 +26,15 @@ function listFiles(path: string): string[] {
   }
 }
 
-function readEnvFile(path: string): Variables {
+function readEnvFile(path: string): Variables[] {
   try {
     // A password manager may provide the file as a named pipe, which would block.
-    return statSync(path).isFile() ? (parseEnv(readFileSync(path, 'utf8')) as Variables) : {};
+    const text = statSync(path).isFile() ? readFileSync(path, 'utf8') : '';
+    const whole = Array.from(text.matchAll(VALUE_WITH_HASH), ([, name = '', value]) => ({
+      [name]: value,
+    }));
+    return [parseEnv(text) as Variables, ...whole];
   } catch {
-    return {};
+    return [];
   }
 }
