@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from '../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
 import { parseAddresses } from '../src/cluster/open-unmanaged.ts';
@@ -64,6 +64,19 @@ test.each([200, 503])('ends a watch on an error line (status %i)', async (status
   const created = status === 200 ? [{ result: { header: { revision: '4' }, created: true } }] : [];
   const invoke = await gateway(() => [status, ...created, { error: { code: 14, message: 'EOF' } }]);
   expect(await invoke(WATCH)).toEqual({ type: 'fail', error: expect.stringContaining('EOF') });
+});
+
+test('waits for the changes of a new watch, however large they are', async () => {
+  // The timeout of the watch must not depend on the machine's speed.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const kv = { key: btoa('run/1'), value: btoa('7'.padEnd(4_000_000)), mod_revision: '5' };
+  const invoke = await gateway(() => [
+    200,
+    { result: { created: true } },
+    { result: { events: [{ kv }] } },
+  ]);
+  expect(await invoke(WATCH)).toMatchObject({ type: 'ok', result: [[5, 1, 7]] });
 });
 
 test('requests a new lease after the old one expires', async () => {

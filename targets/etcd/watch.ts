@@ -95,13 +95,19 @@ export class EtcdWatch {
   async #follow(response: IncomingMessage, stop: AbortController): Promise<void> {
     let rest = '';
     for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) {
+      // A response with large values spans hundreds of chunks, and splitting it after each would take quadratic time.
+      if (!text.includes('\n')) {
+        rest += text;
+        continue;
+      }
       const lines = (rest + text).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines.filter(Boolean)) {
         if (this.#stop === stop)
           this.#changes.push(...parseChanges(JSON.parse(line) as WatchResponse));
       }
-      this.#wake();
+      // The confirmation of a new watch precedes its changes, and must not end the wait for them.
+      if (this.#changes.length > 0) this.#wake();
     }
   }
 
