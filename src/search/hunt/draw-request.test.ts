@@ -361,7 +361,10 @@ describe('heavy rounds', () => {
     [{}, 'netns', true],
     [{ valueBytes: 0 }, 'netns', false],
     [{ address: 'db:2379' }, 'address db:2379', false],
+    [{ address: 'db:2379', valueBytes: 100_000 }, 'address db:2379', false],
     [{ cluster: 'mine' }, 'cluster mine', false],
+    [{ ops: 100_000 }, 'netns', false],
+    [{ rate: 'max' }, 'netns', false],
   ])('with %j on %s: %s', async (flags, runtime, expected) => {
     const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
     expect(listRounds(space).flat().some(isHeavy)).toBe(expected);

@@ -46,12 +46,12 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
   if (setup.request.test !== undefined || findSuiteMode(setup.request) === 'commands')
     return surveyTest(setup.request, context, budgetMs);
   const { checkers, model, workload: named } = setup.request;
+  const skipped: Skipped[] = [];
   // A checker or a model suits one workload, which is by default the same as in `hermes fuzz`.
   const request = {
-    ...setup.request,
+    ...limitValueSize(setup.request, context, skipped),
     workload: named ?? ((checkers ?? model) && context.workload.name),
   };
-  const skipped: Skipped[] = [];
   const isConfigurable =
     request.address === undefined && request.cluster === undefined && request.compose === undefined;
   // On the user's server, a SQL file runs at that server's default level, which the name of a mode would override.
@@ -159,6 +159,20 @@ function surveySteps(
   };
 }
 
+/** A running cluster may retain the data of every round until it exceeds its quota and rejects all writes. */
+function limitValueSize(
+  request: PlanRequest,
+  context: PlanContext,
+  skipped: Skipped[],
+): PlanRequest {
+  if (!isHeavy(request) || !(isAlreadyRunning(request) || holdsUserData(context))) return request;
+  skipped.push({
+    what: 'large values',
+    reason: 'a hunt could fill a cluster that was already running; use hermes fuzz --value-size',
+  });
+  return { ...request, valueBytes: 0 };
+}
+
 /** A deployment that the user has configured may have lower limits, so it gets heavy rounds only with `--value-size`. */
 function surveyHeavy(
   workloads: readonly WorkloadChoice[],
@@ -172,8 +186,10 @@ function surveyHeavy(
       what: 'payloads',
       reason: explainNoPayloads(context) ?? 'no workload has them',
     });
-  const isWanted =
-    request.valueBytes === undefined ? ownsNodes(context) && !request.exact : isHeavy(request);
+  // A load that was chosen for integers would override the limits of a heavy round.
+  const hasFixedLoad = request.ops !== undefined || request.rate !== undefined;
+  const isDefault = ownsNodes(context) && !request.exact && !hasFixedLoad;
+  const isWanted = request.valueBytes === undefined ? isDefault : isHeavy(request);
   if (!isWanted || isAlreadyRunning(request) || holdsUserData(context)) return [];
   // Within the same amount of data, lists allow far fewer operations.
   const withoutLists = usable.filter(({ mix }) => !('append' in mix));
