@@ -87,7 +87,7 @@ const nomad: BuiltInTemplate = {
     const get = mode === 'default' ? path : `${path}?${mode}`;
     const absent = { status: 404, body: 'variable not found' };
     const entries = {
-      // The items of a variable are limited to 64 KiB.
+      // The items of a variable are limited to 64 KiB since Nomad 1.5.
       maxValueBytes: 65_000,
       rejected: NO_LEADER,
       read: { get, value: 'Items.value', version: 'ModifyIndex', absent },
@@ -116,8 +116,8 @@ const vault: BuiltInTemplate = {
     // The response for a missing mount has the same status, but names an error.
     const absent = { status: 404, body: '"errors":[]' };
     const entries = {
-      // An entry is limited to 1 MiB in integrated storage, and to 512 KiB in Consul.
-      maxValueBytes: 500_000,
+      // An entry is limited to 1 MiB in integrated storage, and to 512 KiB of base64 in a Consul transaction.
+      maxValueBytes: 380_000,
       // A standby also redirects after forwarding has failed, when the leader may have applied the request.
       redirects: false,
       rejected: { status: 500, body: 'active cluster node not found' },
