@@ -6,7 +6,6 @@ import { loadTarget, TARGETS } from '../../src/runner/setup/user-modules.ts';
 import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../../src/kv/protocols/protocols.ts';
 import { BUILT_IN_TEMPLATES } from '../../targets/url/http/built-in.ts';
-import { table } from './checks-page.ts';
 
 export interface System {
   /** The flag that selects the system. */
@@ -55,21 +54,34 @@ export function listChecks({ promises, documented = {} }: Mode): string[] {
   return [...new Set([...promises, ...Object.keys(documented)])];
 }
 
+/** Most caveats name all of these faults, so the page lists them once. */
+const CRASH_FAULTS =
+  '`power`, `disk:lose-unsynced`, `disk:torn`, `kill`, `partition:restart`, `corrupt`, `disk:full`, `disk:eio`';
+
 const HEADING = '## Promises\n';
 const INTRODUCTION = `${HEADING}
 <!-- npm run docs generates the rest of this page from the modes in targets/ and src/kv/protocols. -->
 
-Each row lists the [checks](checkers.md) of a mode, with the vendor's promise in parentheses where it first appears.
+Each mode lists its [checks](checkers.md), with the vendor's promise in parentheses where it first appears.
 A system's first mode is its default.
 Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
-\`list-after-write\` to their own. A [caveat](#caveats) marks where a check demands more than the vendor promises.
-\`hermes fuzz\` prints it with the verdict, and \`hermes hunt\` avoids whatever has one.
+\`list-after-write\` to their own.
 
-For every check, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
+A *caveat* marks where a check demands more than the vendor promises. \`hermes fuzz\` prints it with the verdict, and
+\`hermes hunt\` avoids whatever has one. The *crash faults* are ${CRASH_FAULTS}.`;
 
-/** Most caveats name all of these faults, so the page lists them once. */
-const CRASH_FAULTS =
-  '`power`, `disk:lose-unsynced`, `disk:torn`, `kill`, `partition:restart`, `corrupt`, `disk:full`, `disk:eio`';
+/** The text that is already on the page, and is therefore not repeated. */
+interface Quoted {
+  readonly promises: Set<string>;
+  /** The system under which each caveat first appears. */
+  readonly caveats: Map<string, string>;
+}
+
+interface Caveat {
+  /** The workloads or faults to which the caveat is limited. It is empty if the caveat always applies. */
+  readonly condition: string;
+  readonly text: string;
+}
 
 /** Returns the page of targets with its section on promises regenerated. */
 export async function withPromises(page: string): Promise<string> {
@@ -78,50 +90,37 @@ export async function withPromises(page: string): Promise<string> {
 }
 
 async function renderPromises(): Promise<string> {
-  const systems = await listSystems();
-  const caveats = [...new Set(systems.flatMap(({ modes }) => modes.flatMap(listCaveats)))];
-  const quoted = new Set<string>();
+  const quoted: Quoted = { promises: new Set(), caveats: new Map() };
   const summarize = ({ modes }: System): string =>
-    modes.map((mode) => mode.name + summarizeMode(mode, caveats)).join();
-  const identical = [...Map.groupBy(systems, summarize).values()];
-  const sections = [...Map.groupBy(identical, (same) => same[0]?.flag)].map(
-    ([flag, group]) => `### \`--${flag}\`\n\n${renderSystems(group, caveats, quoted)}`,
-  );
-  const notes = caveats.map((text, i) => `${i + 1}. ${text.replace(CRASH_FAULTS, 'crash faults')}`);
-  const legend = `The *crash faults* are ${CRASH_FAULTS}.`;
-  return `${[INTRODUCTION, ...sections, '### Caveats', legend, notes.join('\n')].join('\n\n')}\n`;
+    JSON.stringify(modes.map((mode) => [mode.name, summarizeChecks(mode), listCaveats(mode)]));
+  const identical = [...Map.groupBy(await listSystems(), summarize).values()];
+  const sections = [...Map.groupBy(identical, (same) => same[0]?.flag)].flatMap(([flag, group]) => [
+    `### \`--${flag}\``,
+    group.map((same) => renderSystems(same, quoted)).join('\n'),
+  ]);
+  return `${[INTRODUCTION, ...sections].join('\n\n')}\n`;
 }
 
-/** Returns a table in which systems or modes with the same checks and caveats share a row. */
-function renderSystems(
-  groups: readonly (readonly System[])[],
-  caveats: readonly string[],
-  quoted: Set<string>,
-): string {
-  const rows = groups.flatMap((same) =>
-    [...Map.groupBy(same[0]?.modes ?? [], (mode) => summarizeMode(mode, caveats)).values()].map(
-      (modes, i) => [
-        i === 0 ? same.map(nameSystem).join(', ') : '',
-        modes.map(({ name }) => `\`${name}\``).join(', '),
-        describeChecks(modes[0] as Mode, quoted),
-        citeCaveats(modes[0] as Mode, caveats),
-      ],
-    ),
+/** Renders systems that have the same modes. Modes with the same checks share a line. */
+function renderSystems(same: readonly System[], quoted: Quoted): string {
+  const system = same[0] as System;
+  const checks = [...Map.groupBy(system.modes, summarizeChecks).values()].map(
+    (modes) => `${nameModes(modes)}: ${describeChecks(modes[0] as Mode, quoted.promises)}`,
   );
-  const columns = rows.some((row) => row[3] !== '') ? 4 : 3;
-  const head = ['System', 'Mode', 'Checks', 'Caveats'].slice(0, columns);
-  return table(
-    head,
-    rows.map((row) => row.slice(0, columns)),
-  ).join('\n');
+  const items = [...checks, ...describeCaveats(system, quoted.caveats)];
+  return [`- **${same.map(nameSystem).join(', ')}**`, ...items].join('\n  - ');
+}
+
+function nameModes(modes: readonly Mode[]): string {
+  return modes.map(({ name }) => `\`${name}\``).join(', ');
 }
 
 function nameSystem({ flag, name }: System): string {
-  return `\`${name}${flag === 'address' ? '://' : ''}\``;
+  return flag === 'address' ? `${name}://` : name;
 }
 
-function summarizeMode(mode: Mode, caveats: readonly string[]): string {
-  return describeChecks(mode, new Set()) + citeCaveats(mode, caveats);
+function summarizeChecks(mode: Mode): string {
+  return describeChecks(mode, new Set());
 }
 
 /** Omits the promises that are already in `quoted`, and adds the others to it. */
@@ -133,25 +132,37 @@ function describeChecks(mode: Mode, quoted: Set<string>): string {
     quoted.add(text);
     return text;
   });
-  return checks.join(', ');
-}
-
-function citeCaveats(mode: Mode, caveats: readonly string[]): string {
-  const numbers = listCaveats(mode).map((text) => caveats.indexOf(text) + 1);
-  const list = numbers.toSorted((a, b) => a - b).join(', ');
   const { unconditional = [] } = mode;
-  if (list === '' || unconditional.length === 0) return list;
-  return `${list}, except for \`${unconditional.join('`, `')}\``;
+  const hasExemption = unconditional.length > 0 && listCaveats(mode).length > 0;
+  const exemption = hasExemption ? `; \`${unconditional.join('`, `')}\` has no caveat` : '';
+  return checks.join(', ') + exemption;
 }
 
-function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode): string[] {
+/** Names the modes of a caveat only if some mode lacks it. */
+function describeCaveats(system: System, quoted: Map<string, string>): string[] {
+  const uses = system.modes.flatMap((mode) => listCaveats(mode).map((each) => ({ ...each, mode })));
+  return [...Map.groupBy(uses, ({ condition, text }) => condition + text)].map(([key, same]) => {
+    const { condition, text } = same[0] as Caveat;
+    const modes = same.map(({ mode }) => mode);
+    const scope = modes.length < system.modes.length ? ` in ${nameModes(modes)}` : '';
+    const first = quoted.get(key);
+    if (first === undefined) quoted.set(key, nameSystem(system));
+    return `Caveat${scope}${condition}: ${first === undefined ? text : `as for ${first}`}`;
+  });
+}
+
+function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode): Caveat[] {
   const byWorkload = Map.groupBy(Object.keys(workloadCaveats), (name) => workloadCaveats[name]);
   const byFault = Map.groupBy(Object.keys(faultCaveats), (fault) => faultCaveats[fault]);
   return [
-    ...(caveat === undefined ? [] : [caveat]),
-    ...[...byWorkload].map(
-      ([text, names]) => `With \`--workload ${names.join('` or `')}\`: ${text}`,
-    ),
-    ...[...byFault].map(([text, faults]) => `Under \`${faults.join('`, `')}\`: ${text}`),
+    ...(caveat === undefined ? [] : [{ condition: '', text: caveat }]),
+    ...[...byWorkload].map(([text = '', names]) => ({
+      condition: ` with \`--workload ${names.join('` or `')}\``,
+      text,
+    })),
+    ...[...byFault].map(([text = '', faults]) => ({
+      condition: ` under \`${faults.join('`, `')}\``.replace(CRASH_FAULTS, 'crash faults'),
+      text,
+    })),
   ];
 }
