@@ -96,7 +96,7 @@ export class CustomFaults {
     if (started !== undefined)
       await waitUntil(() => this.#call(active, 'stop', stop, ++attempt), {
         intervalMs: STOP_RETRY_MS,
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs: 2 * TIMEOUT_MS,
         isCancelled: () => attempt >= STOP_ATTEMPTS,
       });
     for (const killId of active.kills.values()) {

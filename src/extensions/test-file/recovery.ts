@@ -21,6 +21,14 @@ export const RECOVERY: Obligation = {
   remedy: 'let the run finish',
 };
 
+export const EARLIER_RECOVERY: Obligation = {
+  name: 'recovery between faults',
+  level: 'default',
+  reason: 'not-recovered',
+  problem: 'no call showed the recovery from one fault before the next began',
+  remedy: 'keep the load running until the last fault',
+};
+
 /** The load itself may keep a slow system from recovering, so the system also gets this long without it. */
 const UNLOADED_MS = 3000;
 const ANNOUNCE_AFTER_MS = 5000;
@@ -29,7 +37,7 @@ const POLL_MS = 50;
 export class RecoveryCheck {
   readonly #run: RunControls;
   readonly #probe: RecoveryProbe;
-  readonly #services: Pick<ServiceMonitor, 'settle' | 'restarts'>;
+  readonly #services: Pick<ServiceMonitor, 'settle' | 'awaitStarts' | 'restarts'>;
   readonly #limitMs: number;
   readonly #load: RecoveryLoad;
   #wasDisturbed = false;
@@ -38,13 +46,16 @@ export class RecoveryCheck {
   #fault: string | undefined;
   /** The attempts after that fault, if they failed until the time was up. */
   #failure: readonly ActionRecovery[] | undefined;
+  /** Whether the load ended without showing the latest recovery, and whether another fault has followed that. */
+  #isUnseen = false;
+  #hasGap = false;
   #isStopped = false;
   #isClosed = false;
 
   constructor(
     run: RunControls,
     probe: RecoveryProbe,
-    services: Pick<ServiceMonitor, 'settle' | 'restarts'>,
+    services: Pick<ServiceMonitor, 'settle' | 'awaitStarts' | 'restarts'>,
     settleMs: number,
   ) {
     this.#run = run;
@@ -55,7 +66,11 @@ export class RecoveryCheck {
     this.#limitMs = Math.max(settleMs, run.plan.final.timeoutMs);
   }
 
-  get evidence(): Evidence {
+  get evidence(): Evidence[] {
+    return [this.#describeLast(), { name: EARLIER_RECOVERY.name, isMet: !this.#hasGap }];
+  }
+
+  #describeLast(): Evidence {
     if (this.#failure === undefined) return { name: RECOVERY.name, isMet: this.#isConfirmed };
     return {
       name: RECOVERY.name,
@@ -72,6 +87,7 @@ export class RecoveryCheck {
 
   /** Must be called when a fault begins. */
   disturb(): void {
+    this.#hasGap ||= this.#isUnseen;
     this.#wasDisturbed = true;
     this.#isConfirmed = false;
   }
@@ -105,7 +121,12 @@ export class RecoveryCheck {
   async conclude(): Promise<void> {
     const run = this.#run;
     // A crash already explains any failure to recover.
-    if (!this.#wasDisturbed || run.hasCrash() || (run.isHurried() && this.#isConfirmed)) return;
+    if (
+      !this.#wasDisturbed ||
+      run.hasCrash() ||
+      (run.isHurried() && this.#isConfirmed && !this.#isUnseen)
+    )
+      return;
     run.enter('probing');
     const earlier = this.#failure?.filter(hasFailed) ?? [];
     const last = await this.#probe.run({
@@ -125,6 +146,7 @@ export class RecoveryCheck {
   /** Returns the attempts if the system has not recovered. A service that had to be restarted gets the whole time again. */
   async #awaitRecovery(deadline: Deadline): Promise<readonly ActionRecovery[] | undefined> {
     await this.#services.settle();
+    await this.#services.awaitStarts();
     const { restarts } = this.#services;
     const failure = await this.#test(deadline);
     await this.#services.settle();
@@ -140,10 +162,11 @@ export class RecoveryCheck {
     }
     // A call outside the history could affect the verdict of this test, so the load has to show the recovery.
     const healedNs = this.#run.nowNs();
-    const isServing = (): boolean =>
-      this.#load.hasEnded(this.#run.nowNs()) ||
-      this.#load.countServing(healedNs) >= this.#probe.instances;
-    return (await waitUntil(isServing, { intervalMs: POLL_MS, ...deadline })) ? undefined : [];
+    const isServing = (): boolean => this.#load.countServing(healedNs) >= this.#probe.instances;
+    const isOver = (): boolean => isServing() || this.#load.hasEnded(this.#run.nowNs());
+    if (!(await waitUntil(isOver, { intervalMs: POLL_MS, ...deadline }))) return [];
+    this.#isUnseen = !isServing();
+    return undefined;
   }
 }
 

@@ -41,6 +41,8 @@ const WATCH_MS = 1000;
 const POLL_MS = 50;
 /** A dependency may reject connections for a while after it has opened its port, so a restart can fail for this long. */
 const RESTART_MS = 30_000;
+/** A worker shows no sign of readiness, so its restart has succeeded only if it keeps running for this long. */
+const WORKER_START_MS = 3000;
 const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
 export function oweUptime(service: NodeName): Obligation {
@@ -139,10 +141,20 @@ export class ServiceMonitor implements Injector {
   }
 
   /** Requires every port to be open, including those that prove no crash, such as that of a service which is still starting. */
-  async conclude(): Promise<void> {
+  conclude(): Promise<void> {
+    return this.#requireOpen(() => true);
+  }
+
+  /** Requires the services that a fault has restarted to listen, before another fault can restart them again. */
+  awaitStarts(): Promise<void> {
+    return this.#requireOpen((service) => this.#starting.has(service));
+  }
+
+  async #requireOpen(isSelected: (service: NodeName) => boolean): Promise<void> {
     const { ports, closedLimitMs: timeoutMs, isCancelled } = this.#options;
     const polling = { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled };
     const checks = Array.from(ports, async ([service, isClosed]) => {
+      if (!isSelected(service)) return;
       if (!(await waitUntil(async () => !(await isClosed()), polling))) this.#down.add(service);
     });
     await Promise.all(checks);
@@ -194,7 +206,7 @@ export class ServiceMonitor implements Injector {
   }
 
   async #revive(service: NodeName): Promise<void> {
-    const { disturbances, isCancelled } = this.#options;
+    const { disturbances, ports, isCancelled } = this.#options;
     let deadlineMs = performance.now() + RESTART_MS;
     const isOver = (): boolean => isCancelled() || performance.now() >= deadlineMs;
     const staysUp = async (): Promise<boolean> => {
@@ -204,7 +216,9 @@ export class ServiceMonitor implements Injector {
       // A long fault must not use up the time that the service has to start.
       deadlineMs += performance.now() - startMs;
       await this.restart(service, () => this.#exits.delete(service));
-      return !this.#exits.has(service);
+      const hasExited = (): boolean => this.#exits.has(service);
+      const timeoutMs = ports.has(service) ? 0 : WORKER_START_MS;
+      return !(await waitUntil(hasExited, { intervalMs: POLL_MS, timeoutMs, isCancelled }));
     };
     if (await waitUntil(staysUp, { ...RESTART_POLLING, isCancelled: isOver })) return;
     this.#markDown(service, this.#exits.get(service));

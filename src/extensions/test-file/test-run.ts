@@ -41,7 +41,7 @@ import type { Evidence, Obligation } from '../../runner/obligations/obligation.t
 import { logTails } from '../../runner/run/run-logs.ts';
 import { describeDisturbance, Disturbances } from './disturbances.ts';
 import { withWriters } from './persistence.ts';
-import { RECOVERY, RecoveryCheck } from './recovery.ts';
+import { EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
 import { type Exit, oweUptime, ServiceMonitor } from './service-monitor.ts';
 import { listPorts } from './service-ports.ts';
@@ -259,11 +259,17 @@ export class TestRun implements RunExtension {
   }
 
   listObligations(): Obligation[] {
-    return [RECOVERY, ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime)];
+    return [
+      RECOVERY,
+      EARLIER_RECOVERY,
+      ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime),
+    ];
   }
 
   listEvidence(): Evidence[] {
-    return this.recovery === undefined ? [] : [this.recovery.evidence, ...this.services.evidence];
+    return this.recovery === undefined
+      ? []
+      : [...this.recovery.evidence, ...this.services.evidence];
   }
 
   /** Heals the custom faults, calls `teardown` and closes every connection. Returns whatever remains. */
