@@ -152,3 +152,13 @@ test('masks a setting after repetitions of any tokens', () => {
     expect(redactLog(text)).toMatch(/\nAPI_TOKEN=\*{3}$/);
   }
 });
+
+test('the URL of a remote webhook is a secret', () => {
+  rememberSecrets({
+    CHAT_WEBHOOK_URL: 'https://hooks.example/T1/abc123',
+    WEBHOOK_URL: 'http://localhost:1/in',
+  });
+  expect(redact('https://hooks.example/T1/abc123 http://localhost:1/in')).toBe(
+    '*** http://localhost:1/in',
+  );
+});

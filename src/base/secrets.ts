@@ -49,7 +49,8 @@ const ORDINARY_VALUE = /^(?:[a-z]{1,11}|\d{1,7}|.{0,5})$/i;
 const ASSIGNED_NAME = /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["']))/g;
 const ASSIGNED_VALUE =
   /(\\?["'])((?:\\.|[^\\\n]){0,8192}?)\1|((?:Basic |Bearer )?(?:[^\s;&,'"]|[;&,](?![\w ]+=|[\s'"]|$)){1,8192})/y;
-const MENTIONS_SECRET = /pass|pw|secret|key|token|auth|cookie|credential|jwt|signature|sess|salt/i;
+const MENTIONS_SECRET =
+  /webhook|pass|pw|secret|key|token|auth|cookie|credential|jwt|signature|sess|salt/i;
 /** Go's MySQL driver takes `user:password@tcp(host)/database`. */
 const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]?|unix)\()/g;
 
@@ -158,6 +159,8 @@ function isSecretSetting(name: string, value: string): boolean {
   // `PWD` is a password in ODBC, but the working directory in a shell.
   if (PASSWORD_NAME.test(name)) return isSecretName(name) || !value.startsWith('/');
   if (isSecretName(name)) return !ORDINARY_VALUE.test(value);
+  // The path of a webhook's URL is its credential.
+  if (name.includes('WEBHOOK') && value.startsWith('https://')) return true;
   return KEY_VARIABLE.test(name) && value.length >= MIN_KEY_LENGTH;
 }
 
