@@ -40,6 +40,8 @@ export async function concludeRun(
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
+  // A server may print a long crash report after the line that names the cause.
+  const longTails = plan.workload.payloads ? logTails(directory.nodes, Infinity) : {};
   // Shrinking runs many stored plans, and needs only their verdicts.
   const explained = await attempts.try('searching for a schedule', async () =>
     options.plan === undefined
@@ -57,7 +59,7 @@ export async function concludeRun(
   const decide = (logs: readonly Verdict[]): Verdict => {
     const joined = addDamage(joinVerdicts([historyVerdict, ...logs]), plan, history);
     const decided = decideVerdict(joined, recorded, panics ?? [], run);
-    return nameDiskSteps(excuseExhaustion(decided, plan, history, tails), runRecord, history);
+    return nameDiskSteps(excuseExhaustion(decided, plan, history, longTails), runRecord, history);
   };
   // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
   const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;

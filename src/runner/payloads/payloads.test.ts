@@ -131,6 +131,16 @@ describe('running out of space', () => {
     expect(excuseExhaustion(outage, PLAN, quota, {})).toMatchObject(excused);
   });
 
+  test.each([
+    ['WSREP: Will never receive state. Need to abort.', 'unknown'],
+    ['fork: Cannot allocate memory', 'unknown'],
+    ['java -XX:+ExitOnOutOfMemoryError', false],
+  ])('is decided for the log line "%s"', (line, valid) => {
+    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), { n1: [line] }).valid).toBe(
+      valid,
+    );
+  });
+
   test('does not excuse a wrong response, another crash or an injected fault', () => {
     const injected = { ...PLAN, faults: [{ kind: 'disk', shape: 'full' }] } as unknown as Plan;
     expect(excuseExhaustion(fail([1]), PLAN, quota, {}).valid).toBe(false);

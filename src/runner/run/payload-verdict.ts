@@ -4,8 +4,9 @@ import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DAMAGE } from '../payloads/payload-codec.ts';
 
+/** The last message is that of a Galera node which has missed more than the cache of its donor holds. */
 const EXHAUSTION =
-  /ENOSPC|EDQUOT|no space left|(?:disk|table \S+) (?:is )?full|(?:quota|space|resource limits) ?exceeded|insufficient (?:storage|resources)|OOM command|out ?of ?memory/i;
+  /ENOSPC|EDQUOT|no space left|(?:disk|table \S+) (?:is )?full|(?:quota|space|resource limits) ?exceeded|insufficient (?:storage|resources)|OOM command|\bout ?of ?memory|cannot allocate memory|will never receive state/i;
 const FAILED_RECOVERY: readonly string[] = ['not-recovered', 'not-served'];
 
 /** Reports the first damaged payload in full. A checker abbreviates it, or may reject the response as malformed. */

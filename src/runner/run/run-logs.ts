@@ -36,14 +36,14 @@ export async function findPanics(
 }
 
 /** Returns the last lines of each node's log. The frames of stack traces and repeated lines would hide its last errors. */
-export function logTails(directory: string): Record<NodeName, string[]> {
+export function logTails(
+  directory: string,
+  count: number = TAIL_LINES,
+): Record<NodeName, string[]> {
   const tails = nodeLogs(directory).map(([node, file]) => {
     const all = lastLines(file, SCANNED_LINES).filter((line) => !/^\s*$|^\s+at /.test(line));
     const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
-    return [
-      node,
-      lines.slice(-TAIL_LINES).map((line) => redactLog(line).slice(0, MAX_LINE_LENGTH)),
-    ];
+    return [node, lines.slice(-count).map((line) => redactLog(line).slice(0, MAX_LINE_LENGTH))];
   });
   return Object.fromEntries(tails) as Record<NodeName, string[]>;
 }
