@@ -7,6 +7,7 @@ import {
   FRAME_FORMAT,
   FrameReader,
   HEADER_BYTES,
+  LINK_KIND,
   MAX_FRAME_BYTES,
 } from './frames.ts';
 
@@ -85,6 +86,10 @@ describe('a frame stream', () => {
     expect(read(chunks)).toEqual({ sound: true, frames: shown(list) });
   });
 
+  test('is subject to message faults if it is a fragment of a message', () => {
+    expect(FRAME_FORMAT.isProtocol(Uint8Array.of(1, 0, 0, 0, LINK_KIND.fragment), 0)).toBe(true);
+  });
+
   test("has the same boundaries under the link proxy's format", () => {
     fc.assert(
       fc.property(frames, (list) => {
@@ -93,7 +98,7 @@ describe('a frame stream', () => {
         for (let at = 0; at < bytes.length; at += FRAME_FORMAT.frameBytes(bytes, at) as number)
           starts.push(at);
         expect(starts.map((at) => FRAME_FORMAT.isProtocol(bytes, at))).toEqual(
-          list.map((f) => f.kind >= 16),
+          list.map((f) => f.kind >= 16 || f.kind === LINK_KIND.fragment),
         );
       }),
     );

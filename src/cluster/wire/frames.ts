@@ -39,7 +39,11 @@ const LINK_NAMES = new Map<number, string>(
 export const FRAME_FORMAT: FrameFormat = {
   headerBytes: HEADER_BYTES,
   frameBytes,
-  isProtocol: (frame, at) => (frame[at + 4] as number) >= PROTOCOL_KIND,
+  isProtocol(frame, at) {
+    const kind = frame[at + 4] as number;
+    // A large message would otherwise escape the message faults.
+    return kind >= PROTOCOL_KIND || kind === LINK_KIND.fragment;
+  },
   name(frame, at) {
     const kind = frame[at + 4] as number;
     return LINK_NAMES.get(kind) ?? `kind ${kind}`;
