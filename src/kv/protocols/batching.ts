@@ -30,7 +30,7 @@ export function takeBatch<T>(
   return items;
 }
 
-function countBytes(command: Command | undefined): number {
+export function countBytes(command: Command | undefined): number {
   if (command === undefined) return 0;
   const expectedBytes = command.f === 'cas' ? (command.expected?.length ?? 0) : 0;
   return command.key.length + expectedBytes + ('value' in command ? command.value.length : 0);

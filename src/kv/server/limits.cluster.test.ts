@@ -85,3 +85,14 @@ test.each([
   },
   90_000,
 );
+
+test.each(['raft', 'paxos'])(
+  'overwriting one key does not fill a %s replica with its log',
+  async (protocol) => {
+    await using cluster = await startReplicas(1, ['--protocol', protocol, '--max-memory-mb', '80']);
+    await using client = await Connection.open(cluster.nodes[0]!.port);
+    for (let i = 0; i < 200; i++)
+      expect(show(await client.call('SET', 'a', 'x'.repeat(MIB / 2)))).toBe('OK');
+  },
+  60_000,
+);

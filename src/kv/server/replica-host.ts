@@ -375,12 +375,15 @@ export class ReplicaHost implements Replica {
 }
 
 function toConfig(options: HostOptions): Config {
+  // A log that filled the memory would never be compacted, because a full replica admits no more writes.
+  const compactBytes = Math.ceil((options.maxMemoryBytes ?? 0) / 5);
+  const limitsLog = compactBytes > 0 && 'compactBytes' in options.protocol.options;
   return {
     self: options.self.id,
     members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
     ...(options.acceptors && { acceptors: options.acceptors }),
     timing: scaledTiming(options.protocol, options.timeScale),
-    options: options.options,
+    options: { ...(limitsLog && { compactBytes }), ...options.options },
     ...(options.mode !== undefined && { mode: options.mode }),
     ...(options.machine && { machine: options.machine }),
     bugs: options.bugs,

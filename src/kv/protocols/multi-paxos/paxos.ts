@@ -9,6 +9,7 @@ import { modelWithLeader } from '../rsm/leader-model.ts';
 import { type LogEntry, annotateCommit } from '../rsm/log.ts';
 import {
   COMPACT,
+  COMPACT_BYTES,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -41,6 +42,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   records: paxosRecords,
   timing: PAXOS_TIMING,
   options: {
+    compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 3 },
     compact: {
       ...COMPACT,

@@ -8,6 +8,7 @@ import type { LogGhost } from '../rsm/invariants.ts';
 import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
+  COMPACT_BYTES,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -46,6 +47,7 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
         'run a pre-vote before each election, and ignore vote requests while the leader is alive',
     },
     compact: COMPACT,
+    compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 4 },
   },
   modes: [

@@ -3,6 +3,7 @@
  * leader's tenure. Entries with the same index and term are identical on all nodes.
  */
 import type { NodeId } from '../../../base/operation.ts';
+import { countBytes } from '../batching.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
 import type { Annotation } from '../annotation.ts';
@@ -38,6 +39,8 @@ export interface ReplicatedLog extends ClientFacingState {
   commit: number;
   /** The index of the last entry that the persisted snapshot includes. */
   stored: number;
+  /** The memory of the entries that were applied since the last compaction. It is counted only with `compactBytes`. */
+  appliedBytes?: number;
   /** The position up to which the node's disk log is durable. */
   durableLsn: number;
   written: number;
@@ -52,6 +55,8 @@ export interface ReplicatedLog extends ClientFacingState {
 export const COMPACT_AFTER = 5_000;
 /** The number of entries retained after a snapshot, for lagging followers. */
 const RETAINED_ENTRIES = 1_000;
+/** The approximate memory of an entry, apart from its key and value. */
+const ENTRY_OVERHEAD_BYTES = 256;
 
 export function lastIndex({ base, entries }: ReplicatedLog): number {
   return base.index + entries.length;
@@ -132,9 +137,24 @@ export function durableLsnFor({ written, writing }: ReplicatedLog, index: number
 export function compactionIndex(s: ReplicatedLog): number | undefined {
   const entriesSinceSnapshot = s.commit - s.stored;
   const snapshotInterval = (s.config.options['compact'] as number | undefined) ?? COMPACT_AFTER;
-  if (entriesSinceSnapshot < snapshotInterval || entriesSinceSnapshot < s.store.values.size)
-    return undefined;
-  return Math.max(s.base.index, s.commit - Math.min(RETAINED_ENTRIES, snapshotInterval));
+  const maxBytes = getCompactBytes(s);
+  const isLong = entriesSinceSnapshot >= Math.max(snapshotInterval, s.store.values.size);
+  if (!isLong && (s.appliedBytes ?? 0) < maxBytes) return undefined;
+  const oldest = Math.max(s.base.index, s.commit - Math.min(RETAINED_ENTRIES, snapshotInterval));
+  let retainedBytes = 0;
+  for (let index = s.commit; index > oldest; index--) {
+    retainedBytes += countEntryBytes(s.entries[index - s.base.index - 1]?.write);
+    if (retainedBytes > maxBytes / 4) return index;
+  }
+  return oldest;
+}
+
+function getCompactBytes({ config }: ReplicatedLog): number {
+  return Number(config.options['compactBytes']) || Infinity;
+}
+
+function countEntryBytes(write: Write | undefined): number {
+  return ENTRY_OVERHEAD_BYTES + countBytes(write?.command);
 }
 
 /** Discards the entries up to and including `index`. */
@@ -142,6 +162,7 @@ export function discardUpTo(s: ReplicatedLog, index: number): void {
   const base = positionAt(s, index);
   s.entries.splice(0, index - s.base.index);
   s.base = base;
+  s.appliedBytes &&= 0;
 }
 
 /**
@@ -175,9 +196,11 @@ export function applyUpTo(
 ): void {
   const previousCommit = s.commit;
   const { config, incarnation } = s;
+  const countsBytes = getCompactBytes(s) < Infinity;
   while (s.commit < index) {
     const write = s.entries[s.commit++ - s.base.index]?.write;
     if (write === undefined) continue;
+    if (countsBytes) s.appliedBytes = (s.appliedBytes ?? 0) + countEntryBytes(write);
     const result = applyWrite(s.store, write, config);
     const { origin, id } = write;
     if (result !== undefined && origin.id === config.self && origin.inc === incarnation)

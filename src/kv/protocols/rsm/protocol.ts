@@ -55,6 +55,11 @@ export const COMPACT = {
   about: 'number of entries after which the log is compacted into a snapshot',
 };
 
+export const COMPACT_BYTES = {
+  default: 0,
+  about: 'size at which the log is compacted early; a replica derives it from its memory limit',
+};
+
 export const CONFIRMED_READS: Mode = {
   ...LINEARIZABLE,
   about: 'any node serves reads after a majority has confirmed the leader',

@@ -8,6 +8,7 @@ import type { LogGhost } from '../rsm/invariants.ts';
 import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
+  COMPACT_BYTES,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -37,7 +38,11 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
   messages: zabMessages,
   records: zabRecords,
   timing: ZAB_TIMING,
-  options: { compact: COMPACT, batchBytes: { ...BATCH_BYTES, sinceRevision: 4 } },
+  options: {
+    compact: COMPACT,
+    compactBytes: COMPACT_BYTES,
+    batchBytes: { ...BATCH_BYTES, sinceRevision: 4 },
+  },
   modes: [
     CONFIRMED_READS,
     {
