@@ -12,13 +12,14 @@ import { SimSystem } from './sim-system.ts';
 
 /** Opens a system that yields after every event. */
 function openSystem(seed: number, invariants: number): SimSystem {
+  const conditions = drawConditions(random(seed), 3);
   const system = new SimSystem({
     protocol: hermes,
     nodes: ['n1', 'n2', 'n3'],
     seed,
     // A high client latency limits the number of operations that the suite has to read back.
-    conditions: { ...drawConditions(random(seed), 3), clientUs: [2000, 1000] },
-    options: {},
+    conditions: { ...conditions, clientUs: [2000, 1000] },
+    options: { batchBytes: conditions.limits!.batchBytes },
     bugs: [],
     timeScale: 1,
     clientTimeoutMs: CLIENT_TIMEOUT_MS,

@@ -15,7 +15,13 @@ import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
  * hash. Replace the last hash only if the simulator or its scenarios changed and the protocol did not.
  */
 const HASHES: Readonly<Record<string, readonly string[]>> = {
-  hermes: ['ebbf1426bf2a1f25', '8562f36335c54dd3', '3491547858756277', '3491547858756277', '3491547858756277'],
+  hermes: [
+    'ebbf1426bf2a1f25',
+    '8562f36335c54dd3',
+    '3491547858756277',
+    '3491547858756277',
+    '3491547858756277',
+  ],
   abd: ['c87bc7594cc5c079'],
   craq: ['56a8c85ad7a94825', '56a8c85ad7a94825'],
   raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
