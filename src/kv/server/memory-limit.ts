@@ -9,6 +9,8 @@ import type { FaultModel } from '../protocols/protocol.ts';
 
 /** The default limit as a share of the available memory. Writing a snapshot to disk takes several copies of the data. */
 const DEFAULT_SHARE = { memory: 0.6, disk: 0.125 } as const;
+/** An empty replica already uses up to 30 MB. */
+const MIN_DEFAULT_BYTES = 40 * 1024 * 1024;
 /** Fragmentation is not counted as used, so the process and its heap are also kept below this share of their maximum. */
 const MAX_SHARE = 0.85;
 const CHECK_MS = 25;
@@ -22,7 +24,7 @@ function getAvailableBytes(): number {
 }
 
 export function defaultMaxMemory({ data }: FaultModel): number {
-  return Math.floor(getAvailableBytes() * DEFAULT_SHARE[data]);
+  return Math.max(MIN_DEFAULT_BYTES, Math.floor(getAvailableBytes() * DEFAULT_SHARE[data]));
 }
 
 export class MemoryLimit {
