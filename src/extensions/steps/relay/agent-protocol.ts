@@ -8,6 +8,9 @@ export type AgentMessage =
 
 export const HEADER = 'message';
 
+/** A client's stream that ends with these trailers makes the agent reset its connection instead of closing it. */
+export const RESET_TRAILERS = { reset: 'true' };
+
 /** The id of the agent's group, by which its own connections are exempt from its rules. */
 export const AGENT_GROUP = 29_873;
 

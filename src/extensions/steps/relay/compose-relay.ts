@@ -5,8 +5,15 @@ import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { INSIDE } from '../../../cluster/docker/inside-paths.ts';
 import type { PreparedCluster, PreparedNode } from '../../../cluster/runtime.ts';
-import { AGENT_GROUP, type AgentMessage, HEADER, SESSION_OPTIONS } from './agent-protocol.ts';
+import {
+  AGENT_GROUP,
+  type AgentMessage,
+  HEADER,
+  RESET_TRAILERS,
+  SESSION_OPTIONS,
+} from './agent-protocol.ts';
 import type { Relay, RelayOptions } from './relay.ts';
+import type { Resettable } from './reset.ts';
 
 const AGENT = `${INSIDE.source}/extensions/steps/relay/inside/agent.js`;
 
@@ -62,7 +69,7 @@ export class ComposeRelay implements Relay {
     const clients = new Map<number, Duplex>();
     session.on('error', () => {});
     session.on('stream', (stream, headers) => {
-      stream.on('error', () => {}).respond({ ':status': 200 });
+      stream.on('error', () => {}).respond({ ':status': 200 }, { waitForTrailers: true });
       const message = JSON.parse(String(headers[HEADER])) as AgentMessage;
       if (message.type === 'ready') return ready.resolve();
       if (message.type === 'error') return ready.reject(new Error(message.text));
@@ -82,7 +89,8 @@ export class ComposeRelay implements Relay {
 }
 
 /** HTTP/2 treats frequent resets as an attack, so a stream is destroyed by ending it and discarding its input. */
-function withoutResets(stream: ServerHttp2Stream): Duplex {
+function withoutResets(stream: ServerHttp2Stream): Resettable {
+  let trailers = {};
   const duplex = new Duplex({
     read: () => void stream.resume(),
     write: (chunk: Buffer, _, done) =>
@@ -100,5 +108,11 @@ function withoutResets(stream: ServerHttp2Stream): Duplex {
     if (!duplex.destroyed && !duplex.push(chunk)) stream.pause();
   });
   stream.once('end', () => duplex.push(null)).once('close', () => duplex.end().push(null));
-  return duplex;
+  // Node sends no frame of headers for empty trailers.
+  stream.once('wantTrailers', () => stream.sendTrailers(trailers));
+  const resetAndDestroy = (): void => {
+    trailers = RESET_TRAILERS;
+    duplex.destroy();
+  };
+  return Object.assign(duplex, { resetAndDestroy });
 }

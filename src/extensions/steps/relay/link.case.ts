@@ -32,8 +32,14 @@ export async function openRelay(port: number): Promise<TestRelay> {
   const labels: string[] = [];
   const transcripts: Transcript[] = [];
   const listener = {
-    onRequest: (step: Step) => void steps.push(step),
-    onReply: (step: Step) => void labels.push(describeStep(step)),
+    onRequest(step: Step) {
+      steps.push(step);
+      if (step.unanswered === 0) labels.push(describeStep(step));
+    },
+    onReply(step: Step) {
+      if (step.isPushed) steps.push(step);
+      labels.push(describeStep(step));
+    },
     onClose: () => {},
   };
   const accept = (client: Socket): void => {
@@ -56,10 +62,17 @@ export async function openRelay(port: number): Promise<TestRelay> {
   };
 }
 
-function describeStep({ request, replies, isDurable, link }: Step): string {
-  const facts = [request.kind, isDurable && 'durable', link.inTransaction && 'open'];
+function describeStep({ request, replies, isDurable, isPushed, link }: Step): string {
+  const facts = [
+    isPushed && 'pushed',
+    request.kind,
+    isDurable && 'durable',
+    link.inTransaction && 'open',
+    replies.at(-1)?.isEmpty && 'empty',
+  ];
+  const head = `${facts.filter(Boolean).join(' ')}: ${request.text}`;
   const texts = replies.map(({ text }) => text).filter(Boolean);
-  return `${facts.filter(Boolean).join(' ')}: ${request.text} ⇒ ${texts.join('; ')}`;
+  return replies.length === 0 ? head : `${head} ⇒ ${texts.join('; ')}`;
 }
 
 /** The traffic of real clients is the best input for fuzzing. Only labels by size may depend on the chunks. */

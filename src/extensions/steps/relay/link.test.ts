@@ -1,15 +1,19 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer, type RequestListener, request, Agent } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { setImmediate as yieldTurn } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { cases, TEST_SEED } from '../../../base/cases.case.ts';
 import { random } from '../../../base/random.ts';
+import { testDirectory } from '../../../history/directory.case.ts';
+import { encodeRedis } from '../wire/samples.case.ts';
 import { drawBytes } from '../wire/transcript.case.ts';
 import { listen, openRelay, SOCKET_OPTIONS } from './link.case.ts';
 import { Link, type LinkListener } from './link.ts';
 
 const POLL = { interval: 2, timeout: 10_000 };
+const dir = testDirectory();
 const MEGABYTE = Buffer.alloc(2 ** 20, 'x');
 
 interface Peer {
@@ -36,10 +40,13 @@ async function connectPair(): Promise<[Socket, Socket]> {
   return [near, far];
 }
 
-async function openLink(onRequest: LinkListener['onRequest'] = () => {}): Promise<Connection> {
+async function openLink(
+  onRequest: LinkListener['onRequest'] = () => {},
+  onReply: LinkListener['onReply'] = () => {},
+): Promise<Connection> {
   const [client, accepted] = await connectPair();
   const [outgoing, server] = await connectPair();
-  const listener = { onRequest, onReply: () => {}, onClose: () => {} };
+  const listener = { onRequest, onReply, onClose: () => {} };
   const link = new Link({ from: 'app', to: 'db' }, accepted, outgoing, listener);
   const closes = [client, accepted, outgoing, server].map(
     (socket) => new Promise((resolve) => socket.once('close', resolve)),
@@ -116,8 +123,38 @@ test('discards what it holds when it is broken', async () => {
   await once(inner[0], 'data');
   link.break();
   link.requests.release();
-  await Promise.all([client, server].map(({ socket }) => once(socket, 'end')));
+  await Promise.all([once(client.socket, 'error'), once(server.socket, 'end')]);
   expect(server.received).toEqual([]);
+});
+
+test('resets the client and drops the request when the listener breaks it', async () => {
+  const { link, client, server } = await openLink(() => link.break());
+  client.socket.write('incr k\r\n');
+  const [[error]] = await Promise.all([once(client.socket, 'error'), once(server.socket, 'end')]);
+  expect([error.code, server.received]).toEqual(['ECONNRESET', []]);
+});
+
+test('drops a pushed message and reports no further one when the listener breaks it', async () => {
+  const onReply = vi.fn<LinkListener['onReply']>(({ link }) => link.break());
+  const { client, server } = await openLink(undefined, onReply);
+  client.socket.write(encodeRedis('SUBSCRIBE a'));
+  await once(server.socket, 'data');
+  server.socket.write('>3\r\n+message\r\n+a\r\n+x\r\n'.repeat(2));
+  await once(client.socket, 'error');
+  expect(client.received).toEqual([]);
+  expect(onReply.mock.calls.map(([step]) => step.isPushed)).toEqual([true]);
+});
+
+test('closes a Unix socket when it is broken', async () => {
+  const path = join(dir, 'socket');
+  const server = createServer().listen(path);
+  onTestFinished(() => void server.close());
+  const client = connect(path);
+  const [accepted] = await once(server, 'connection');
+  const [outgoing] = await connectPair();
+  const listener = { onRequest: () => {}, onReply: () => {}, onClose: () => {} };
+  new Link({ from: 'app', to: 'db' }, accepted, outgoing, listener).break();
+  expect(await client.toArray()).toEqual([]);
 });
 
 test('stops reading when it holds too much', async () => {

@@ -1,11 +1,12 @@
 /**
- * One relayed connection from a service to a dependency. It can only delay its bytes or close, as a network can, and never
+ * One relayed connection from a service to a dependency. It can only delay its bytes or reset it, as a network can, and never
  * reorders or changes them.
  */
 import type { Duplex } from 'node:stream';
 import type { NodeName } from '../../../base/operation.ts';
 import { joinRequests, type Reply, type Request } from '../wire/decoder.ts';
 import { Wire } from '../wire/wire.ts';
+import { resetConnection, type Resettable } from './reset.ts';
 
 export interface Route {
   readonly from: NodeName;
@@ -19,13 +20,17 @@ export interface Step {
   readonly requests: readonly Request[];
   /** Their combination. */
   readonly request: Request;
+  /** Whether the dependency sent it unasked. Its one request labels the message, and only `onReply` receives it. */
+  readonly isPushed?: boolean;
+  /** They are in the order of their arrival, which differs from that of the requests only in AMQP. */
   readonly replies: Reply[];
+  /** It is 0 from the start if the requests expect no reply, and then only `onRequest` receives the step. */
   unanswered: number;
   /** Whether it made a change permanent. It is known once the step has been answered. */
   isDurable: boolean;
 }
 
-/** The methods are called before the chunk is forwarded, and so can hold it. */
+/** The methods are called before the chunk is forwarded, and so can hold it or break the link. */
 export interface LinkListener {
   onRequest(step: Step, chunk: Buffer): void;
   onReply(step: Step, chunk: Buffer): void;
@@ -41,15 +46,20 @@ export class Link {
   readonly replies: Direction;
   inTransaction = false;
   readonly #wire = new Wire();
-  readonly #sockets: readonly Duplex[];
-  readonly #unanswered: Step[] = [];
+  readonly #client: Resettable;
+  readonly #server: Duplex;
+  readonly #listener: LinkListener;
+  readonly #unanswered: { readonly step: Step; readonly request: Request }[] = [];
   #hasWritten = false;
+  #isBroken = false;
 
-  constructor(route: Route, client: Duplex, server: Duplex, listener: LinkListener) {
+  constructor(route: Route, client: Resettable, server: Duplex, listener: LinkListener) {
     this.route = route;
-    this.#sockets = [client, server];
-    this.requests = new Direction(client, server, (chunk) => this.#takeRequest(chunk, listener));
-    this.replies = new Direction(server, client, (chunk) => this.#takeReply(chunk, listener));
+    this.#client = client;
+    this.#server = server;
+    this.#listener = listener;
+    this.requests = new Direction(client, server, (chunk) => this.#takeRequests(chunk));
+    this.replies = new Direction(server, client, (chunk) => this.#takeReplies(chunk));
     client.once('close', () => listener.onClose(this));
   }
 
@@ -57,38 +67,59 @@ export class Link {
     return this.#wire.isEncrypted;
   }
 
-  /** Closes both sides, and discards what is being held. */
+  /** It is false for as long as a handshake may be in progress. */
+  get isEstablished(): boolean {
+    return this.#wire.isEstablished;
+  }
+
+  /** Resets the service's side and closes the other. Whatever is being held or reported to the listener is discarded. */
   break(): void {
+    this.#isBroken = true;
     for (const direction of [this.requests, this.replies]) direction.discard();
-    for (const socket of this.#sockets) socket.destroy();
+    resetConnection(this.#client);
+    this.#server.destroy();
   }
 
-  #takeRequest(chunk: Buffer, listener: LinkListener): void {
-    const requests = this.#wire.request(chunk);
-    if (requests.length === 0) return;
-    const request = joinRequests(requests);
-    const step = {
-      link: this,
-      requests,
-      request,
-      replies: [],
-      unanswered: requests.length,
-      isDurable: false,
-    };
-    this.#unanswered.push(step);
-    if (request.kind !== 'control') listener.onRequest(step, chunk);
-  }
-
-  #takeReply(chunk: Buffer, listener: LinkListener): void {
-    for (const reply of this.#wire.reply(chunk)) {
-      const step = this.#unanswered[0] as Step;
-      const request = step.requests[step.replies.length] as Request;
-      step.replies.push(reply);
-      if (this.#followTransaction(request, reply)) step.isDurable = true;
-      if (--step.unanswered > 0) continue;
-      this.#unanswered.shift();
-      if (step.request.kind !== 'control') listener.onReply(step, chunk);
+  #takeRequests(chunk: Buffer): void {
+    const groups = Map.groupBy(this.#wire.request(chunk), ({ isOneWay = false }) => isOneWay);
+    for (const [isOneWay, requests] of groups) {
+      const step = this.#createStep(requests, isOneWay ? 0 : requests.length);
+      if (!isOneWay) for (const request of requests) this.#unanswered.push({ step, request });
+      this.#report('onRequest', step, chunk);
     }
+  }
+
+  #takeReplies(chunk: Buffer): void {
+    for (const message of this.#wire.reply(chunk)) {
+      const step =
+        'pushed' in message
+          ? { ...this.#createStep([message.pushed], 0), isPushed: true }
+          : this.#addReply(message);
+      if (step?.unanswered === 0) this.#report('onReply', step, chunk);
+    }
+  }
+
+  /** Returns the step to which the reply belongs. */
+  #addReply({ request: answered, ...reply }: Reply): Step | undefined {
+    const at = answered ? this.#unanswered.findIndex(({ request }) => request === answered) : 0;
+    const entry = this.#unanswered[at];
+    if (entry === undefined) return undefined;
+    const { step, request } = entry;
+    this.#unanswered.splice(at, 1);
+    step.replies.push(reply);
+    step.unanswered -= 1;
+    if (this.#followTransaction(request, reply)) step.isDurable = true;
+    return step;
+  }
+
+  /** A step that gets no reply is assumed to take effect. */
+  #createStep(requests: readonly Request[], unanswered: number): Step {
+    const request = joinRequests(requests);
+    return { link: this, requests, request, replies: [], unanswered, isDurable: unanswered === 0 };
+  }
+
+  #report(event: 'onRequest' | 'onReply', step: Step, chunk: Buffer): void {
+    if (step.request.kind !== 'control' && !this.#isBroken) this.#listener[event](step, chunk);
   }
 
   /** Returns whether the request has made a change permanent. */

@@ -1,11 +1,5 @@
 /** Labels HTTP/1 by the first lines of its messages. Headers and bodies are never recorded. */
-import {
-  blankNumbers,
-  type Decoder,
-  MAX_TEXT_LENGTH,
-  type Reply,
-  type Request,
-} from './decoder.ts';
+import { blankIds, type Decoder, MAX_TEXT_LENGTH, type Reply, type Request } from './decoder.ts';
 import { isSensitiveName, maskIds, maskMembers } from './masking.ts';
 import { measureLine, MessageReader } from './message-reader.ts';
 
@@ -37,7 +31,7 @@ export class HttpDecoder implements Decoder {
       head.body ??= 0;
       const text = `${method} ${maskTarget(target.slice(0, MAX_TEXT_LENGTH))}`;
       const kind = ['GET', 'HEAD', 'OPTIONS'].includes(method) ? 'read' : 'write';
-      return [{ text, shape: blankNumbers(text.replace(/\?.*/, '')), kind }];
+      return [{ text, shape: blankIds(text.replace(/\?.*/, '')), kind }];
     });
   }
 

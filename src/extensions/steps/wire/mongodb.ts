@@ -2,7 +2,7 @@
 import { deserialize, type Document } from 'bson';
 import { MASK } from '../../../base/secrets.ts';
 import {
-  blankNumbers,
+  blankIds,
   CONTROL,
   type Decoder,
   MAX_TEXT_LENGTH,
@@ -53,9 +53,9 @@ export class MongodbDecoder implements Decoder {
   request(chunk: Buffer): Request[] {
     return this.#requests.read(chunk, measureMessage, (message) => {
       const command = readDocument(message);
-      if (message.readInt32LE(12) === OP_MSG && message.readInt32LE(HEADER_BYTES) & FLAG.moreToCome)
-        return [];
       const { request, isShown } = labelCommand(command);
+      if (message.readInt32LE(12) === OP_MSG && message.readInt32LE(HEADER_BYTES) & FLAG.moreToCome)
+        return [{ ...request, isOneWay: true }];
       const { kind } = request;
       const inTransaction =
         command['autocommit'] === false && (kind === 'read' || kind === 'write');
@@ -88,7 +88,15 @@ function labelCommand(command: Document): { request: Request; isShown: boolean }
   const fields = SHOWN_FIELDS.flatMap((field) => (field === name ? [] : (command[field] ?? [])));
   const documents = isShown ? fields.slice(0, MAX_SHOWN_DOCUMENTS).map(formatDocument) : [];
   const text = [head, ...documents].join(' ').slice(0, MAX_TEXT_LENGTH);
-  return { request: { kind, shape: blankNumbers(head), text }, isShown };
+  const names = name === 'insert' ? [] : listFieldNames(documents.join());
+  const shape = [blankIds(head), ...names].join(' ').slice(0, MAX_TEXT_LENGTH);
+  return { request: { kind, shape, text }, isShown };
+}
+
+/** The fields and operators tell apart the commands on one collection, as the columns of an SQL statement do. */
+function listFieldNames(json: string): string[] {
+  const matches = json.matchAll(/[{,]"([\w$.-]+)":/g);
+  return [...new Set(Array.from(matches, ([, name = '']) => blankIds(name)))];
 }
 
 function labelReply(reply: Document, { kind, isShown, inTransaction }: Command): Reply {
@@ -101,10 +109,14 @@ function labelReply(reply: Document, { kind, isShown, inTransaction }: Command):
   // The message of an error quotes values, such as a duplicate key.
   if (isError) return { text: `error ${Number(code ?? writeErrors?.[0]?.code)}`, ...state };
   const documents: unknown = cursor?.firstBatch ?? cursor?.nextBatch ?? value;
-  if (isShown && documents !== undefined) return { text: formatDocument(documents), ...state };
   // An upsert that inserts modifies no document.
   const count: unknown = reply['upserted'] === undefined ? nModified : n;
-  return { text: count === undefined ? 'ok' : `n: ${Number(count)}`, ...state };
+  const found: unknown =
+    kind === 'read' && Array.isArray(documents) ? documents.length : reply['lastErrorObject']?.n;
+  const isEmpty = (count ?? found) === 0;
+  if (isShown && documents !== undefined)
+    return { text: formatDocument(documents), isEmpty, ...state };
+  return { text: count === undefined ? 'ok' : `n: ${Number(count)}`, isEmpty, ...state };
 }
 
 function measureMessage(start: Buffer): number | undefined {

@@ -50,6 +50,8 @@ const TYPE = { float: 4, double: 5 };
 /** MariaDB lets a client execute the statement that it has just prepared without waiting for its id. */
 const LAST_STATEMENT = 0xffff_ffff;
 const MAX_COLUMNS = 4096;
+/** Other statements, such as a CALL, may make changes and still report zero rows. */
+const COUNTS_ROWS = /^\(*(?:select|with|insert|replace|update|delete)\b/i;
 
 interface Prepared {
   readonly source: string;
@@ -75,6 +77,7 @@ interface Command {
   resultSet?: ResultSet | undefined;
   /** The last of several results that had rows or changed some. */
   text?: string;
+  hasRows?: boolean;
 }
 
 export function startsMysql(start: Buffer): boolean | undefined {
@@ -220,10 +223,12 @@ export class MysqlDecoder implements Decoder {
     const status = fields.integer(2);
     if (resultSet !== undefined) command.text = describeRows(resultSet, request);
     else if (changed > 0) command.text = `${plural(changed, 'row')} changed`;
+    command.hasRows ||= (resultSet?.count ?? changed) > 0;
     command.resultSet = undefined;
     if (status & STATUS.moreResults) return undefined;
     const text = command.text ?? (request.kind === 'write' ? '0 rows changed' : 'ok');
-    return { text, inTransaction: (status & STATUS.inTransaction) > 0 };
+    const isEmpty = !command.hasRows && COUNTS_ROWS.test(request.shape);
+    return { text, isEmpty, inTransaction: (status & STATUS.inTransaction) > 0 };
   }
 
   #has(capability: keyof typeof CAPABILITY): boolean {

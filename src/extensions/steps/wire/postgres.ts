@@ -1,14 +1,18 @@
 /** Decodes PostgreSQL's protocol. A request ends with a Query or a Sync, and its reply with ReadyForQuery. */
+import { MASK } from '../../../base/secrets.ts';
 import {
+  blankIds,
   CONTROL,
   type Decoder,
   describeBytes,
   Encrypted,
   joinRequests,
   MAX_TEXT_LENGTH,
+  type Push,
   type Reply,
   type Request,
 } from './decoder.ts';
+import { isSensitiveName, maskIds, maskMembers } from './masking.ts';
 import { MessageReader } from './message-reader.ts';
 import {
   describeRows,
@@ -59,7 +63,7 @@ export class PostgresDecoder implements Decoder {
     return requests;
   }
 
-  reply(chunk: Buffer): Reply[] {
+  reply(chunk: Buffer): (Reply | Push)[] {
     if (this.#phase === 'negotiation') {
       if (chunk.toString('latin1') !== 'N') throw new Encrypted();
       this.#phase = 'start';
@@ -121,29 +125,49 @@ export class PostgresDecoder implements Decoder {
           };
   }
 
-  #takeReply(message: Buffer): Reply[] {
+  #takeReply(message: Buffer): (Reply | Push)[] {
     const type = message.toString('latin1', 0, 1);
+    if (type === 'A') return [{ pushed: labelNotification(message) }];
     const rows = this.#rows;
     // A client that sends Flush gets replies before its Sync.
     const statement = this.#unanswered[0] ?? this.#bound ?? CONTROL;
     if (type === 'T') rows.columns = readColumns(message);
     if (type === 'D' && rows.count++ === 0) rows.first = readValues(message, 5);
     if (type === 'E') this.#reply = { text: describeError(message, statement), isError: true };
-    if (type === 'C') {
-      const [tag] = readString(message, 5);
-      const text = rows.count > 0 ? describeRows(rows, statement) : tag;
-      const shown = tag === 'COMMIT' ? this.#reply.text || tag : text;
-      this.#reply = { text: shown === 'SELECT 0' ? 'no rows' : shown };
-      // This is also the reply to the COMMIT of a transaction that has failed.
-      if (tag === 'ROLLBACK') this.#reply = { text, isDurable: false };
-      this.#rows = { columns: [], first: undefined, count: 0 };
-    }
+    if (type === 'C') this.#takeCompletion(readString(message, 5)[0], statement);
     if (type !== 'Z') return [];
     const reply = { ...this.#reply, inTransaction: message.toString('latin1', 5, 6) !== 'I' };
     this.#reply = { text: '' };
     this.#rows = { columns: [], first: undefined, count: 0 };
     return [this.#unanswered.shift()?.kind === 'control' ? { ...reply, text: '' } : reply];
   }
+
+  #takeCompletion(tag: string, statement: Statement): void {
+    const earlier = this.#reply;
+    const text = this.#rows.count > 0 ? describeRows(this.#rows, statement) : tag;
+    const shown = tag === 'COMMIT' ? earlier.text || tag : text;
+    // The reply to several statements is empty if that of each query or change is.
+    const isEmpty = /^(?:BEGIN|START|SET|COMMIT)/.test(tag)
+      ? earlier.isEmpty
+      : earlier.isEmpty !== false && tag.endsWith(' 0');
+    this.#reply = {
+      text: shown === 'SELECT 0' ? 'no rows' : shown,
+      ...(isEmpty !== undefined && { isEmpty }),
+      // This is also the reply to the COMMIT of a transaction that has failed.
+      ...(tag === 'ROLLBACK' && { isDurable: false }),
+    };
+    this.#rows = { columns: [], first: undefined, count: 0 };
+  }
+}
+
+/** The channel and the payload follow the id of the notifying process. */
+function labelNotification(message: Buffer): Request {
+  const [channel, at] = readString(message, 9);
+  const payload = readString(message, at)[0].slice(0, MAX_TEXT_LENGTH);
+  const isPrivate = isSensitiveName(channel);
+  const head = `notification ${isPrivate ? maskIds(channel) : channel}`;
+  const text = `${head} ${isPrivate ? MASK : maskMembers(payload)}`.trim();
+  return { text, shape: blankIds(head), kind: 'write' };
 }
 
 /** `at` is the position of the length, which the type precedes except in the first message. */

@@ -2,11 +2,12 @@
 import { createHash } from 'node:crypto';
 import { MASK } from '../../../base/secrets.ts';
 import {
-  blankNumbers,
+  blankIds,
   CONTROL,
   type Decoder,
   describeBytes,
   MAX_TEXT_LENGTH,
+  type Push,
   type Reply,
   type Request,
 } from './decoder.ts';
@@ -17,6 +18,8 @@ const CONTROLS =
   /^(?:HELLO|AUTH|ACL|CONFIG|MIGRATE|INFO|CLIENT|SELECT|PING|QUIT|RESET|SENTINEL|CLUSTER|COMMAND|SCRIPT|FUNCTION|TIME|MULTI|READONLY|ASKING|ROLE|[PS]?(?:UN)?SUBSCRIBE)$/;
 const READS =
   /^(?:[HM]?GET|HMGET|HGETALL|H?EXISTS|H?KEYS|HVALS|P?TTL|TYPE|[HLX]LEN|STRLEN|LINDEX|LPOS|[LXZ](?:REV)?RANGE\w*|SM?ISMEMBER|SMEMBERS|[SZ]CARD|ZM?SCORE|ZCOUNT|Z(?:REV)?RANK|GETRANGE|DBSIZE|XPENDING|XINFO|[HSZ]?SCAN|XREAD|(?:UN)?WATCH|WAIT|\w+_RO)$/;
+const HANDSHAKE = /^(?:HELLO|AUTH|INFO|CLIENT|SELECT|READONLY|[PS]?SUBSCRIBE)$/;
+const PUBLICATION = /^[ps]?message$/;
 const CONFIRMATION = /^[ps]?(?:un)?subscribe$/;
 /** After these commands, the replies no longer correspond to the requests. */
 const UNPAIRED = /^(?:MONITOR|P?SYNC|CLIENT REPLY)\b/i;
@@ -40,6 +43,7 @@ export function startsRedis(start: Buffer): boolean | undefined {
 }
 
 export class RedisDecoder implements Decoder {
+  isInHandshake = false;
   readonly #requests = new RespReader();
   readonly #replies = new RespReader();
   readonly #unanswered: Command[] = [];
@@ -49,23 +53,27 @@ export class RedisDecoder implements Decoder {
   #subscriptions: number | undefined;
 
   request(chunk: Buffer): Request[] {
-    return this.#requests.read(chunk).map(({ type, values }) => {
+    const requests = this.#requests.read(chunk).map(({ type, values }) => {
       const [first, ...words] = values.map(formatValue);
       if (type !== '*' || first === undefined || UNPAIRED.test(`${first} ${words[0]}`))
         throw new Error('the command has no single reply');
       const name = first.toUpperCase();
       // A client may load a script in advance, and from then on send only its hash.
-      if (name === 'SCRIPT' && /^load$/i.test(words[0] ?? '')) nameScript('EVAL', values[2]);
+      if (name === 'SCRIPT' && /^load$/i.test(words[0] ?? '')) registerScript('EVAL', values[2]);
       const isControl = CONTROLS.test(name);
       // The reply to HVALS lacks the names of the fields, by which a secret would be recognized.
       this.#enqueue(name, isControl, isControl || name === 'HVALS' || words.some(isSensitiveKey));
       return isControl ? CONTROL : labelCommand(name, words, values[1]);
     });
+    this.#noteHandshake();
+    return requests;
   }
 
-  reply(chunk: Buffer): Reply[] {
-    return this.#replies.read(chunk).flatMap((message) => {
-      const command = this.#isUnsolicited(message) ? undefined : this.#unanswered.shift();
+  reply(chunk: Buffer): (Reply | Push)[] {
+    this.#noteHandshake();
+    return this.#replies.read(chunk).flatMap<Reply | Push>((message) => {
+      if (this.#isUnsolicited(message)) return labelPublication(message);
+      const command = this.#unanswered.shift();
       if (command === undefined) return [];
       const { name, isControl, isPrivate, inTransaction } = command;
       if (name === 'RESET') this.#subscriptions = undefined;
@@ -74,10 +82,15 @@ export class RedisDecoder implements Decoder {
       return {
         text: isControl ? '' : formatReply(message, isPrivate),
         isError: '-!'.includes(message.type),
+        isEmpty: message.values.every(({ type }) => type === '_'),
         inTransaction,
         ...(isAborted && { isDurable: false }),
       };
     });
+  }
+
+  #noteHandshake(): void {
+    this.isInHandshake = HANDSHAKE.test(this.#unanswered[0]?.name ?? '');
   }
 
   #enqueue(name: string, isControl: boolean, isPrivate: boolean): void {
@@ -98,12 +111,18 @@ export class RedisDecoder implements Decoder {
     if (type !== '*' && type !== '>') return false;
     const word = values[0]?.bytes.toString('latin1', 0, 16) ?? '';
     if (!CONFIRMATION.test(word) || values[2]?.type !== ':')
-      return type === '>' || ((this.#subscriptions ?? 0) > 0 && /^[ps]?message$/.test(word));
+      return type === '>' || ((this.#subscriptions ?? 0) > 0 && PUBLICATION.test(word));
     const isReply = this.#unanswered[0]?.name === word.toUpperCase();
     if (type === '*' && (isReply || this.#subscriptions !== undefined))
       this.#subscriptions = Number(values[2].bytes.toString());
     return !isReply && (type === '>' || this.#subscriptions !== undefined);
   }
+}
+
+/** The other unsolicited messages, such as the invalidations of a client's cache, are no steps. */
+function labelPublication({ values }: RespMessage): Push[] {
+  const [name = '', ...words] = values.map(formatValue);
+  return PUBLICATION.test(name) ? [{ pushed: labelCommand(name, words, undefined) }] : [];
 }
 
 function labelCommand(
@@ -121,29 +140,32 @@ function labelCommand(
           : 'write';
   if (!name.startsWith('EVAL')) {
     const masked = maskWords(words);
-    const shape = blankNumbers([name, ...masked.slice(0, 1)].join(' '));
+    const shape = blankIds([name, ...masked.slice(0, 1)].join(' '));
     return { kind, shape, text: joinWords([name, ...masked]) };
   }
   const [, count = '0', ...rest] = words;
   const masked = maskWords(rest);
   const keys = masked.splice(0, Number(count));
   const shown = keys.length > MAX_KEYS ? [...keys.slice(0, 1), '…'] : keys;
-  const head = `EVAL <${nameScript(name, script)}>`;
-  return { kind, shape: head, text: joinWords([head, ...shown, ...masked]) };
+  const sha = registerScript(name, script);
+  // A title cannot be the shape, because scripts may share one and it is unknown until the source has been sent.
+  const id = `script ${sha.slice(0, 7)}`;
+  const text = joinWords([`EVAL <${scriptTitles.get(sha) ?? id}>`, ...shown, ...masked]);
+  return { kind, shape: `EVAL <${id}>`, text };
 }
 
-/** EVAL and EVALSHA of one script get the same name, because a client alternates between them. */
-function nameScript(command: string, script: RespValue | undefined): string {
+/** Returns the SHA-1 of a script for both EVAL and EVALSHA, because a client alternates between them. */
+function registerScript(command: string, script: RespValue | undefined): string {
   const bytes = script?.bytes ?? Buffer.alloc(0);
   const isSource = !command.startsWith('EVALSHA');
   const sha = isSource
     ? createHash('sha1').update(bytes).digest('hex')
-    : bytes.toString('latin1', 0, 40);
+    : bytes.toString('latin1', 0, 40).toLowerCase();
   const [, title] =
     /^\s*--(?:\[\[)?\s*([A-Za-z][\w ]{2,30}\w\b)/.exec(bytes.toString('latin1', 0, 200)) ?? [];
   if (isSource && title !== undefined && scriptTitles.size < MAX_SCRIPTS)
     scriptTitles.set(sha, title.trim());
-  return scriptTitles.get(sha) ?? `script ${sha.slice(0, 7)}`;
+  return sha;
 }
 
 function isSensitiveKey(word: string): boolean {

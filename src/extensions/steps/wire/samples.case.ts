@@ -35,6 +35,26 @@ function encodeMongodb(id: number, responseTo: number, document: Document): Buff
   return toBytes(...[21 + body.length, id, responseTo, 2013, 0].map(encodeInt32), '\0', body);
 }
 
+function encodeAmqp(channel: number, payload: string, type = 1): Buffer {
+  return toBytes(
+    Uint8Array.of(type, 0, channel),
+    encodeInt32(payload.length).swap32(),
+    payload,
+    '\xce',
+  );
+}
+
+/** The body is split into two frames. */
+function encodeAmqpContent(channel: number, body: string): Buffer {
+  const header = `\0\x3c\0\0${encodeInt64(body.length)}\0\0`;
+  const frames = [body.slice(0, 1), body.slice(1)].map((part) => encodeAmqp(channel, part, 3));
+  return toBytes(encodeAmqp(channel, header, 2), ...frames);
+}
+
+function encodeInt64(octet: number): string {
+  return String.fromCodePoint(octet).padStart(8, '\0');
+}
+
 export function encodeRedis(command: string): Uint8Array {
   return encodeRequest(command.split(' '));
 }
@@ -43,6 +63,7 @@ export const POSTGRES_STARTUP = encodePostgres('', '\0\x03\0\0user\0app\0\0');
 const READY = encodePostgres('Z', 'I');
 /** It offers TLS and two capabilities that MariaDB lacks: query attributes, and results without EOF packets. */
 export const MYSQL_GREETING = `\n8.4.0\0${'x'.repeat(12)}\0\0\x8a\xff\x02\0\0\x09`;
+const AMQP_PUBLISH = '\0\x3c\0\x28\0\0\0\x04jobs\0';
 const MYSQL_COLUMN = `\x03def\0\x01t\x01t\x01n\x01n\x0c${'\0'.repeat(6)}\x03\0\0\0\0\0`;
 
 export const SAMPLES: Readonly<Record<string, { transcript: Transcript; labels: string[] }>> = {
@@ -128,7 +149,33 @@ export const SAMPLES: Readonly<Record<string, { transcript: Transcript; labels: 
       reply('*3\r\n+unsubscribe\r\n+a\r\n:1\r\n*3\r\n+unsubscribe\r\n+b\r\n:0\r\n'),
       reply('*3\r\n+message\r\n+b\r\n+c\r\n'),
     ],
-    labels: ['LRANGE l 0 2 ⇒ [message b c]'],
+    labels: ['LRANGE l 0 2 ⇒ [message b c]', 'message a x'],
+  },
+  AMQP: {
+    transcript: [
+      request('AMQP\0\0\x09\x01', encodeAmqp(0, '\0\x0a\0\x0b\0app\0hunter2')),
+      request(encodeAmqp(1, '\0\x55\0\x0a\x01'), encodeAmqp(2, '\0\x55\0\x0a\x01')),
+      // The confirmation of a consumer arrives with its first delivery.
+      reply(
+        encodeAmqp(3, '\0\x3c\0\x15\x01c'),
+        encodeAmqp(3, `\0\x3c\0\x3c\x01c${encodeInt64(1)}\0\0\x04jobs`),
+        encodeAmqpContent(3, 'token=hunter2'),
+      ),
+      // The frames of two channels are interleaved, and their confirms come in the opposite order.
+      request(encodeAmqp(1, AMQP_PUBLISH), encodeAmqp(2, AMQP_PUBLISH), encodeAmqp(0, '', 8)),
+      request(encodeAmqpContent(1, 'one'), encodeAmqpContent(2, 'two')),
+      request(encodeAmqp(1, AMQP_PUBLISH), encodeAmqpContent(1, 'three')),
+      reply(encodeAmqp(2, `\0\x3c\0\x78${encodeInt64(1)}\0`)),
+      reply(encodeAmqp(1, `\0\x3c\0\x50${encodeInt64(2)}\x01`)),
+      request(encodeAmqp(3, `\0\x3c\0\x50${encodeInt64(1)}\0`)),
+    ],
+    labels: [
+      'basic.publish jobs one ⇒ confirmed',
+      'basic.publish jobs two ⇒ rejected',
+      'basic.publish jobs three ⇒ confirmed',
+      'basic.ack jobs token=***',
+      'basic.deliver jobs token=***',
+    ],
   },
   HTTP: {
     transcript: [

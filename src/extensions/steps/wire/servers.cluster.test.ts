@@ -126,7 +126,7 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
         "write durable: INSERT INTO t VALUES ('b', NULL) ⇒ INSERT 0 1",
         "write durable: UPDATE t SET n = -2 WHERE k = 'b' RETURNING n ⇒ -2",
         "read: SELECT * FROM t ⇒ ('a', 1) and 1 more row",
-        "read: SELECT * FROM t WHERE n = 9 ⇒ no rows",
+        "read empty: SELECT * FROM t WHERE n = 9 ⇒ no rows",
         "read: SELECT * FROM v ⇒ error: relation "v" does not exist",
       ]
     `);
@@ -137,12 +137,14 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     const insert = "INSERT INTO t VALUES ('c', 3)";
     expect(await run('BEGIN', insert, 'ROLLBACK')).toMatchInlineSnapshot(`
       [
+        "begin open: BEGIN ⇒ BEGIN",
         "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
         "rollback: ROLLBACK ⇒ ROLLBACK",
       ]
     `);
     expect(await run('BEGIN', insert, 'SELECT 1 / 0', 'COMMIT')).toMatchInlineSnapshot(`
       [
+        "begin open: BEGIN ⇒ BEGIN",
         "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
         "read open: SELECT 1 / 0 ⇒ error: division by zero",
         "commit: COMMIT ⇒ ROLLBACK",
@@ -150,6 +152,7 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     `);
     expect(await run('BEGIN', insert, insert, 'COMMIT')).toMatchInlineSnapshot(`
       [
+        "begin open: BEGIN ⇒ BEGIN",
         "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
         "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
         "commit: COMMIT ⇒ error: duplicate key value violates unique constraint "t_pkey"",
@@ -157,20 +160,22 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     `);
     expect(await run('BEGIN', 'SELECT 2 + 2', 'COMMIT', `BEGIN; ${insert}; ROLLBACK`))
       .toMatchInlineSnapshot(`
-      [
-        "read open: SELECT 2 + 2 ⇒ 4",
-        "commit: COMMIT ⇒ COMMIT",
-        "write: BEGIN; INSERT INTO t VALUES ('c', 3); ROLLBACK ⇒ ROLLBACK",
-      ]
-    `);
+        [
+          "begin open: BEGIN ⇒ BEGIN",
+          "read open: SELECT 2 + 2 ⇒ 4",
+          "commit: COMMIT ⇒ COMMIT",
+          "write: BEGIN; INSERT INTO t VALUES ('c', 3); ROLLBACK ⇒ ROLLBACK",
+        ]
+      `);
     expect(await run('BEGIN', insert, 'SAVEPOINT a', 'ROLLBACK TO a', 'COMMIT'))
       .toMatchInlineSnapshot(`
-      [
-        "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
-        "rollback open: ROLLBACK TO a ⇒ ROLLBACK",
-        "commit durable: COMMIT ⇒ COMMIT",
-      ]
-    `);
+        [
+          "begin open: BEGIN ⇒ BEGIN",
+          "write open: INSERT INTO t VALUES ('c', 3) ⇒ INSERT 0 1",
+          "rollback open: ROLLBACK TO a ⇒ ROLLBACK",
+          "commit durable: COMMIT ⇒ COMMIT",
+        ]
+      `);
   });
 
   test('pairs the replies of a pipeline with its requests', async () => {
@@ -186,7 +191,7 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     expect(relay.steps[0]?.isDurable).toBe(true);
   });
 
-  test('labels COPY, and ignores notifications', async () => {
+  test('labels COPY and notifications', async () => {
     const { client, run } = await open();
     await run('LISTEN jobs');
     await Promise.all([once(client, 'notification'), server.query('NOTIFY jobs')]);
@@ -201,8 +206,10 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     await once(client.query(Object.assign(copy, { handleCopyInResponse })), 'end');
     expect(await run('COPY u TO STDOUT', "NOTIFY jobs, 'a'")).toMatchInlineSnapshot(`
       [
+        "pushed write durable: notification jobs",
         "write durable: COPY u FROM STDIN ⇒ COPY 1",
         "read: COPY u TO STDOUT ⇒ COPY 1",
+        "pushed write durable: notification jobs a",
         "write durable: NOTIFY jobs, 'a' ⇒ NOTIFY",
       ]
     `);
@@ -280,7 +287,7 @@ describe.runIf(PROGRAMS.mysql)('MariaDB', () => {
         "write durable: INSERT INTO t VALUES ('b', NULL) ⇒ 1 row changed",
         "read: SELECT * FROM t WHERE k = 'b' ⇒ ('b', NULL)",
         "read: SELECT * FROM t ⇒ ('a', 1) and 1 more row",
-        "read: SELECT * FROM t WHERE n = 9 ⇒ 0 rows",
+        "read empty: SELECT * FROM t WHERE n = 9 ⇒ 0 rows",
         "write: INSERT INTO t VALUES ('a', 2) ⇒ error: Duplicate entry '…'",
         "read: SELECT seq FROM seq_1_to_600 ⇒ 1 and 599 more rows",
       ]
@@ -292,13 +299,14 @@ describe.runIf(PROGRAMS.mysql)('MariaDB', () => {
     const insert = "INSERT INTO t VALUES ('c', 3)";
     expect(await run('BEGIN', insert, 'ROLLBACK', `BEGIN; ${insert}`, 'COMMIT'))
       .toMatchInlineSnapshot(`
-      [
-        "write open: INSERT INTO t VALUES ('c', 3) ⇒ 1 row changed",
-        "rollback: ROLLBACK ⇒ ok",
-        "write open: BEGIN; INSERT INTO t VALUES ('c', 3) ⇒ 1 row changed",
-        "commit durable: COMMIT ⇒ ok",
-      ]
-    `);
+        [
+          "begin open: BEGIN ⇒ ok",
+          "write open: INSERT INTO t VALUES ('c', 3) ⇒ 1 row changed",
+          "rollback: ROLLBACK ⇒ ok",
+          "write open: BEGIN; INSERT INTO t VALUES ('c', 3) ⇒ 1 row changed",
+          "commit durable: COMMIT ⇒ ok",
+        ]
+      `);
     expect(await run('CALL add_row()', 'ROLLBACK', 'SELECT 2 + 2; SELECT * FROM v'))
       .toMatchInlineSnapshot(`
       [
@@ -407,7 +415,7 @@ describe.runIf(REDIS)('Redis', () => {
       expect(await run('GET k', 'GET l', 'HSET h a 1', 'HGETALL h', 'INCR k', 'PING')).toEqual([
         'write durable: SET k v; INCR k ⇒ OK; error: ERR value is not an integer or out of range',
         'read: GET k ⇒ v',
-        'read: GET l ⇒ nil',
+        'read empty: GET l ⇒ nil',
         'write durable: HSET h a 1 ⇒ 1',
         'read: HGETALL h ⇒ [a 1]',
         'write: INCR k ⇒ error: ERR value is not an integer or out of range',
@@ -425,7 +433,7 @@ describe.runIf(REDIS)('Redis', () => {
         'rollback: DISCARD ⇒ OK',
       ]);
       expect((await run('WATCH n', 'INCR n', 'MULTI', 'INCR n', 'EXEC')).at(-1)).toBe(
-        'commit: EXEC ⇒ nil',
+        'commit empty: EXEC ⇒ nil',
       );
       expect((await run('MULTI', 'INCR n', 'INCR', 'EXEC')).at(-1)).toMatch(
         /^commit: EXEC ⇒ error: EXECABORT/,
@@ -443,7 +451,7 @@ describe.runIf(REDIS)('Redis', () => {
       );
     });
 
-    test('labels the commands of a subscriber, but not its messages', async () => {
+    test('labels the commands and the messages of a subscriber', async () => {
       const { client, run } = await open();
       const publisher = await open();
       const message = Promise.withResolvers<string>();
@@ -455,6 +463,7 @@ describe.runIf(REDIS)('Redis', () => {
       // Only RESP3 allows other commands during a subscription.
       if (RESP === 2) await client.unsubscribe();
       expect(await run('RPUSH l a b c', 'LRANGE l 0 -1')).toEqual([
+        'pushed write durable: message b hello',
         'write durable: RPUSH l a b c ⇒ 3',
         'read: LRANGE l 0 -1 ⇒ [a b c]',
       ]);
@@ -564,18 +573,18 @@ describe.each(MONGOD === undefined ? [] : [MONGOD])('MongoDB', (program) => {
     await t.aggregate([{ $out: 'copy' }]).toArray();
     await t.deleteOne({ _id: 2 });
     expect(relay.takeLabels()).toMatchInlineSnapshot(`
-        [
-          "write durable: insert t {"_id":1,"n":1} ⇒ n: 1",
-          "write: insert t {"_id":1} ⇒ error 11000",
-          "write durable: insert t {"_id":2} ⇒ error 11000",
-          "write durable: update t {"q":{"_id":3},"u":{"$set":{"n":3}},"upsert":true} ⇒ n: 1",
-          "write durable: findAndModify t {"_id":1} {"$inc":{"n":1}} ⇒ {"_id":1,"n":1}",
-          "read: find t {} ⇒ [{"_id":1,"n":2},{"_id":2}]",
-          "read: getMore t ⇒ [{"_id":3,"n":3}]",
-          "write durable: aggregate t {"$out":"copy"} ⇒ []",
-          "write durable: delete t {"q":{"_id":2},"limit":1} ⇒ n: 1",
-        ]
-      `);
+      [
+        "write durable: insert t {"_id":1,"n":1} ⇒ n: 1",
+        "write: insert t {"_id":1} ⇒ error 11000",
+        "write durable: insert t {"_id":2} ⇒ error 11000",
+        "write durable: update t {"q":{"_id":3},"u":{"$set":{"n":3}},"upsert":true} ⇒ n: 1",
+        "write durable: findAndModify t {"_id":1} {"$inc":{"n":1}} ⇒ {"_id":1,"n":1}",
+        "read: find t {} ⇒ [{"_id":1,"n":2},{"_id":2}]",
+        "read: getMore t ⇒ [{"_id":3,"n":3}]",
+        "write durable: aggregate t {"$out":"copy"} ⇒ []",
+        "write durable: delete t {"q":{"_id":2},"limit":1} ⇒ n: 1",
+      ]
+    `);
   });
 
   test('follows transactions', async () => {

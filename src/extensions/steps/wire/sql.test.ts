@@ -20,7 +20,10 @@ test.each([
   ['SET STATEMENT x = 1 FOR DELETE FROM t', 'write'],
   ['RELEASE a; COMMIT;', 'commit'],
   ['ROLLBACK TO a', 'rollback'],
-  ['BEGIN; SET LOCAL x = 1;', 'control'],
+  ['BEGIN; SET LOCAL x = 1;', 'begin'],
+  ['START TRANSACTION READ ONLY', 'begin'],
+  ['SELECT t.oid FROM pg_type AS t', 'control'],
+  ['SELECT @@session.sql_mode AS mode, version()', 'control'],
   ['SELECT 1', 'control'],
   ['-- ping', 'control'],
 ])('classifies statement %#', (source, kind) => {
@@ -31,6 +34,19 @@ test('gives a statement the same shape for all values', () => {
   const sources = ["SELECT n FROM t WHERE k IN ('a', 'b')", 'SELECT n\n FROM t WHERE k IN ($1)'];
   for (const source of sources)
     expect(labelStatement(source, 'postgres').shape).toBe('SELECT n FROM t WHERE k IN (?)');
+});
+
+test.each([
+  ["INSERT INTO t VALUES (-1, NULL, now()), (2, 'a', now())", 'INSERT INTO t VALUES (?, now())'],
+  ["DELETE FROM t WHERE k IN ('a'::uuid, 'b'::uuid)", 'DELETE FROM t WHERE k IN (?)'],
+  [
+    'UPDATE t SET n = n -1, b = true WHERE c IS NULL',
+    'UPDATE t SET n = n -?, b = ? WHERE c IS NULL',
+  ],
+  ['ROLLBACK TO SAVEPOINT "abc"', 'ROLLBACK TO SAVEPOINT ?'],
+  ['SELECT lastUpdatedAt FROM xKqPzRtbWnLa', 'SELECT lastUpdatedAt FROM ?'],
+])('removes what varies from the shape of %s', (source, shape) => {
+  expect(labelStatement(source, 'postgres').shape).toBe(shape);
 });
 
 /** `$1` is a secret and `$2` is not. */

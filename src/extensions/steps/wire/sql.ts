@@ -1,7 +1,7 @@
 /** Labels SQL statements and their rows, for PostgreSQL and MySQL. */
 import { plural } from '../../../base/format.ts';
 import { MASK } from '../../../base/secrets.ts';
-import { blankNumbers, CONTROL, joinRequests, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
+import { blankIds, CONTROL, joinRequests, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
 import { isSensitiveName, maskMembers } from './masking.ts';
 import { ValueMasker } from './value-masker.ts';
 
@@ -40,7 +40,9 @@ const TOKENS = {
 };
 
 const SESSION_CONTROL =
-  /^(?:(?:begin(?! not atomic)|start transaction|set(?! statement)|show|use|deallocate|discard|reset|listen|unlisten|savepoint|release)\b.*|select (?:\?|version\(\)|@@\w+)|)$/is;
+  /^(?:(?:set(?! statement)|show|use|deallocate|discard|reset|listen|unlisten|savepoint|release)\b.*|select (?:(?:\?|version\(\)|@@[\w.]+)(?: as \w+)?(?:, ?|$))+|)$/is;
+/** Drivers look up the ids of types while they set up a connection. */
+const TYPE_LOOKUP = /\bfrom (?:pg_catalog\.)?pg_type\b/i;
 /** This is searched for in the source, because the statement may be in a string, as in a DO block. */
 const ACCOUNT_CHANGE =
   /\b(?:identified\s+(?:by|with|via)|(?:create|alter)\s+(?:user|role|server|subscription))\b/i;
@@ -66,17 +68,18 @@ export function labelStatement(
     return { text, isSecret: value === undefined ? undefined : masker.takeValue() };
   });
   const blanked = tokens.map(({ text, isSecret }) => (isSecret ? '?' : text)).join('');
-  let shape = blankNumbers(blanked.trim()).replaceAll(/\?(?:, ?\?)+/g, '?');
-  const statements = shape.split(';').map((each) => each.trim());
-  const steps = statements.filter((each) => !SESSION_CONTROL.test(each));
-  if (steps.length === 0) return CONTROL;
+  let shape = normalizeShape(blanked.trim());
+  const joined = joinRequests(
+    shape.split(';').map((each) => ({ ...CONTROL, kind: classify(each.trim()) })),
+  );
+  if (joined.kind === 'control') return CONTROL;
   const isAccountChange = ACCOUNT_CHANGE.test(source);
   if (isAccountChange) shape = shape.replace(/\b(password|identified)\b.*/is, '$1 ?');
   const isPrivate = masker.hasSensitiveTable || isAccountChange;
-  const joined = joinRequests(steps.map((each) => ({ ...CONTROL, kind: classify(each) })));
   // A long query may write only in the part that has not been examined.
   const kind = mayWrite(source.slice(MAX_TEXT_LENGTH)) ? 'write' : joined.kind;
-  const text = isPrivate ? shape : formatTokens(tokens, dialect, parameters);
+  // The settings that accompany a BEGIN may hold the credentials of a user.
+  const text = isPrivate || kind === 'begin' ? shape : formatTokens(tokens, dialect, parameters);
   return { text, shape, kind, isPrivate, sensitiveNames: masker.sensitiveNames };
 }
 
@@ -136,11 +139,24 @@ function unescapeLiteral(literal: string, dialect: Dialect): string {
   );
 }
 
+/** Removes what varies between the executions of a statement: signs, constants, savepoints and the lengths of lists. */
+function normalizeShape(blanked: string): string {
+  return blankIds(blanked)
+    .replaceAll(/(?<=[(,=<>[] ?)(?:-\?|(?:null|true|false)\b)/gi, '?')
+    .replaceAll(/\b((?:rollback to|release)(?: savepoint)?|savepoint) [^\s;]+(?= ?;|$)/gi, '$1 ?')
+    .replaceAll(/\?::\w+/g, '?')
+    .replaceAll(/\?(?:, ?\?)+/g, '?')
+    .replaceAll(/(\((?:[^()]|\([^()]*\))*\))(?:, ?\1)+/g, '$1');
+}
+
 function classify(shape: string): Request['kind'] {
+  if (SESSION_CONTROL.test(shape)) return 'control';
+  if (/^(?:begin(?! not atomic)|start transaction)\b/i.test(shape)) return 'begin';
   if (/^(?:commit|end)\b/i.test(shape)) return 'commit';
   if (/^(?:rollback|abort)\b/i.test(shape)) return 'rollback';
   const isQuery = /^\(*(?:select|with|fetch|copy .* to stdout)\b/i.test(shape);
-  return isQuery && !mayWrite(shape) && !FUNCTION_CALL.test(shape) ? 'read' : 'write';
+  if (!isQuery || mayWrite(shape) || FUNCTION_CALL.test(shape)) return 'write';
+  return TYPE_LOOKUP.test(shape) ? 'control' : 'read';
 }
 
 function mayWrite(query: string): boolean {

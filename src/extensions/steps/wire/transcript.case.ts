@@ -8,6 +8,7 @@ export type Transcript = readonly (readonly [side: 'request' | 'reply', bytes: B
 export interface Labels {
   readonly requests: Request[];
   readonly replies: Reply[];
+  readonly pushes: Request[];
   readonly isEncrypted: boolean;
 }
 
@@ -15,12 +16,17 @@ export function decode(transcript: Transcript): Labels {
   const wire = new Wire();
   const requests: Request[] = [];
   const replies: Reply[] = [];
+  const pushes: Request[] = [];
   for (const [side, bytes] of transcript) {
     if (side === 'request') requests.push(...wire.request(bytes));
-    else replies.push(...wire.reply(bytes));
+    else
+      for (const message of wire.reply(bytes)) {
+        if ('pushed' in message) pushes.push(message.pushed);
+        else replies.push(message);
+      }
     if (replies.length > requests.length) throw new Error('a reply has no request');
   }
-  return { requests, replies, isEncrypted: wire.isEncrypted };
+  return { requests, replies, pushes, isEncrypted: wire.isEncrypted };
 }
 
 /** Returns the same streams in other chunks. */

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../../base/cases.case.ts';
 import { random } from '../../../base/random.ts';
@@ -13,17 +14,21 @@ import {
   SAMPLES,
 } from './samples.case.ts';
 import { decode, drawBytes, mutate, splitRandomly, type Transcript } from './transcript.case.ts';
+import { Wire } from './wire.ts';
 
 function listLabels(transcript: Transcript): string[] {
-  const { requests, replies } = decode(transcript);
-  return requests.flatMap(({ kind, text }, i) =>
-    kind === 'control' ? [] : `${text} ⇒ ${replies[i]?.text}`,
-  );
+  const { requests, replies, pushes } = decode(transcript);
+  const labels = requests.flatMap((each, i) => {
+    if (each.kind === 'control') return [];
+    const answer = replies.find((candidate) => candidate.request === each) ?? replies[i];
+    return each.isOneWay ? each.text : `${each.text} ⇒ ${answer?.text}`;
+  });
+  return [...labels, ...pushes.map(({ text }) => text)];
 }
 
 function expectBoundedLabels(transcript: Transcript): void {
-  const { requests, replies } = decode(transcript);
-  const lengths = [...requests, ...replies].map(({ text }) => text.length);
+  const { requests, replies, pushes } = decode(transcript);
+  const lengths = [...requests, ...replies, ...pushes].map(({ text }) => text.length);
   expect(Math.max(0, ...lengths)).toBeLessThan(2 * MAX_TEXT_LENGTH);
 }
 
@@ -65,10 +70,45 @@ test.each([
   expect(listLabels([request(bytes), reply('ok\r\n')])).toEqual([label]);
 });
 
+test.each<[string, Transcript | undefined, number]>([
+  ['PostgreSQL', SAMPLES['PostgreSQL']?.transcript, 6],
+  ['MySQL', SAMPLES['MySQL']?.transcript, 3],
+  ['AMQP', SAMPLES['AMQP']?.transcript, 3],
+  [
+    'Redis with a pipelined login',
+    [
+      request(encodeRedis('AUTH a'), encodeRedis('GET k')),
+      reply('+OK\r\n_\r\n'),
+      request(encodeRedis('GET k')),
+    ],
+    2,
+  ],
+  [
+    'an unknown protocol',
+    Array.from({ length: 9 }, () => [request('ping'), reply('pong')]).flat(),
+    13,
+  ],
+])('a connection of %s is established only after its handshake', (_, transcript, chunks) => {
+  const wire = new Wire();
+  const states = transcript?.map(([side, bytes]) => {
+    wire[side](bytes);
+    return wire.isEstablished;
+  });
+  expect(states?.indexOf(true)).toBe(chunks);
+});
+
+test('gives scripts with the same title different shapes, which their hashes share', () => {
+  const first = '--Title\nreturn(1)';
+  const second = '--Title\nreturn(2)';
+  const commands = [`EVALSHA ${hash('sha1', first)} 0`, `EVAL ${first} 0`, `EVAL ${second} 0`];
+  const shapes = decode([request(...commands.map(encodeRedis))]).requests.map(({ shape }) => shape);
+  expect(shapes.map((shape) => shapes.indexOf(shape))).toEqual([0, 0, 2]);
+});
+
 test('reports TLS at the start and after a greeting', () => {
   const hello = request('\x16\x03\x01\x02\0\x01\0\x01\xfc');
   const split = [request('\x16'), request('\x03\x01\x02\0\x01')];
-  expect(decode(split)).toEqual({ requests: [], replies: [], isEncrypted: true });
+  expect(decode(split)).toEqual({ requests: [], replies: [], pushes: [], isEncrypted: true });
   const smtp = [reply('220 mail\r\n'), request('STARTTLS\r\n'), reply('220 go\r\n'), hello];
   expect(decode(smtp).isEncrypted).toBe(true);
 });

@@ -1,6 +1,7 @@
 /** Labels one connection with the decoder for its protocol. It never throws: what cannot be decoded is labelled by size. */
 import { plural } from '../../../base/format.ts';
-import { type Decoder, Encrypted, type Reply, type Request } from './decoder.ts';
+import { AmqpDecoder, startsAmqp } from './amqp.ts';
+import { type Decoder, Encrypted, type Push, type Reply, type Request } from './decoder.ts';
 import { HttpDecoder, startsHttp } from './http.ts';
 import { MongodbDecoder, startsMongodb } from './mongodb.ts';
 import { MysqlDecoder, startsMysql } from './mysql.ts';
@@ -12,6 +13,8 @@ const VERB =
   /^(?:gets?|set|add|cas|incr|decr|delete|put|reserve|PUB|HPUB|SUB|PING|PONG|MAIL|RCPT|DATA)\b/;
 /** A client that is never answered, such as one that sends logs, gets no further labels. */
 const MAX_UNANSWERED = 10_000;
+/** An unknown protocol is assumed to need this many round trips for its negotiation and its login. */
+const HANDSHAKE_EXCHANGES = 6;
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
 type Protocol = Decoder | 'opaque' | 'encrypted';
@@ -24,6 +27,7 @@ const SIGNATURES: Readonly<Record<'client' | 'server', readonly Signature[]>> = 
     [startsPostgres, () => new PostgresDecoder()],
     [startsRedis, () => new RedisDecoder()],
     [startsHttp, () => new HttpDecoder()],
+    [startsAmqp, () => new AmqpDecoder()],
     [startsMongodb, () => new MongodbDecoder()],
   ],
   server: [[startsMysql, () => new MysqlDecoder()]],
@@ -34,6 +38,14 @@ export class Wire {
   /** The first bytes of the connection, for as long as they are too few to identify its protocol. */
   readonly #start = { client: NO_BYTES, server: NO_BYTES };
   #unanswered = 0;
+  #exchanges = 0;
+  #hasSteps = false;
+
+  /** A client may send any number of settings after its login, so only the first step proves that it has finished. */
+  get isEstablished(): boolean {
+    if (typeof this.#decoder !== 'object') return this.#exchanges > HANDSHAKE_EXCHANGES;
+    return this.#hasSteps && this.#decoder.isInHandshake !== true;
+  }
 
   get isEncrypted(): boolean {
     return this.#decoder === 'encrypted';
@@ -46,23 +58,29 @@ export class Wire {
     if (this.#decoder === 'opaque' && startsTls(bytes) === true) this.#decoder = 'encrypted';
     if (this.#unanswered >= MAX_UNANSWERED && this.#decoder === 'opaque') return [];
     const requests = this.#decode((decoder) => decoder.request(bytes)) ?? [labelOpaque(bytes)];
-    this.#unanswered += requests.length;
+    this.#unanswered += requests.filter(({ isOneWay }) => isOneWay !== true).length;
+    this.#hasSteps ||= requests.some(({ kind }) => kind !== 'control');
     if (this.#unanswered > MAX_UNANSWERED && !this.isEncrypted) this.#decoder = 'opaque';
     return requests;
   }
 
   /** Without a decoder, the server's next bytes answer every request. */
-  reply(chunk: Buffer): Reply[] {
+  reply(chunk: Buffer): (Reply | Push)[] {
     const bytes = this.#recognize('server', chunk);
     if (bytes === undefined) return [];
-    const replies =
-      this.#decode((decoder) => decoder.reply(bytes))?.slice(0, this.#unanswered) ??
+    const messages: (Reply | Push)[] =
+      this.#decode((decoder) => decoder.reply(bytes)) ??
       Array.from({ length: this.#unanswered }, () => ({
         text: plural(bytes.length, 'byte'),
         inTransaction: false,
       }));
-    this.#unanswered -= replies.length;
-    return replies;
+    if (messages.length > 0) this.#exchanges += 1;
+    return messages.filter((message) => {
+      if ('pushed' in message) this.#hasSteps = true;
+      else if (this.#unanswered > 0) this.#unanswered -= 1;
+      else return false;
+      return true;
+    });
   }
 
   /** Returns the bytes that have not been labelled yet, or undefined while the protocol is unknown. */

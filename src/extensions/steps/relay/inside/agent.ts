@@ -8,6 +8,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { join } from '../../../../cluster/docker/tunnel.ts';
 import { type AgentMessage, HEADER, SESSION_OPTIONS } from '../agent-protocol.ts';
+import { resetConnection } from '../reset.ts';
 import { type Destination, Redirection } from './redirection.ts';
 
 /** The listeners avoid the range of ephemeral ports, in which a service may want a particular one. */
@@ -46,7 +47,10 @@ function relay(client: Socket, destination: Destination): void {
     client.off('close', abandon);
     server.off('error', refuse);
     const id = nextId++;
-    join(client, send({ type: 'client', id }));
+    join(
+      client,
+      send({ type: 'client', id }).once('trailers', () => resetConnection(client)),
+    );
     join(server, send({ type: 'server', id, host: destination.host }));
   });
 }
