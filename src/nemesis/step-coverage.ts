@@ -53,20 +53,31 @@ export function aimTrap(
   random: Random,
 ): Trap {
   if (trap.sameFile) return trap;
-  const ranked = random
+  const matching = random
     .shuffle(Object.entries(coverage[phase]))
-    .filter(([step]) => matchesStep(trap.step, step))
-    .toSorted(
-      ([, a], [, b]) => a.crashed - b.crashed || (phase === 'running' ? a.seen - b.seen : 0),
-    );
-  const sync =
-    phase === 'recovery' && trap.step === ANY_SYNC ? drawSync(ranked, random) : undefined;
+    .filter(([step]) => matchesStep(trap.step, step));
+  if (phase === 'running')
+    return { ...trap, delaysMs: Object.fromEntries(staggerSteps(matching, MAX_STEP_DELAY_MS)) };
+  const ranked = matching.toSorted(([, a], [, b]) => a.crashed - b.crashed);
+  const sync = trap.step === ANY_SYNC ? drawSync(ranked, random) : undefined;
   const delays = ranked.map(([step], rank) => {
     if (sync !== undefined) return [step, step === sync ? 0 : NEVER_MS];
-    if (phase === 'running') return [step, Math.round((MAX_STEP_DELAY_MS * rank) / ranked.length)];
     return [step, random.chance(1, rank + 1) ? 0 : NEVER_MS];
   });
   return { ...trap, delaysMs: Object.fromEntries(delays) };
+}
+
+/**
+ * Returns the delay after which each recurring step may trip a trap, on a disk or on a connection. The steps that were tried
+ * least come first, and of those the rare ones, because the frequent ones will come again.
+ */
+export function staggerSteps<Step>(
+  steps: readonly (readonly [Step, StepCounts])[],
+  maxDelayMs: number,
+): [Step, number][] {
+  return steps
+    .toSorted(([, a], [, b]) => a.crashed - b.crashed || a.seen - b.seen)
+    .map(([step], rank) => [step, Math.round((maxDelayMs * rank) / steps.length)]);
 }
 
 /**

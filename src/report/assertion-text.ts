@@ -18,6 +18,7 @@ import { formatFault } from '../nemesis/fault-text.ts';
 import { replayLines, stepsSection, traceLines, tracesCalls } from './steps-text.ts';
 import { aligned, COLUMNS, type Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
+import { findTrace } from '../checkers/steps/step-events.ts';
 
 const MAX_STATE_LINES = 24;
 const MAX_STATE_LENGTH = 600;
@@ -56,7 +57,7 @@ export function assertionLines(anomaly: Anomaly): string[] {
   const when = kind === 'eventually' ? `from ${time} on` : `at ${time}`;
   const omitted = anomaly.operations.length - calls.length;
   const hasMarks = calls.some(({ outcome }) => outcome === 'indeterminate');
-  const faults = describeFaults(detail);
+  const faults = findTrace(anomaly)?.traps ? undefined : describeFaults(detail);
   const stateLines =
     state === undefined
       ? []

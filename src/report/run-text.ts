@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { count, duration, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
-import { findTrace } from '../checkers/steps/step-events.ts';
+import { findTrace, namesFault } from '../checkers/steps/step-events.ts';
 import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { formatEffect } from '../nemesis/effect-text.ts';
 import type { FuzzResult } from '../runner/fuzz-types.ts';
@@ -45,8 +45,8 @@ export function formatRun(
 export function runLines(results: Results, { verbose, suggestion }: SummaryOptions = {}): Line[] {
   const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
-  // A failed schedule names its own fault, and is already as small as it can be.
-  const isScheduled = results.anomalies.some((anomaly) => findTrace(anomaly)?.schedule);
+  // A failed schedule or trap names its own fault, and is already as small as it can be.
+  const isScheduled = results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));
   const hasNoFaults = results.steps?.isAlone || (isScheduled && results.faultKinds.length === 0);
   return withText([
     ['caveat', results.caveat],
@@ -59,7 +59,10 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', isScheduled ? undefined : describeOnlineViolation(results)],
-    ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
+    ...labelRows(
+      'steps',
+      results.steps === undefined ? [] : describeCoverage(results.steps, results.valid !== false),
+    ),
     ...labelRows(
       'faults',
       hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),

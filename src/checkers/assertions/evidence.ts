@@ -4,7 +4,7 @@ import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { type FaultInterval, listFaultIntervals } from '../../history/fault-intervals.ts';
 import type { Call } from '../calls.ts';
-import { listReplayedKeys } from '../steps/step-events.ts';
+import { rankTraces } from '../steps/step-events.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type AssertionKind,
@@ -81,9 +81,9 @@ export function describeViolation(
   const { kind, name, violations } = violation;
   const intervals = listFaultIntervals(history.nemesis);
   const byKey = Map.groupBy(listObservations(history), ({ key }) => key);
-  const replayedKeys = listReplayedKeys(history);
-  const replayed = violations.filter(({ key }) => replayedKeys.includes(key));
-  const { first, calls, context } = (replayed.length > 0 ? replayed : violations)
+  const ranks = rankTraces(history);
+  const byRank = Map.groupBy(violations, ({ key }) => ranks.get(key) ?? 0);
+  const { first, calls, context } = (byRank.get(Math.max(...byRank.keys())) ?? violations)
     .map((event) => {
       const { time, key, value } = event;
       const own = callsOf(event).filter(({ invoke }) => invoke.time <= time);

@@ -1,6 +1,6 @@
 /**
  * Defines how a history records the steps of an application. A *step* is one request of a service to a dependency, with its
- * reply, and a *schedule* disturbs one step of one call.
+ * reply, and a *schedule* disturbs one step of one call. A *trap* disturbs the next step of a given shape, whoever sends it.
  */
 import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
@@ -30,12 +30,21 @@ export type Schedule = Scenario & {
   readonly side: 'request' | 'reply' | 'idle';
 };
 
+export type Trap = {
+  readonly kind: 'reset' | 'kill';
+  /** The services and the shape of the request. */
+  readonly point: string;
+  readonly side: 'request' | 'reply';
+};
+
 export type StepText = {
   readonly to: string;
   readonly text: string;
   /** The text without parameters. */
   readonly shape: string;
   readonly isWrite?: true;
+  /** Whether the dependency sent it to the service. */
+  readonly isPushed?: true;
   /** It is absent if none arrived. */
   reply?: string;
 };
@@ -52,26 +61,36 @@ export type TraceLine = {
   | { readonly type: 'fault'; readonly text: string; readonly step?: StepText }
 );
 
-/** The value of a `trace` event, which lists what happened to its key. */
+/** The value of a `trace` event, which lists what happened to its key. One without a key shows the last trap. */
 export type Trace = {
   /** The key as the test's functions received it. */
   readonly name: string;
   readonly lines: readonly TraceLine[];
   /** It is absent for a key of the random phase, and for one that was not disturbed. */
   readonly schedule?: Schedule;
+  /** The traps that the key met before it failed. */
+  readonly traps?: readonly Trap[];
+  /** Whether one of the trapped requests mentioned the key. */
+  readonly isMentioned?: boolean;
   /** How often the schedule was run again on other keys, and how many of those runs violated the same assertion. */
   readonly replays?: { readonly runs: number; readonly failures: number };
 };
 
-/** The value of the `steps` event, which ends the phase. */
+/** The value of a `steps` event. The first one ends the schedules, and the last one describes the whole run. */
 export type Coverage = {
   /** For each kind, the schedules that are known, and those that reached their step and ended normally. */
   readonly schedules: Readonly<Partial<Record<ScheduleKind, { total: number; covered: number }>>>;
+  /** The shapes of the requests and pushed messages that recurred, and those that no fault was aimed at. */
+  readonly requests?: { readonly total: number; readonly undisturbed: readonly string[] };
+  /** The faults that traps have injected, and the requests that got too few resets to exhaust a pool. */
+  readonly traps?: { readonly resets: number; readonly kills: number; readonly unrepeated: number };
   readonly dependencies: readonly string[];
   /** What the phase did not see or could not do, as clauses. */
   readonly gaps: readonly string[];
   /** Whether no random phase follows. */
   readonly isAlone: boolean;
+  /** Whether the run only repeats a stored schedule or trap. */
+  readonly isReplay?: true;
   /** The key of the schedule after which a service crashed or the actions kept failing. */
   readonly lastKey?: number;
   /** When the first violation or suspect was shown, which precedes its replays. */
@@ -79,14 +98,21 @@ export type Coverage = {
 };
 
 export function findCoverage({ observer }: History): Coverage | undefined {
-  return observer?.find(({ f }) => f === 'steps')?.value as Coverage | undefined;
+  return observer?.findLast(({ f }) => f === 'steps')?.value as Coverage | undefined;
 }
 
-/** Returns the keys whose schedule was run again. */
-export function listReplayedKeys({ observer = [] }: History): unknown[] {
-  return observer.flatMap(({ f, key, value }) =>
-    f === 'trace' && (value as Trace).replays !== undefined ? [key] : [],
-  );
+/** Returns how clearly the trace of each key shows a cause: by a replayed schedule, by a trap at its own request, or by any. */
+export function rankTraces({ observer = [] }: History): Map<unknown, number> {
+  const rank = ({ replays, traps, isMentioned }: Trace): number => {
+    if (replays !== undefined) return 3;
+    return traps === undefined ? 0 : 1 + Number(isMentioned === true);
+  };
+  const traces = observer.filter(({ f }) => f === 'trace');
+  return new Map(traces.map(({ key, value }) => [key, rank(value as Trace)]));
+}
+
+export function namesFault(trace: Trace | undefined): boolean {
+  return (trace?.schedule ?? trace?.traps) !== undefined;
 }
 
 export function findTrace({ detail }: Anomaly): Trace | undefined {

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { TraceLine } from './step-events.ts';
-import { selectLines, shorten } from './trace-text.ts';
+import { shorten } from './shorten.ts';
+import { selectLines } from './trace-text.ts';
 
 test('a long trace keeps its fault and the steps around it, and counts the others', () => {
   for (let seed = 0; seed < cases(200); seed++) {

@@ -1,12 +1,16 @@
 /** Formats the steps on a key, and the coverage of the schedules. */
 import { count, formatSeconds, joinList, plural } from '../../base/format.ts';
-import type { Coverage, ScheduleKind, StepText, Trace, TraceLine } from './step-events.ts';
+import type { Coverage, ScheduleKind, StepText, Trace, TraceLine, Trap } from './step-events.ts';
+import { shorten } from './shorten.ts';
 
 const MAX_STEPS = 18;
 /** This many steps on each side of a fault are always shown. */
 const CONTEXT_STEPS = 2;
 const MAX_REQUEST_LENGTH = 110;
 const MAX_REPLY_LENGTH = 50;
+const MAX_RETURN_LENGTH = 160;
+const MAX_POINT_LENGTH = 80;
+const MAX_LISTED_REQUESTS = 3;
 const NOUNS: Readonly<Record<ScheduleKind, [string, string]>> = {
   race: ['race', 'races'],
   reset: ['reset', 'resets'],
@@ -14,12 +18,13 @@ const NOUNS: Readonly<Record<ScheduleKind, [string, string]>> = {
   stall: ['stall', 'stalls'],
 };
 
-export function formatTrace({ name, lines }: Trace): string[] {
+export function formatTrace(trace: Trace): string[] {
+  const { lines } = trace;
   const hasCalls = lines.some(({ call }) => call !== undefined);
   return selectLines(lines).map((line) => {
     if (typeof line === 'number') return `       … ${plural(line, 'step')}`;
     const label = hasCalls ? (line.call ?? '·') : formatSeconds(line.timeNs);
-    return `${line.type === 'fault' ? '!' : ' '} ${label}  ${describeLine(line, name)}`;
+    return `${line.type === 'fault' ? '!' : ' '} ${label}  ${describeLine(line, trace)}`;
   });
 }
 
@@ -52,28 +57,39 @@ export function selectLines(lines: readonly TraceLine[]): (TraceLine | number)[]
   return selected;
 }
 
-/** Replaces the name of the key with `KEY`, and cuts the middle of a text that is still too long. */
-export function shorten(text: string, key: string, maxLength = MAX_REQUEST_LENGTH): string {
-  const line = text
-    .replaceAll(key, (_, at: number) => (/\d/.test(text.charAt(at + key.length)) ? key : 'KEY'))
-    .replaceAll(/\s+/g, ' ');
-  const tail = Math.floor(maxLength / 3);
-  return line.length <= maxLength
-    ? line
-    : `${line.slice(0, maxLength - tail - 1)}…${line.slice(-tail)}`;
+/** Shortens the request or the reply of a step, and keeps what tells it from the others of its shape. */
+export function shortenStep(
+  { name, lines }: Trace,
+  step: StepText,
+  part: 'text' | 'reply',
+  maxLength: number,
+): string {
+  const similar = lines.flatMap((line) =>
+    'step' in line && line.step?.shape === step.shape ? (line.step[part] ?? []) : [],
+  );
+  return shorten(step[part] ?? '', name, maxLength, [...new Set(similar)]);
 }
 
-function describeLine(line: TraceLine, key: string): string {
-  if (line.type === 'call') return `calls ${shorten(line.text, key)} on ${line.service}`;
-  if (line.type === 'return') return `is ${shorten(line.text, key)}`;
-  if (line.type === 'fault')
-    return line.step ? `${line.text}: ${shorten(line.step.text, key)}` : line.text;
-  const { to, text, reply } = line.step;
-  const result = reply ? `  ⇒ ${shorten(reply, key, MAX_REPLY_LENGTH)}` : '';
-  return `  ${line.service} → ${to}  ${shorten(text, key)}${result}`;
+function describeLine(line: TraceLine, trace: Trace): string {
+  if (line.type === 'call') return `calls ${shorten(line.text, trace.name)} on ${line.service}`;
+  if (line.type === 'return') return `is ${shorten(line.text, trace.name, MAX_RETURN_LENGTH)}`;
+  const request = line.step && shortenStep(trace, line.step, 'text', MAX_REQUEST_LENGTH);
+  if (line.type === 'fault') return request ? `${line.text}: ${request}` : line.text;
+  const { to, reply, isPushed } = line.step;
+  const result = reply ? `  ⇒ ${shortenStep(trace, line.step, 'reply', MAX_REPLY_LENGTH)}` : '';
+  return `  ${line.service} ${isPushed ? '←' : '→'} ${to}  ${request}${result}`;
 }
 
-export function formatReplays({ replays }: Trace): string[] {
+/** Returns a phrase such as `10 resets before "api → db BEGIN"`. */
+export function describeTrap({ kind, side, point }: Trap, times = 1): string {
+  const faults = times === 1 ? `a ${NOUNS[kind][0]}` : plural(times, ...NOUNS[kind]);
+  const isReply = side === 'reply' && !point.includes(' ← ');
+  return `${faults} before ${isReply ? 'the reply to ' : ''}"${shorten(point, '', MAX_POINT_LENGTH)}"`;
+}
+
+export function formatReplays({ replays, traps }: Trace): string[] {
+  if (traps !== undefined)
+    return ['', ...traps.map((trap) => `  trap         ${describeTrap(trap)}`)];
   if (replays === undefined) return [];
   const { failures, runs } = replays;
   return ['', `  replayed     ${failures} of ${plural(runs, 'time')} with the same result`];
@@ -92,12 +108,45 @@ export function withoutParameters(trace: Trace): Trace {
   return { ...trace, lines };
 }
 
-/** Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. */
-export function describeCoverage({ schedules, dependencies, gaps }: Coverage): string[] {
+/** Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. A run that a failure has ended need not list the requests. */
+export function describeCoverage(coverage: Coverage, listsRequests = true): string[] {
+  const { schedules, dependencies, gaps } = coverage;
   const counts = Object.entries(schedules).map(
     ([kind, { covered, total }]) =>
       `${count(covered)} of ${plural(total, ...NOUNS[kind as ScheduleKind])}`,
   );
   const covered = counts.length === 0 ? [] : [`${counts.join(', ')}, on ${joinList(dependencies)}`];
-  return [...covered, ...gaps.map((gap) => `not covered: ${gap}`)];
+  const omissions = [...gaps, ...(listsRequests ? listUndisturbed(coverage) : [])];
+  return [
+    ...covered,
+    ...describeRequests(coverage),
+    ...omissions.map((gap) => `not covered: ${gap}`),
+  ];
+}
+
+function describeRequests({ requests, traps, isReplay }: Coverage): string[] {
+  const { total = 0, undisturbed = [] } = requests ?? {};
+  const { resets = 0, kills = 0 } = traps ?? {};
+  const faults = [
+    resets > 0 && plural(resets, ...NOUNS.reset),
+    kills > 0 && plural(kills, ...NOUNS.kill),
+  ].filter((each) => each !== false);
+  return [
+    faults.length > 0 && `${joinList(faults)} by traps`,
+    total > 0 &&
+      !isReplay &&
+      `${count(total - undisturbed.length)} of ${plural(total, 'recurring request')} disturbed`,
+  ].filter((line) => line !== false);
+}
+
+function listUndisturbed({ requests, traps, isReplay }: Coverage): string[] {
+  if (requests === undefined || isReplay) return [];
+  const listed = requests.undisturbed.slice(0, MAX_LISTED_REQUESTS);
+  const others = requests.undisturbed.length - listed.length;
+  const { unrepeated = 0 } = traps ?? {};
+  return [
+    ...listed.map((point) => shorten(point, '', MAX_POINT_LENGTH)),
+    others > 0 && `${plural(others, 'more request')}, which results.json lists`,
+    unrepeated > 0 && `enough resets to exhaust a pool, at ${plural(unrepeated, 'request')}`,
+  ].filter((line) => line !== false);
 }

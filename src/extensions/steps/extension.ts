@@ -1,6 +1,6 @@
 /** Disturbs the application of a test file at each of its steps, before the random faults or in their place. */
 import { redactValue } from '../../base/secrets.ts';
-import { findCoverage, findTrace } from '../../checkers/steps/step-events.ts';
+import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Results } from '../../runner/run/results.ts';
@@ -39,24 +39,26 @@ export function withSteps(base: TestExtension): Extension {
       return {
         ...(await base.addResults?.(run, finished)),
         ...given({ steps: findCoverage(history) }),
-        ...(plan.steps?.isAlone && results.untested && { untested: ['any fault under load'] }),
+        ...(plan.steps?.isAlone && results.untested && { untested: ['any timed fault'] }),
       };
     },
   };
 }
 
-/** Returns the plan that repeats only the phase in which a run failed, and of the first one only the failed schedule. */
+/** Returns the plan that repeats only what a run failed in: one schedule, its traps, or the timed faults. */
 function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
-  const { steps, untilHealed: _, ...rest } = plan;
-  const schedule = anomalies.map((anomaly) => findTrace(anomaly)?.schedule).find(Boolean);
-  if (steps === undefined) return undefined;
-  if (schedule !== undefined)
-    return {
-      ...rest,
-      faults: [],
-      owedFaults: [],
-      nemesis: ['steps'],
-      steps: { ...steps, isAlone: true, schedule: redactValue(schedule) },
-    };
+  const { steps: planned, untilHealed: _, ...rest } = plan;
+  if (planned === undefined) return undefined;
+  const { traps, ...steps } = planned;
+  const planAlone = (changes: Partial<typeof planned>): Plan => ({
+    ...rest,
+    faults: [],
+    owedFaults: [],
+    nemesis: ['steps'],
+    steps: { ...steps, isAlone: true, ...redactValue(changes) },
+  });
+  const { schedule, traps: only } = anomalies.map(findTrace).find(namesFault) ?? {};
+  if (schedule !== undefined) return planAlone({ schedule });
+  if (traps && only) return planAlone({ budgetMs: 0, traps: { ...traps, only } });
   return steps.isAlone ? undefined : { ...plan, steps: { ...steps, budgetMs: 0 } };
 }

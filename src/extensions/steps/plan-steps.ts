@@ -8,11 +8,15 @@ import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Test } from '../test-file/test.ts';
+import { OPS_PER_SECOND } from '../test-file/plan-test.ts';
 
 const WORD = 'steps';
 const BUDGET_MS = 20_000;
-/** With a short time limit, the phase gets this share of it, in addition. */
+/** Without a time limit, the crashes between two writes continue for this long. */
+const LIMIT_MS = 180_000;
+/** The schedules precede the time that `--time-limit` gives to the load, and take at most this share of it. */
 const SHARE_OF_LIMIT = 1 / 3;
+const TRAPS_SHARE_OF_LIMIT = 1 / 5;
 const ALONE_BUDGET_MS = 3_600_000;
 const MIN_STALL_MS = 3000;
 /** The faults that allow each kind of schedule. A race needs none. */
@@ -54,13 +58,27 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
   const budgetMs = isAlone
     ? (limitMs ?? ALONE_BUDGET_MS)
     : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
+  const isSkipped = skipsOpening === true && !isAlone;
+  const disturbed = Object.fromEntries(selected) as Record<ScheduleKind, string[]>;
+  const hasTraps = !isSkipped && disturbed.kill.length + disturbed.reset.length > 0;
+  const trapsMs = Math.min(
+    isAlone ? LIMIT_MS : BUDGET_MS,
+    TRAPS_SHARE_OF_LIMIT * (limitMs ?? Infinity),
+  );
+  const hasOwnRate = request.rate !== undefined;
   const steps = {
-    budgetMs: skipsOpening && !isAlone ? 0 : Math.round(budgetMs),
+    budgetMs: isSkipped ? 0 : Math.round(budgetMs),
+    limitMs: Math.round(Math.max(budgetMs, Math.min(LIMIT_MS, limitMs ?? Infinity))),
+    allowsOvertime: limitMs === undefined,
     stallMs: Math.max(MIN_STALL_MS, Math.round(1500 * failoverS)),
-    services: Object.fromEntries(selected) as Record<ScheduleKind, string[]>,
+    services: disturbed,
     isAlone,
+    ...(hasTraps && { traps: { budgetMs: Math.round(trapsMs), raisesLoad: !hasOwnRate } }),
   };
-  return { ...plan, steps, ...(isAlone && { nemesis: [WORD] }) };
+  if (!isAlone) return { ...plan, steps };
+  // The load was planned for a run without faults, but it runs only for the traps.
+  const pacing = hasOwnRate ? plan.clients.pacing : { opsPerSecond: OPS_PER_SECOND };
+  return { ...plan, steps, nemesis: [WORD], clients: { ...plan.clients, pacing } };
 }
 
 /** Returns the services to which the test's own list of faults applies a kind, or undefined if it has no list. */

@@ -1,31 +1,42 @@
-/** Kills and restarts the services of an application for the schedules. */
+/** Kills and restarts the services of an application for schedules and traps, and measures the time that this takes. */
 import type { NodeName } from '../../base/operation.ts';
-import { waitUntil } from '../../base/timers.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { TestRun } from '../test-file/test-run.ts';
-import type { Tracer } from './tracer.ts';
 import { EXIT_GRACE_MS } from '../test-file/disturbances.ts';
+import type { TestRun } from '../test-file/test-run.ts';
+import { type Clock, poll } from './clock.ts';
+import type { Tracer } from './tracer.ts';
 
 /** A worker is ready when it has connected again. A service that connects only on demand never does. */
 const RECONNECT_MS = 5000;
+const POLL_MS = 20;
 
 export class Services {
+  /** The time that has been spent waiting for services to start again. */
+  restartMs = 0;
   readonly #test: TestRun;
   readonly #tracer: Tracer;
   readonly #plan: Plan;
+  readonly #clock: Clock;
+  #hasKilled = false;
 
-  constructor(test: TestRun, tracer: Tracer, plan: Plan) {
+  constructor(test: TestRun, tracer: Tracer, plan: Plan, clock: Clock) {
     this.#test = test;
     this.#tracer = tracer;
     this.#plan = plan;
+    this.#clock = clock;
+  }
+
+  /** How often a service has exited because of a disturbance. */
+  get exits(): number {
+    return this.#test.services.restarts;
   }
 
   /** Runs work during which an exit is no failure. Many services exit by design when they lose a connection. */
-  async disturb<T>(work: () => Promise<T>): Promise<T> {
+  async disturb<T>(work: () => Promise<T>, cause: 'schedule' | 'trap' = 'schedule'): Promise<T> {
     const { services, disturbances, recovery } = this.#test;
-    await services.settle();
+    await this.#measure(services.settle());
     recovery?.disturb();
-    const text = 'a schedule that disturbed its connection';
+    const text = `a ${cause} that disturbed its connection`;
     const disconnected = this.#plan.services?.application ?? [];
     const end = disturbances.begin({ text, targets: [], disconnected });
     return work().finally(end);
@@ -33,7 +44,18 @@ export class Services {
 
   /** Resolves once the services that have exited run again. */
   revive(): Promise<void> {
-    return this.#test.services.awaitRestarts();
+    return this.#measure(this.#test.services.awaitRestarts());
+  }
+
+  /** Resolves with false, and stops the run, if the application does not recover from a fault. */
+  async confirmRecovery(fault: string): Promise<boolean> {
+    const { services, recovery } = this.#test;
+    await this.#measure(services.settle());
+    const confirmed = recovery?.confirm(fault) ?? Promise.resolve(true);
+    // A service may open its port long before it serves.
+    const isStarting = this.#hasKilled;
+    this.#hasKilled = false;
+    return isStarting ? this.#measure(confirmed) : confirmed;
   }
 
   /** Waits until the schedules explain no further exit, so that they do not excuse a crash under the load. */
@@ -41,7 +63,7 @@ export class Services {
     const { application = [] } = this.#plan.services ?? {};
     const isOver = (): boolean =>
       !application.some((each) => this.#test.disturbances.explain(each));
-    await waitUntil(isOver, { intervalMs: 50, timeoutMs: EXIT_GRACE_MS, isCancelled });
+    await poll(this.#clock, isOver, { intervalMs: POLL_MS, timeoutMs: EXIT_GRACE_MS, isCancelled });
     await this.revive();
   }
 
@@ -53,13 +75,17 @@ export class Services {
   ): Promise<boolean> {
     const listLinks = (): unknown[] => this.#tracer.listLinks(({ from }) => from === service);
     const old = listLinks();
-    const wasRunning = await this.#test.services.restart(service, whileDown);
+    const isConnected = (): boolean => listLinks().some((link) => !old.includes(link));
+    const polling = { intervalMs: POLL_MS, timeoutMs: RECONNECT_MS, isCancelled };
+    this.#hasKilled = true;
+    const wasRunning = await this.#measure(this.#test.services.restart(service, whileDown));
     if (!this.#plan.nodes.includes(service))
-      await waitUntil(() => listLinks().some((link) => !old.includes(link)), {
-        intervalMs: 20,
-        timeoutMs: RECONNECT_MS,
-        isCancelled,
-      });
+      await this.#measure(poll(this.#clock, isConnected, polling));
     return wasRunning;
+  }
+
+  #measure<T>(work: Promise<T>): Promise<T> {
+    const startMs = this.#clock.nowMs();
+    return work.finally(() => (this.restartMs += this.#clock.nowMs() - startMs));
   }
 }

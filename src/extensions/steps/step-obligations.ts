@@ -9,8 +9,10 @@ export interface Reach {
   /** The services at either end of a step that a call has taken, and of one that a schedule has disturbed. */
   readonly seen: readonly string[];
   readonly disturbed: readonly string[];
-  /** The number of crashes between two writes that no schedule has covered. */
-  readonly crashesLeft: number;
+  /** The writes that follow another, and before which no crash has been tried. */
+  readonly missedCrashes: readonly string[];
+  /** The number of recurring writes that no fault has disturbed, although one was allowed to. */
+  readonly undisturbedWrites?: number;
   readonly unlearnedActions: readonly string[];
 }
 
@@ -58,11 +60,13 @@ export function listStepObligations(
 export function listStepEvidence({
   seen,
   disturbed,
-  crashesLeft,
+  missedCrashes: { length: crashes },
+  undisturbedWrites = 0,
   unlearnedActions,
 }: Reach): Evidence[] {
   const gaps = [
-    crashesLeft > 0 && `${plural(crashesLeft, 'crash', 'crashes')} between two writes`,
+    crashes > 0 && `${plural(crashes, 'crash', 'crashes')} between two writes`,
+    undisturbedWrites > 0 && plural(undisturbedWrites, 'recurring write'),
     unlearnedActions.length > 0 && `the steps of ${joinList(unlearnedActions)}`,
   ].filter((gap) => gap !== false);
   return [

@@ -1,33 +1,25 @@
 /** Receives the steps of all relayed connections, and files each under the schedule or the keys that it belongs to. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Link, LinkListener, Route, Step } from './relay/link.ts';
+import type { Clock } from './clock.ts';
+import { limitText, type Message, nameShape } from './message.ts';
+import { ShapeCensus } from './traps/shape-census.ts';
 
-/** A request or a reply, with the evidence for whose it is. */
-export interface Sighting {
-  readonly step: Step;
-  readonly side: 'request' | 'reply';
-  /** The same for the corresponding steps of all calls, whichever instance takes them. */
-  readonly signature: string;
-  readonly content: string;
-  /** A key of the preflight is NaN. */
-  readonly keys: readonly number[];
-  /** Whether the application also takes such steps while no call is in flight. */
-  readonly isBackground: boolean;
-}
+/** Returns whether it takes the message, which it may then hold, and must trace itself. */
+export type Claimant = (message: Message) => boolean;
 
 export interface TracerOptions {
   /** The start of every key of the run. */
   readonly prefix: string;
-  /** Returns the name that all instances of a service share. */
-  nameGroup(service: string): string;
+  readonly clock: Clock;
+  /** Returns whether a service runs as usual, as opposed to starting or reacting to a fault. */
+  isUndisturbed(service: string): boolean;
   isWorker(service: string): boolean;
 }
 
 const MAX_SCANNED_BYTES = 65_536;
-const MAX_TEXT_LENGTH = 1000;
 const MAX_LINES_PER_KEY = 200;
 const MAX_KEYS = 5000;
 /** A reply that lists more keys than this says nothing about any one of them. */
@@ -41,8 +33,7 @@ export class Tracer implements LinkListener {
   readonly renewals = new Set<string>();
   /** The steps before the first action are background work. */
   phase: 'starting' | 'idle' | 'running' = 'starting';
-  /** Returns whether a schedule takes the step, which it may then hold. */
-  claim: ((sighting: Sighting) => boolean) | undefined;
+  readonly shapes = new ShapeCensus();
   nowNs: () => number = () => 0;
   readonly #options: TracerOptions;
   readonly #mention: RegExp;
@@ -51,11 +42,37 @@ export class Tracer implements LinkListener {
   readonly #texts = new WeakMap<Step, StepText>();
   /** The keys that each open transaction has mentioned. */
   readonly #transactions = new WeakMap<Link, readonly number[]>();
+  readonly #keys = new WeakMap<Step, readonly number[]>();
   readonly #inFlight = new Map<number, number>();
+  #claimant: Claimant | undefined;
 
   constructor(options: TracerOptions) {
     this.#options = options;
     this.#mention = new RegExp(`${options.prefix.replaceAll(/\W/g, '\\W')}-(p?\\d+)`, 'g');
+  }
+
+  get keysInFlight(): number[] {
+    return [...this.#inFlight.keys()];
+  }
+
+  /** Offers every message to a schedule or a trap first, until the returned function is called. */
+  attach(claimant: Claimant): () => void {
+    this.#claimant = claimant;
+    return () => (this.#claimant = undefined);
+  }
+
+  /** Returns the keys of the history that a step or its transaction has mentioned. */
+  listKeys(step: Step): readonly number[] {
+    return this.#keys.get(step) ?? [];
+  }
+
+  createLine(step: Step): TraceLine {
+    return {
+      type: 'step',
+      service: step.link.route.from,
+      timeNs: this.nowNs(),
+      step: this.describe(step),
+    };
   }
 
   getTrace(key: number): TraceLine[] {
@@ -69,13 +86,14 @@ export class Tracer implements LinkListener {
     const { text, shape, kind } = step.request;
     const described = this.#texts.get(step) ?? {
       to: step.link.route.to,
-      text: limit(text),
-      shape: limit(shape),
-      ...(kind !== 'read' && { isWrite: true as const }),
+      text: limitText(text),
+      shape: limitText(shape),
+      ...(kind !== 'read' && kind !== 'begin' && { isWrite: true as const }),
+      ...(step.isPushed === true && { isPushed: true as const }),
     };
     this.#texts.set(step, described);
     const replies = step.replies.map((reply) => reply.text).filter(Boolean);
-    if (step.unanswered === 0) described.reply ??= limit(replies.join('; '));
+    if (step.unanswered === 0) described.reply ??= limitText(replies.join('; '));
     return described;
   }
 
@@ -113,38 +131,43 @@ export class Tracer implements LinkListener {
     this.links.delete(link);
   }
 
-  #take(step: Step, side: Sighting['side'], chunk: Buffer): void {
+  #take(step: Step, side: Message['side'], chunk: Buffer): void {
     const { link, request } = step;
     const content =
       chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
     const mentions = Array.from(content.matchAll(this.#mention), ([, key]) => Number(key));
     const keys = [...new Set(mentions)];
-    const { signature, isBackground } = this.#classify(step);
-    if (this.claim?.({ step, side, signature, content, keys, isBackground }) === true) return;
-    const earlier = link.inTransaction ? (this.#transactions.get(link) ?? []) : [];
-    const all = keys.length > MAX_KEYS_PER_STEP ? earlier : [...new Set([...earlier, ...keys])];
-    if (side === 'request' || all.length > 0)
-      this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
-    if (!this.#texts.has(step))
-      for (const key of all.filter(Number.isInteger)) this.#record(step, key);
+    const { clock, isUndisturbed } = this.#options;
+    const message = { step, side, content, keys, timeMs: clock.nowMs(), ...this.#classify(step) };
+    this.#followKeys(message);
+    this.shapes.take(message, isUndisturbed(link.route.from));
+    if (this.#claimant?.(message) === true || this.#texts.has(step)) return;
+    for (const key of this.listKeys(step)) this.#record(step, key);
+  }
+
+  #followKeys({ step, keys }: Message): void {
+    const { link } = step;
+    const inherited = link.inTransaction ? (this.#transactions.get(link) ?? []) : [];
+    const own = keys.length > MAX_KEYS_PER_STEP ? [] : keys.filter(Number.isInteger);
+    const all = [...new Set([...inherited, ...this.listKeys(step), ...own])];
+    this.#keys.set(step, all);
+    this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
   }
 
   /** A client may send a heartbeat together with a call's request, which must not change that request's signature. */
   #classify(
-    { link: { route }, requests }: Step,
+    step: Step,
     isIdle = this.phase === 'idle',
-  ): Pick<Sighting, 'signature' | 'isBackground'> {
-    const { nameGroup, isWorker } = this.#options;
-    const start = `${nameGroup(route.from)} → ${nameGroup(route.to)} `;
-    const shapes = requests
-      .filter(({ kind }) => kind !== 'control')
-      .map(({ shape }) => limit(shape));
+  ): Pick<Message, 'signature' | 'isBackground'> {
+    const shapes = step.requests
+      .filter(({ kind }) => kind !== 'control' && kind !== 'begin')
+      .map(({ shape }) => shape);
     // A worker's blocking poll may outlast the idle time, whereas a server's start-up may resemble its calls.
-    if (isIdle || (this.phase === 'starting' && isWorker(route.from)))
-      for (const shape of shapes) this.#background.add(start + shape);
-    const own = shapes.filter((shape) => !this.#background.has(start + shape));
+    if (isIdle || (this.phase === 'starting' && this.#options.isWorker(step.link.route.from)))
+      for (const shape of shapes) this.#background.add(nameShape(step, shape));
+    const own = shapes.filter((shape) => !this.#background.has(nameShape(step, shape)));
     return {
-      signature: start + limit((own.length > 0 ? own : shapes).join('; ')),
+      signature: nameShape(step, (own.length > 0 ? own : shapes).join('; ')),
       isBackground: own.length === 0,
     };
   }
@@ -153,17 +176,6 @@ export class Tracer implements LinkListener {
     // A read of a key on which no call is in flight is usually part of an observation.
     if (step.request.kind === 'read' && !this.#inFlight.has(key)) return;
     const lines = this.getTrace(key);
-    if (lines.length >= MAX_LINES_PER_KEY) return;
-    lines.push({
-      type: 'step',
-      service: step.link.route.from,
-      timeNs: this.nowNs(),
-      step: this.describe(step),
-    });
+    if (lines.length < MAX_LINES_PER_KEY) lines.push(this.createLine(step));
   }
-}
-
-/** A secret would not be recognized once it has been cut. */
-function limit(text: string): string {
-  return redact(text).slice(0, MAX_TEXT_LENGTH);
 }

@@ -154,7 +154,7 @@ export class SuiteRun {
     this.#hasOverrun = !(await this.#waitUntil(
       () => commands.running.length === 0 || mayTerminate(),
     ));
-    if (this.#isHurried()) return commands.abandon();
+    if (this.#isEndingEarly()) return commands.abandon();
     if (!(await commands.terminate()))
       this.#doubt('suite-incomplete', 'A command was still running after hermes had killed it.');
   }
@@ -184,7 +184,7 @@ export class SuiteRun {
     const limit = duration(plan.suite.timeoutMs);
     const ending = this.#selectEnding();
     if (ending !== undefined) await this.#awaitRecovery();
-    if (this.#isHurried())
+    if (this.#isEndingEarly())
       return this.#doubt('suite-incomplete', 'The run was stopped before the ending of the suite.');
     const { name } = commands.interrupted ?? {};
     if (ending === undefined && this.#hasOverrun)
@@ -201,7 +201,7 @@ export class SuiteRun {
     await commands.abandon();
     const { outcome, error } = await result;
     if (outcome !== 'interrupted') return;
-    if (hasEnded || this.#isHurried())
+    if (hasEnded || this.#isEndingEarly())
       this.#doubt('suite-incomplete', `${ending.name} was interrupted: ${error}.`);
     else
       this.#doubt(
@@ -223,15 +223,15 @@ export class SuiteRun {
 
   #waitUntil(isDone: () => boolean | Promise<boolean>, intervalMs = POLL_MS): Promise<boolean> {
     const { timeoutMs } = this.#parts.plan.suite;
-    return waitUntil(isDone, { intervalMs, timeoutMs, isCancelled: () => this.#isHurried() });
+    return waitUntil(isDone, { intervalMs, timeoutMs, isCancelled: () => this.#isEndingEarly() });
   }
 
-  #isHurried(): boolean {
+  #isEndingEarly(): boolean {
     const run = this.#run;
     // After a crash, the remaining commands would fail only because of it.
     return (
       this.#parts.closed.signal.aborted ||
-      (run !== undefined && (run.isHurried() || run.hasCrash()))
+      (run !== undefined && (run.isEndingEarly() || run.hasCrash()))
     );
   }
 

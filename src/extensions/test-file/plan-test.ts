@@ -11,7 +11,7 @@ import { openingMs, planTestFaults, RECOVERY_NS } from './test-faults.ts';
 import type { Test } from './test.ts';
 
 /** Actions may queue work for slow workers, so the load is moderate. A run without faults is short, and so gets more. */
-const OPS_PER_SECOND = 30;
+export const OPS_PER_SECOND = 30;
 const FAULTLESS_OPS_PER_SECOND = 100;
 const DEFAULT_TIMEOUT = '5s';
 const MAX_OPS_PER_ONLY_KEY = 100;

@@ -10,7 +10,7 @@ function create(outcomes: string[], preflight = true) {
     stop: () => events.push('stop'),
     nowNs: () => 0,
     hasCrash: () => false,
-    isHurried: () => false,
+    isEndingEarly: () => false,
     enter() {},
   };
   const probe = { instances: 1, run: async () => [{ action: 'add', outcome: outcomes.shift() }] };

@@ -124,14 +124,14 @@ export class RecoveryCheck {
     if (
       !this.#wasDisturbed ||
       run.hasCrash() ||
-      (run.isHurried() && this.#isConfirmed && !this.#isUnseen)
+      (run.isEndingEarly() && this.#isConfirmed && !this.#isUnseen)
     )
       return;
     run.enter('probing');
     const earlier = this.#failure?.filter(hasFailed) ?? [];
     const last = await this.#probe.run({
       timeoutMs: earlier.length > 0 ? UNLOADED_MS : this.#limitMs,
-      isCancelled: () => this.#isClosed || run.isHurried(),
+      isCancelled: () => this.#isClosed || run.isEndingEarly(),
     });
     if (this.#isClosed) return;
     const actions = earlier.length === 0 ? last : last.map((each) => combine(earlier, each));

@@ -213,8 +213,8 @@ export class TestObserver {
         changedMs: ((this.#lastChange?.timeNs ?? fromNs) - fromNs) / MS,
         isPending: states.some(({ latest }) => latest?.isPending),
       };
-      const isHurried = this.#isViolated || this.#run.isHurried() || missed.length > 0;
-      const waited = isHurried ? 'hurried' : decideSettlement(round, declaredMs);
+      const isEndingEarly = this.#isViolated || this.#run.isEndingEarly() || missed.length > 0;
+      const waited = isEndingEarly ? 'hurried' : decideSettlement(round, declaredMs);
       const outcome = observe === undefined ? 'settled' : waited;
       if (outcome !== undefined) return this.#describe(outcome, waitedMs, missed);
       const leftNs = fromNs + (declaredMs ?? 0) * MS - this.#run.nowNs();
@@ -249,7 +249,7 @@ export class TestObserver {
     };
     const watch = (): void => {
       const { clients, final } = this.#run.plan;
-      const patienceMs = this.#run.isHurried() ? clients.timeoutMs : final.timeoutMs;
+      const patienceMs = this.#run.isEndingEarly() ? clients.timeoutMs : final.timeoutMs;
       if (this.#run.nowNs() - progressNs > patienceMs * MS) finished.resolve();
       else if (!isOver) this.#after(RETRY_NS, watch);
     };

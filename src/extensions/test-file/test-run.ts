@@ -297,7 +297,7 @@ export class TestRun implements RunExtension {
       emit: (event) => this.#run?.emit(event),
       readLog: (service) => logTails(logDir)[service] ?? [],
       isCancelled: () =>
-        this.#isFinished || this.#run?.isHurried() === true || this.#run?.hasCrash() === true,
+        this.#isFinished || this.#run?.isEndingEarly() === true || this.#run?.hasCrash() === true,
     });
   }
 

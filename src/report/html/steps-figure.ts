@@ -1,7 +1,8 @@
 /** Draws the steps that led to an anomaly as a sequence diagram. It uses HTML, in which a long statement can wrap. */
 import { plural } from '../../base/format.ts';
-import { findTrace, type TraceLine } from '../../checkers/steps/step-events.ts';
-import { selectLines, shorten } from '../../checkers/steps/trace-text.ts';
+import { findTrace, type Trace, type TraceLine } from '../../checkers/steps/step-events.ts';
+import { shorten } from '../../checkers/steps/shorten.ts';
+import { selectLines, shortenStep } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { type Html, html } from './html.ts';
 
@@ -18,27 +19,28 @@ const MAX_LABEL_LENGTH = 300;
 export function stepsFigure(anomaly: Anomaly): Html | undefined {
   const trace = findTrace(anomaly);
   if (trace === undefined) return undefined;
-  const lanes = listLanes(trace.lines);
+  const lanes = listLanes(trace);
   const locate = (lane: string): number => (100 * (lanes.indexOf(lane) + 0.5)) / lanes.length;
   const drawRow = (line: TraceLine | number): Html | Html[] => {
     if (typeof line === 'number') return html`<li class="omitted">… ${plural(line, 'step')}</li>`;
-    return listArrows(line).map(({ from, to, text, kind }) => {
+    return listArrows(line, trace).map(({ from, to, text, kind }) => {
       const start = locate(from);
       const end = locate(to);
       const direction = start === end ? '' : start < end ? 'right' : 'left';
       const width = start === end ? 100 - start : Math.abs(end - start);
-      const label = shorten(text, trace.name, MAX_LABEL_LENGTH);
       return html`<li
         class="${kind} ${direction}"
         style="margin-left:${Math.min(start, end)}%;width:${width}%"
         title="${from} → ${to}"
       >
-        <span>${line.call && html`<b>${line.call}</b> `}${label}</span>
+        <span>${line.call && html`<b>${line.call}</b> `}${text}</span>
       </li>`;
     });
   };
   return html`<figure class="wide" tabindex="0">
-    <figcaption>The steps on key ${trace.name}</figcaption>
+    <figcaption>
+      ${trace.name === '' ? 'The steps around the last trap' : `The steps on key ${trace.name}`}
+    </figcaption>
     <div class="sequence" style="--lanes:${lanes.length}">
       <div>${lanes.map((lane) => html`<b>${lane}</b>`)}</div>
       <ol>
@@ -49,22 +51,34 @@ export function stepsFigure(anomaly: Anomaly): Html | undefined {
 }
 
 /** The dependencies come last, so that requests point to the right. */
-function listLanes(lines: readonly TraceLine[]): string[] {
-  const arrows = lines.flatMap(listArrows).filter(({ kind }) => kind !== 'reply');
+function listLanes(trace: Trace): string[] {
+  const arrows = trace.lines
+    .flatMap((line) => listArrows(line, trace))
+    .map((arrow) => (arrow.kind === 'reply' ? { from: arrow.to, to: arrow.from } : arrow));
   return [...new Set([...arrows.map(({ from }) => from), ...arrows.map(({ to }) => to)])];
 }
 
-function listArrows(line: TraceLine): Arrow[] {
+function listArrows(line: TraceLine, trace: Trace): Arrow[] {
   const { service } = line;
-  if (line.type === 'call')
-    return [{ from: CLIENTS, to: service, text: line.text, kind: 'request' }];
-  if (line.type === 'return')
-    return [{ from: service, to: CLIENTS, text: line.text, kind: 'reply' }];
-  if (line.type === 'fault') {
-    const text = line.step ? `${line.text}: ${line.step.text}` : line.text;
-    return [{ from: service, to: service, text, kind: 'fault' }];
+  if (line.type === 'call' || line.type === 'return') {
+    const text = shorten(line.text, trace.name, MAX_LABEL_LENGTH);
+    return line.type === 'call'
+      ? [{ from: CLIENTS, to: service, text, kind: 'request' }]
+      : [{ from: service, to: CLIENTS, text, kind: 'reply' }];
   }
-  const { to, text, reply } = line.step;
+  const text = line.step ? shortenStep(trace, line.step, 'text', MAX_LABEL_LENGTH) : '';
+  if (line.type === 'fault')
+    return [
+      {
+        from: service,
+        to: service,
+        text: text ? `${line.text}: ${text}` : line.text,
+        kind: 'fault',
+      },
+    ];
+  const { to, isPushed } = line.step;
+  if (isPushed) return [{ from: to, to: service, text, kind: 'reply' }];
   const request: Arrow = { from: service, to, text, kind: 'request' };
+  const reply = shortenStep(trace, line.step, 'reply', MAX_LABEL_LENGTH);
   return reply ? [request, { from: to, to: service, text: reply, kind: 'reply' }] : [request];
 }

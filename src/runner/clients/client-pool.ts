@@ -65,6 +65,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly workers: readonly Worker[];
   readonly #options: ClientPoolOptions<S>;
   #startNs = 0;
+  /** When the planned load began, which is time 0 for the workload. */
+  #workloadStartNs = 0;
+  #pauses = 0;
   #remaining: number;
   #inFlight = 0;
   #hotSlots: readonly number[] = [];
@@ -101,13 +104,34 @@ export class ClientPool<S = unknown> implements WorkerPool {
         ...options,
         workers: this.workers,
         random: options.random.split('races'),
-        canInvoke: () => !this.#stopped && this.#remaining > 0 && !this.#surge.active,
+        canInvoke: () =>
+          !this.#stopped && this.#remaining > 0 && !this.#surge.active && this.#pauses === 0,
         locate: (worker, key) => this.#locate(worker, key),
       });
   }
 
   get suspended(): boolean {
-    return this.#races?.active === true;
+    return this.#pauses > 0 || this.#races?.active === true;
+  }
+
+  /** Invokes no operation until the returned function is called. */
+  pause(): () => void {
+    this.#pauses += 1;
+    return () => {
+      this.#pauses -= 1;
+      for (const worker of this.workers) worker.wake();
+    };
+  }
+
+  /** Starts the clients, but counts only the operations after `work` as the planned ones. */
+  async startEarly(work: () => Promise<void>): Promise<void> {
+    const remaining = this.#remaining;
+    this.#remaining = Infinity;
+    this.start();
+    await work();
+    this.#remaining = remaining;
+    this.#workloadStartNs = this.system.nowNs();
+    this.#races?.reopen();
   }
 
   /** Starts a race now, if the run has races. */
@@ -129,7 +153,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** Starts the clients. The system's current time becomes time 0 of the run. */
   start(): void {
     const { pacing, faults, endNs, random } = this.#options;
-    this.#startNs = this.system.nowNs();
+    this.#startNs = this.#workloadStartNs = this.system.nowNs();
     if (this.#options.operations !== undefined) return this.#runPlanned(this.#options.operations);
     if (pacing === 'max') return this.#closedLoop();
     if (pacing !== 'bursts') return this.#runAtRate(pacing.opsPerSecond);
@@ -206,7 +230,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   #locate(worker: Worker, key: number): Parameters<Workload['next']>[1] {
     const { process, thread, node, random } = worker;
-    const timeMs = (this.system.nowNs() - this.#startNs) / MS;
+    const timeMs = (this.system.nowNs() - this.#workloadStartNs) / MS;
     const seen = worker.seen.get(key);
     return { process, thread, threads: this.count, timeMs, node, key, random, seen };
   }

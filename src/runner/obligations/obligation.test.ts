@@ -31,7 +31,7 @@ const STEPS = listStepObligations(
   },
   ['db'],
 );
-const REACH = { seen: SERVICES, disturbed: SERVICES, crashesLeft: 0, unlearnedActions: [] };
+const REACH = { seen: SERVICES, disturbed: SERVICES, missedCrashes: [], unlearnedActions: [] };
 const { context } = await prepareTest({ runtime: 'sim' });
 
 const record = (fault: Fault) => ({ fault, bitten: true }) as FaultRecord;
@@ -92,7 +92,10 @@ test('only an unmet premise overrides a violation', () => {
 });
 
 test.each([
-  [{ crashesLeft: 4 }, /^the run left out 4 crashes between two writes \(--nemesis steps/],
+  [
+    { missedCrashes: [...'abcd'] },
+    /^the run left out 4 crashes between two writes \(--nemesis steps/,
+  ],
   [{ unlearnedActions: ['pay'] }, /^the run left out the steps of pay/],
   [{ disturbed: ['api1', 'db'] }, /^no step of worker was disturbed \(--nemesis steps/],
   [{ seen: ['api1', 'db'] }, /^no step of worker was disturbed \(hermes relays only/],

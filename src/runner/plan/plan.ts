@@ -1,5 +1,9 @@
 /** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
-import type { Schedule as StepSchedule, ScheduleKind } from '../../checkers/steps/step-events.ts';
+import type {
+  Schedule as StepSchedule,
+  Trap,
+  ScheduleKind,
+} from '../../checkers/steps/step-events.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
@@ -136,13 +140,24 @@ export interface Plan {
   readonly steps?: {
     /** With 0, the steps are only recorded. */
     readonly budgetMs: number;
+    /** The limit on the time including restarts, and whether the crashes between two writes continue until it. */
+    readonly limitMs?: number;
+    readonly allowsOvertime?: boolean;
     readonly stallMs: number;
     /** The services that each kind of schedule may disturb. */
     readonly services: Readonly<Record<ScheduleKind, readonly NodeName[]>>;
-    /** Whether the run ends with the schedules. */
+    /** Whether the run has no timed faults, and so ends with the schedules and traps. */
     readonly isAlone: boolean;
     /** The schedule that has failed, which is then the only one. */
     readonly schedule?: StepSchedule;
+    /** If set, the requests that the schedules have not reached get their faults under the load. */
+    readonly traps?: {
+      readonly budgetMs: number;
+      /** Whether the load may exceed its rate while a trap is set. */
+      readonly raisesLoad: boolean;
+      /** The traps that have failed, which are then the only ones. */
+      readonly only?: readonly Trap[];
+    };
   };
   readonly ops: number;
   readonly timeLimitMs: number;

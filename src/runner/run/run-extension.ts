@@ -7,6 +7,7 @@ import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import type { ClientPool } from '../clients/client-pool.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Phase, Progress } from './run-record.ts';
@@ -38,6 +39,11 @@ export interface RunExtension {
   start?(run: RunControls): void;
   /** Performs a phase before the load and the faults. It must end soon after `stopLoad`. */
   open?(): Promise<void>;
+  /**
+   * Injects the extension's own faults under additional load. It is called after `open`, before the planned faults, and
+   * again after them if the run has no limit. It must end soon after `stopLoad`.
+   */
+  readonly disturbLoad?: (() => Promise<void>) | undefined;
   describeOpening?(): Progress['opening'];
   /** Returns whether the extension has caused an exit, which is then no crash. */
   excusesExit?(exit: Extract<SystemEvent, { type: 'exit' }>): boolean;
@@ -75,6 +81,7 @@ export interface RunControls {
   readonly plan: Plan;
   readonly recorder: Pick<Recorder, 'observe' | 'history'>;
   readonly keys: Pick<KeyPool, 'retire' | 'takeFresh'>;
+  readonly load: Pick<ClientPool, 'pause' | 'startSurge' | 'stopSurge'>;
   /** These record an operation that the extension performs itself, as one of the workload's. */
   readonly recordInvocation: Recorder['invoke'];
   readonly recordCompletion: Recorder['complete'];
@@ -83,7 +90,7 @@ export interface RunControls {
   /** Returns whether the workload is done with a key. */
   isRetired(key: number): boolean;
   /** Returns whether the run must end without waiting for the system, because it was interrupted or is already invalid. */
-  isHurried(): boolean;
+  isEndingEarly(): boolean;
   hasCrash(): boolean;
   isFaulty(): boolean;
   /** Heals the active faults, and postpones the others until the returned function is called. */

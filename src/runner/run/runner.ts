@@ -61,7 +61,7 @@ export interface RunnerOptions extends Pick<NemesisRunOptions, 'earlierSteps'> {
 /** A phase calls `next` when it is complete. */
 type Step = (next: () => void) => void;
 
-type Part = 'opening' | 'clients' | 'nemesis';
+type Part = 'extension' | 'clients' | 'nemesis';
 
 const MS = 1e6;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
@@ -201,20 +201,38 @@ export class Runner {
     this.#monitor.start(plan.faults.length > 0);
     for (const extension of this.#extensions) extension.start?.(this.#createControls());
     const opening = this.#extensions.find((each) => each.open);
-    if (opening === undefined) return this.#startLoad(0);
-    this.#working.add('opening');
-    opening.open?.().then(
-      () => {
-        if (!this.#isStopping) this.#startLoad(clock.nowNs());
-        this.#onWorkDone('opening');
-      },
+    if (opening !== undefined) return this.#awaitExtension(this.#open(opening));
+    this.#load.clients.start();
+    this.#startFaults(0);
+  }
+
+  async #open(extension: RunExtension): Promise<void> {
+    const { clients } = this.#load;
+    await extension.open?.();
+    if (this.#isStopping) return;
+    const { disturbLoad } = extension;
+    if (disturbLoad === undefined) clients.start();
+    else await clients.startEarly(disturbLoad);
+    if (!this.#isStopping) this.#startFaults(this.#options.clock.nowNs());
+  }
+
+  /** Ends a run whose length is that of its faults. */
+  #endLoad(): void {
+    const disturbLoad = this.#extensions.find((each) => each.disturbLoad)?.disturbLoad;
+    if (disturbLoad === undefined || this.#isStopping) this.#stopWork();
+    else this.#awaitExtension(disturbLoad().then(() => this.#stopWork()));
+  }
+
+  #awaitExtension(work: Promise<void>): void {
+    this.#working.add('extension');
+    work.then(
+      () => this.#onWorkDone('extension'),
       (error: Error) => this.#abort(error),
     );
   }
 
-  #startLoad(fromNs: number): void {
+  #startFaults(fromNs: number): void {
     const { system, plan, clock } = this.#options;
-    this.#load.clients.start();
     this.#nemesis.start(fromNs);
     system.at(clock.systemNs(fromNs + plan.timeLimitMs * MS), () => this.#stopWork());
   }
@@ -237,7 +255,7 @@ export class Runner {
     const isInjecting = this.#nemesis.records.some(
       ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
     );
-    const isBusy = isInjecting || this.#working.has('opening');
+    const isBusy = isInjecting || this.#working.has('extension');
     if (!isBusy || leftNs <= 0 || plan.sim !== undefined) return this.#endWork();
     system.at(system.nowNs() + SETTLE_NS, () => this.#endWorkAfterInjections(leftNs - SETTLE_NS));
   }
@@ -329,7 +347,7 @@ export class Runner {
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
-        if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#stopWork());
+        if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
         this.#onWorkDone('nemesis');
       },
     });
@@ -343,6 +361,7 @@ export class Runner {
       plan,
       recorder,
       keys,
+      load: this.#load.clients,
       recordInvocation,
       recordCompletion,
       announce: (lines) => this.#options.onAnnouncement?.(lines),
@@ -350,7 +369,7 @@ export class Runner {
       isRetired: (key) =>
         (lastPlannedNs.get(key) ?? Infinity) < clock.nowNs() ||
         (plan.operations === undefined && keys.remaining(key) === 0),
-      isHurried: () => this.#isInterrupted || this.#isStoppedByViolation,
+      isEndingEarly: () => this.#isInterrupted || this.#isStoppedByViolation,
       hasCrash: () => this.#monitor.crashes.length > 0,
       isFaulty: () => this.#isFaulty(),
       suspendFaults: () => this.#nemesis.suspend?.() ?? (() => {}),

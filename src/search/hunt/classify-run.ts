@@ -1,7 +1,7 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { given } from '../../base/given.ts';
 import { getSignature, matchesSignature } from '../../checkers/signature.ts';
-import { findCoverage, findTrace } from '../../checkers/steps/step-events.ts';
+import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
@@ -162,7 +162,7 @@ function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   return [...bySignature].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);
-    const steps = trace?.schedule && formatReplayedTrace(trace);
+    const steps = trace && namesFault(trace) ? formatReplayedTrace(trace) : undefined;
     const caveat = findCaveat(plan, [{ type }]);
     const isPromised = caveat === undefined || plan.expect !== undefined || CRASHES.has(type);
     return {

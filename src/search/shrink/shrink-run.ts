@@ -37,7 +37,7 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
     );
   if (stored.steps?.isAlone === true)
     throw new UserError(
-      `${directory.dir} failed in the schedules of its steps, which cannot be made smaller.`,
+      `${directory.dir} failed in the schedules or traps of its steps, which cannot be made smaller.`,
       `To run them again on the current code: hermes replay ${directory.dir}`,
     );
   const history = withoutSchedules((await readHistory(directory.history)).history);

@@ -1,14 +1,14 @@
 /** Lists the scenarios of a test, and derives the schedules of each from the steps of its undisturbed call. It is pure. */
-import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Json } from '../../base/operation.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import type { Json } from '../../../base/operation.ts';
 import type {
   Coverage,
   PlannedCall,
   Scenario,
   Schedule,
   ScheduleKind,
-} from '../../checkers/steps/step-events.ts';
-import type { Reach } from './step-obligations.ts';
+} from '../../../checkers/steps/step-events.ts';
+import type { Reach } from '../step-obligations.ts';
 
 /** A step that a call took in both of two undisturbed runs. */
 export interface LearnedStep {
@@ -18,34 +18,40 @@ export interface LearnedStep {
   readonly isDurable: boolean;
   /** Whether only its reply showed whose it is, as when a worker polls for a job. */
   readonly isPolled: boolean;
+  /** Whether it gets no reply. */
+  readonly isOneWay?: boolean;
+  /** The point by which traps know it, if it is durable. */
+  readonly commit?: string | undefined;
 }
 
 /** Returns whether the user allows a kind of schedule for a step. */
 export type Permission = (kind: ScheduleKind, step: Pick<LearnedStep, 'from' | 'to'>) => boolean;
 
 /** The scenarios that differ only in their second call, and so share the steps of their first. */
-export type Family = Omit<Scenario, 'second'> & { readonly seconds: readonly PlannedCall[] };
+export type ScenarioGroup = Omit<Scenario, 'second'> & {
+  readonly secondCalls: readonly PlannedCall[];
+};
 
 /** The number of inputs that are drawn for each action with an `inputs` function. */
 const DRAWS = 6;
 
 /** The simplest scenarios come first. Half of the calls that race with their own action get the same input. */
-export function listFamilies(
+export function listScenarioGroups(
   actions: readonly string[],
   drawInput: (action: string) => Json,
-): Family[] {
+): ScenarioGroup[] {
   const draw = (action: string): PlannedCall => ({ action, input: drawInput(action) });
-  const families = [undefined, ...actions].flatMap((earlier) =>
+  const groups = [undefined, ...actions].flatMap((earlier) =>
     Array.from({ length: DRAWS }, (_, turn) =>
-      actions.map((action): Family => {
+      actions.map((action): ScenarioGroup => {
         const before = earlier === undefined ? [] : [draw(earlier)];
         const first = draw(action);
         const others = actions.filter((other) => other !== action).map(draw);
-        return { before, first, seconds: [turn % 2 === 0 ? first : draw(action), ...others] };
+        return { before, first, secondCalls: [turn % 2 === 0 ? first : draw(action), ...others] };
       }),
     ).flat(),
   );
-  return [...new Map(families.map((family) => [JSON.stringify(family), family])).values()];
+  return [...new Map(groups.map((group) => [JSON.stringify(group), group])).values()];
 }
 
 export class Catalog {
@@ -57,7 +63,8 @@ export class Catalog {
   /** The step that each schedule disturbs. */
   readonly #steps = new Map<Schedule, LearnedStep>();
   readonly #covered = new Set<Schedule>();
-  readonly #crashesBetweenWrites: Schedule[] = [];
+  /** Each has the point of the write that it precedes. */
+  readonly #crashesBetweenWrites = new Map<Schedule, string>();
   readonly #retried = new Set<Schedule>();
 
   constructor(allows: Permission) {
@@ -76,8 +83,17 @@ export class Catalog {
     return {
       seen: listEnds(this.#steps.keys()),
       disturbed: listEnds(this.#covered),
-      crashesLeft: this.#crashesBetweenWrites.filter((each) => !this.#covered.has(each)).length,
+      missedCrashes: [...this.#crashesBetweenWrites].flatMap(([schedule, point]) =>
+        this.#covered.has(schedule) ? [] : point,
+      ),
     };
+  }
+
+  /** The number of crashes between two writes that have yet to be tried. */
+  get queuedCrashes(): number {
+    return (
+      this.#queues.get('kill')?.filter((each) => this.#crashesBetweenWrites.has(each)).length ?? 0
+    );
   }
 
   /** The kinds that have schedules left. */
@@ -85,16 +101,16 @@ export class Catalog {
     return [...this.#queues].flatMap(([kind, queue]) => (queue.length > 0 ? kind : []));
   }
 
-  add({ before, first, seconds }: Family, steps: readonly LearnedStep[]): void {
+  add({ before, first, secondCalls }: ScenarioGroup, steps: readonly LearnedStep[]): void {
     const add = (
       kind: ScheduleKind,
       step: LearnedStep,
       side: Schedule['side'],
       second = first,
     ): void => {
-      if (!this.#allows(kind, step)) return;
+      if (!this.#allows(kind, step) || (side === 'reply' && step.isOneWay === true)) return;
       const point = side === 'idle' ? step.to : step.point;
-      // A race depends on the data, whereas a fault is tried once for each way in which an action writes.
+      // A race depends on the inputs, but a fault is repeated for another input only if that leads to other writes.
       const name = JSON.stringify([
         kind,
         side,
@@ -108,7 +124,7 @@ export class Catalog {
       const schedule = { kind, before, first, second, point, side };
       this.#steps.set(schedule, step);
       if (kind === 'kill' && side === earliest(step) && writes.indexOf(step) > 0)
-        this.#crashesBetweenWrites.push(schedule);
+        this.#crashesBetweenWrites.set(schedule, step.commit ?? point);
       getOrCreate(this.#queues, kind, () => []).push(schedule);
       getOrCreate(this.#counts, kind, () => ({ total: 0, covered: 0 })).total += 1;
     };
@@ -116,18 +132,18 @@ export class Catalog {
     const path = writes.map(({ point }) => point);
     const earliest = ({ isPolled }: LearnedStep): Schedule['side'] =>
       isPolled ? 'reply' : 'request';
-    // A call may take a hundred reads, and one that is held at a write has made the most decisions that can become stale.
+    // A call may read a hundred times. Holding it at a write lets all of its earlier reads become stale at once.
     const writesFirst = new Set([...writes, ...steps]);
-    for (const second of seconds)
+    for (const second of secondCalls)
       for (const step of writesFirst) add('race', step, earliest(step), second);
-    const later = rankLaterWrites(writes);
+    const later = writes.slice(1);
     for (const step of later) add('kill', step, earliest(step));
     for (const step of writes)
       if (step === writes.findLast(({ from }) => from === step.from)) add('kill', step, 'reply');
     for (const step of writes) add('reset', step, 'reply');
-    for (const step of [...later, ...steps]) if (!step.isPolled) add('reset', step, 'request');
+    for (const step of later) if (!step.isPolled) add('reset', step, 'request');
     for (const step of steps) add('reset', step, 'idle');
-    for (const second of seconds)
+    for (const second of secondCalls)
       for (const step of later) add('stall', step, earliest(step), second);
   }
 
@@ -135,8 +151,11 @@ export class Catalog {
     this.#counts.set(kind, { total: 1, covered: 1 });
   }
 
+  /** The crashes between two writes come before the other kills. */
   take(kind: ScheduleKind): Schedule | undefined {
-    return this.#queues.get(kind)?.shift();
+    const queue = this.#queues.get(kind) ?? [];
+    const crash = queue.findIndex((each) => this.#crashesBetweenWrites.has(each));
+    return queue.splice(Math.max(0, crash), 1)[0];
   }
 
   /** A schedule that was not covered gets one more attempt, after all others of its kind. */
@@ -148,17 +167,4 @@ export class Catalog {
     this.#retried.add(schedule);
     this.#queues.get(schedule.kind)?.push(schedule);
   }
-}
-
-/** Returns the writes that follow another. No transaction can span two dependencies, so those boundaries come first, and
- * of equal ones the later, which leaves more unfinished work. */
-function rankLaterWrites(writes: readonly LearnedStep[]): LearnedStep[] {
-  const rank = (step: LearnedStep): number => {
-    const previous = writes[writes.indexOf(step) - 1] as LearnedStep;
-    return previous.from === step.from ? Number(previous.to === step.to) : 2;
-  };
-  return writes
-    .slice(1)
-    .toReversed()
-    .toSorted((a, b) => rank(a) - rank(b));
 }

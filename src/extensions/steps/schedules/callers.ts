@@ -1,20 +1,21 @@
 /** The two clients that make the calls of the schedules, on different instances if there are several. */
-import { outcomeFromError } from '../../base/client-outcome.ts';
-import { WorkloadError } from '../../base/client-error.ts';
-import { Definite, type Op, type Outcome } from '../../base/operation.ts';
-import { FIRST_SCHEDULE_PROCESS } from '../../checkers/steps/step-events.ts';
-import type { Client } from '../../cluster/target/client.ts';
-import type { NodeInfo } from '../../cluster/target/node-info.ts';
-import type { RunControls } from '../../runner/run/run-extension.ts';
-import type { TestClients } from '../test-file/test-clients.ts';
-import { raceAbort } from '../../base/aborted.ts';
-import { abortAfter } from '../../base/timers.ts';
+import { outcomeFromError } from '../../../base/client-outcome.ts';
+import { WorkloadError } from '../../../base/client-error.ts';
+import { Definite, type Op, type Outcome } from '../../../base/operation.ts';
+import { FIRST_SCHEDULE_PROCESS } from '../../../checkers/steps/step-events.ts';
+import type { Client } from '../../../cluster/target/client.ts';
+import type { NodeInfo } from '../../../cluster/target/node-info.ts';
+import type { RunControls } from '../../../runner/run/run-extension.ts';
+import type { TestClients } from '../../test-file/test-clients.ts';
+import { raceAbort } from '../../../base/aborted.ts';
+import { abortAfter } from '../../../base/timers.ts';
 
 export class Callers {
   readonly #run: RunControls;
   readonly #clients: TestClients;
   readonly #connections = new Map<number, Promise<Client>>();
   readonly #processes = [0, 1].map((slot) => FIRST_SCHEDULE_PROCESS + slot);
+  readonly #failures = new Map<number, string>();
   #nextId: number;
 
   constructor(run: RunControls, clients: TestClients, firstId: number) {
@@ -59,8 +60,15 @@ export class Callers {
         return outcomeFromError(op, signal.aborted ? new Error('timeout') : error);
       });
     if (outcome.type === 'info') this.#processes[slot] = process + this.#processes.length;
+    const failure = this.#clients.findFailure(op.id ?? 0);
+    if (failure !== undefined) this.#failures.set(op.id ?? 0, failure);
     recordCompletion(invocation, outcome);
     return outcome;
+  }
+
+  /** Returns the error of a call that has failed, with the start of its response. */
+  describeFailure(id: number): string | undefined {
+    return this.#failures.get(id);
   }
 
   close(): void {

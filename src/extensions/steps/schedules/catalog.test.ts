@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Schedule } from '../../checkers/steps/step-events.ts';
-import { Catalog, type LearnedStep, listFamilies, type Permission } from './catalog.ts';
+import type { Schedule } from '../../../checkers/steps/step-events.ts';
+import { Catalog, type LearnedStep, listScenarioGroups, type Permission } from './catalog.ts';
 
 const CALL = { action: 'order', input: null };
-const FAMILY = { before: [], first: CALL, seconds: [CALL] };
+const GROUP = { before: [], first: CALL, secondCalls: [CALL] };
 
 const step = (point: string, to: string, more = {}): LearnedStep => ({
   point,
@@ -22,7 +22,7 @@ const STEPS = [
 
 function create(steps = STEPS, allows: Permission = () => true): Catalog {
   const catalog = new Catalog(allows);
-  catalog.add(FAMILY, steps);
+  catalog.add(GROUP, steps);
   return catalog;
 }
 
@@ -31,16 +31,23 @@ function drain(catalog: Catalog, kind: Schedule['kind']): string[] {
   return next === undefined ? [] : [`${next.point} ${next.side}`, ...drain(catalog, kind)];
 }
 
-test('kills fall between writes, first between those to different dependencies', () => {
-  expect(drain(create(), 'kill')).toEqual(['push request', 'update request', 'push reply']);
+test('kills fall between two writes, and after the last one', () => {
+  expect(drain(create(), 'kill')).toEqual(['update request', 'push request', 'push reply']);
 });
 
-test('every step is raced, the writes first, and reset, and the reply to every write is lost', () => {
+test('every step is raced, the writes first, every later write is reset, and the reply to every write is lost', () => {
   const catalog = create();
   const requests = STEPS.map(({ point }) => `${point} request`);
   expect(drain(catalog, 'race')).toEqual([...requests.slice(1), 'select request']);
   expect(drain(catalog, 'reset').toSorted()).toEqual(
-    [...requests, 'insert reply', 'update reply', 'push reply', 'db idle', 'redis idle'].toSorted(),
+    [
+      ...requests.slice(2),
+      'insert reply',
+      'update reply',
+      'push reply',
+      'db idle',
+      'redis idle',
+    ].toSorted(),
   );
 });
 
@@ -53,7 +60,7 @@ test('a poll is held at its reply, because its request belongs to no call', () =
 test('another input repeats the races, but not the faults on the same writes', () => {
   const catalog = create();
   const before = structuredClone(catalog.counts);
-  catalog.add({ ...FAMILY, first: { ...CALL, input: 1 } }, STEPS);
+  catalog.add({ ...GROUP, first: { ...CALL, input: 1 } }, STEPS);
   expect(catalog.counts).toEqual({ ...before, race: { total: 8, covered: 0 } });
 });
 
@@ -73,11 +80,11 @@ test('a schedule that misses its step is tried once more, and does not count', (
 });
 
 test('every action is tried alone first, then after each action, and races with each', () => {
-  const families = listFamilies(['a', 'b'], () => null);
-  const names = families.map(({ before, first }) =>
+  const groups = listScenarioGroups(['a', 'b'], () => null);
+  const names = groups.map(({ before, first }) =>
     [...before, first].map(({ action }) => action).join(''),
   );
   expect(names).toEqual(['a', 'b', 'aa', 'ab', 'ba', 'bb']);
-  for (const { seconds } of families)
-    expect(seconds.map(({ action }) => action).toSorted()).toEqual(['a', 'b']);
+  for (const { secondCalls } of groups)
+    expect(secondCalls.map(({ action }) => action).toSorted()).toEqual(['a', 'b']);
 });

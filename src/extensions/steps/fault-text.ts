@@ -1,0 +1,14 @@
+/** Describes a disturbance of a step, in the same words for schedules and traps. */
+import type { Schedule } from '../../checkers/steps/step-events.ts';
+import type { Step } from './relay/link.ts';
+
+export function describeMoment(side: Schedule['side'], { link, isPushed }: Step): string {
+  if (side === 'request') return `before this reaches ${link.route.to}`;
+  return `before that ${isPushed ? 'message' : 'reply'} arrives`;
+}
+
+export function describeFault({ kind, side }: Pick<Schedule, 'kind' | 'side'>, step: Step): string {
+  const { from } = step.link.route;
+  const fault = kind === 'kill' ? `${from} is killed` : `the connection of ${from} is reset`;
+  return `${fault} ${describeMoment(side, step)}`;
+}

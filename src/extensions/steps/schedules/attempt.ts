@@ -1,0 +1,296 @@
+/** Runs one schedule, or one undisturbed call, on a fresh key. */
+import { duration } from '../../../base/format.ts';
+import type { Op, Outcome, Value } from '../../../base/operation.ts';
+import type {
+  PlannedCall,
+  Scenario,
+  Schedule,
+  TraceLine,
+} from '../../../checkers/steps/step-events.ts';
+import { type Clock, poll } from '../clock.ts';
+import { describeFault, describeMoment } from '../fault-text.ts';
+import type { KeyState } from '../key-statuses.ts';
+import type { Step } from '../relay/link.ts';
+import type { Services } from '../services.ts';
+import { nameGroup } from '../step-obligations.ts';
+import type { Tracer } from '../tracer.ts';
+import {
+  BLOCKED_MS,
+  isBlocked,
+  isOver,
+  type LateWork,
+  learnLateWork,
+  MAX_GAP_MS,
+  nameLateWork,
+} from './call-progress.ts';
+import { CallTracker } from './call-tracker.ts';
+import { type Call, hasResponse } from './call.ts';
+import type { Callers } from './callers.ts';
+
+/** What all attempts of a run share. */
+export interface AttemptContext {
+  readonly clock: Clock;
+  readonly tracer: Tracer;
+  readonly callers: Callers;
+  readonly services: Services;
+  readonly stallMs: number;
+  /** Whether a 5xx response to an undisturbed call is part of the application's behaviour. */
+  readonly toleratesErrors?: boolean;
+  /** What has been learned about the background work of the actions, by `nameLateWork`. */
+  readonly lateWork: Map<string, LateWork>;
+  takeKey(): number;
+  /** Observes a key, and evaluates the assertions. Without this, no further call follows a fault. */
+  readonly inspect?: ((key: number) => Promise<KeyState>) | undefined;
+}
+
+const MAX_HOLD_MS = 3000;
+const FOLLOW_UP_ATTEMPTS = 3;
+const POLL_MS = 10;
+
+export class Attempt {
+  readonly key: number;
+  readonly schedule: Schedule | undefined;
+  /** Whether every call that was not disturbed has got a response. */
+  hasResponses = true;
+  /** Whether the disturbance took place. */
+  isReached = false;
+  /** The last call of an attempt without a schedule. */
+  first: Call | undefined;
+  readonly #context: AttemptContext;
+  readonly #tracker: CallTracker;
+  readonly #isCancelled: () => boolean;
+
+  constructor(context: AttemptContext, isCancelled: () => boolean, schedule?: Schedule) {
+    this.#isCancelled = isCancelled;
+    this.#context = context;
+    this.schedule = schedule;
+    this.key = context.takeKey();
+    this.#tracker = new CallTracker(this.key, context.tracer);
+  }
+
+  get calls(): readonly Call[] {
+    return this.#tracker.calls;
+  }
+
+  get isCovered(): boolean {
+    return this.isReached && this.hasResponses;
+  }
+
+  /** Whether the application works on the key in the background, so that a violation may come later. */
+  get hasLateWork(): boolean {
+    return this.calls.some((call) => (this.#getLateWork(call)?.gapMs ?? 0) > 0);
+  }
+
+  async run({ before, first }: Omit<Scenario, 'second'>): Promise<this> {
+    const { tracer, callers, services } = this.#context;
+    const { schedule } = this;
+    await services.revive();
+    this.hasResponses = await tracer.shapes.prepare(() => callers.prepare(this.key));
+    const detach = tracer.attach((message) => this.#tracker.claim(message));
+    try {
+      for (const call of before) if (this.hasResponses) await this.#runAlone(call, 1);
+      if (!this.hasResponses) return this;
+      if (schedule === undefined) this.first = await this.#runAlone(first, 0);
+      else if (schedule.kind === 'race') await this.#interleave(schedule);
+      else if (schedule.kind === 'stall') await services.disturb(() => this.#interleave(schedule));
+      else await services.disturb(() => this.#injectFault(schedule));
+      this.hasResponses &&= !this.#isCancelled();
+      const { reached } = this.#tracker;
+      if (schedule && reached && this.isCovered) tracer.shapes.addFault(schedule, reached);
+      return this;
+    } finally {
+      this.#tracker.release();
+      detach();
+    }
+  }
+
+  async #runAlone(planned: PlannedCall, slot: number): Promise<Call> {
+    const call = this.#begin(planned, slot);
+    await this.#finish(call);
+    if (this.schedule === undefined && hasResponse(call)) await this.#learnLateWork(call);
+    const commit = call.steps.find(({ step, isLate }) => step.isDurable && !isLate);
+    if (commit !== undefined) this.#context.tracer.shapes.addFirstCommit(commit.step);
+    call.isFinished = true;
+    const isAcceptable = this.#context.toleratesErrors === true || call.outcome?.type !== 'info';
+    this.hasResponses &&= isAcceptable && hasResponse(call);
+    return call;
+  }
+
+  /** Holds the first call at its step while the second one runs. */
+  async #interleave(schedule: Schedule): Promise<void> {
+    const { clock } = this.#context;
+    const stallMs = schedule.kind === 'stall' ? this.#context.stallMs : 0;
+    const [first, step] = await this.#runToStep(schedule, stallMs + MAX_HOLD_MS);
+    if (step === undefined) return;
+    const length = stallMs > 0 ? ` for ${duration(stallMs)}` : '';
+    this.#noteFault(first, step, `is held${length} ${describeMoment(schedule.side, step)}`);
+    await this.#until(this.#isCancelled, stallMs);
+    const second = this.#begin(schedule.second, 1, MAX_HOLD_MS);
+    await this.#until(
+      () => this.#isOver(second) || isBlocked(second, step, clock.nowMs()),
+      MAX_HOLD_MS,
+    );
+    this.#tracker.release();
+    this.#resume(first);
+    this.#resume(second);
+    await this.#finish(first, second);
+    this.hasResponses &&= hasResponse(first) && hasResponse(second);
+  }
+
+  async #injectFault(schedule: Schedule): Promise<void> {
+    const { callers, services } = this.#context;
+    const disturbed = await (schedule.side === 'idle'
+      ? this.#resetIdle(schedule)
+      : this.#interrupt(schedule));
+    if (disturbed === undefined) return;
+    await this.#finish(disturbed);
+    await services.revive();
+    callers.close();
+    // A further call shows what the fault has left behind, but must not repair a key that has not settled.
+    if ((await this.#inspect()) !== 'settled') return;
+    for (let attempt = 1; attempt <= FOLLOW_UP_ATTEMPTS; attempt++) {
+      const call = this.#begin(schedule.second, 1);
+      await this.#finish(call);
+      this.hasResponses = hasResponse(call);
+      if (this.hasResponses || this.#isCancelled()) return;
+      await this.#until(this.#isCancelled, BLOCKED_MS);
+      await services.revive();
+    }
+  }
+
+  /** Kills the service or resets its connection while the step is held. */
+  async #interrupt(schedule: Schedule): Promise<Call | undefined> {
+    const tracker = this.#tracker;
+    const [first, step] = await this.#runToStep(schedule, MAX_HOLD_MS);
+    if (step === undefined) return undefined;
+    this.#noteFault(first, step, describeFault(schedule, step));
+    if (schedule.kind === 'reset') tracker.discard();
+    else {
+      tracker.isSuspended = true;
+      this.isReached = await this.#context.services.restart(
+        step.link.route.from,
+        () => tracker.discard(),
+        this.#isCancelled,
+      );
+      tracker.isSuspended = false;
+    }
+    this.#resume(first);
+    return first;
+  }
+
+  async #resetIdle({ first, second, point }: Schedule): Promise<Call | undefined> {
+    await this.#runAlone(first, 0);
+    const links = this.#context.tracer.listLinks(({ to }) => nameGroup(to) === nameGroup(point));
+    this.isReached = links.length > 0;
+    if (!this.isCovered) return undefined;
+    const text = `the idle connections to ${point} are reset`;
+    this.#note({ type: 'fault', service: links[0]?.route.from ?? '', text });
+    for (const link of links) link.break();
+    return this.#begin(second, 0);
+  }
+
+  /** Returns the first call, and the step at which it is held unless it has missed that. */
+  async #runToStep(schedule: Schedule, extraMs: number): Promise<[Call, Step | undefined]> {
+    const tracker = this.#tracker;
+    const first = this.#begin(schedule.first, 0, extraMs);
+    tracker.holdAt(first, schedule);
+    await this.#until(() => tracker.isHolding || this.#isOver(first));
+    this.isReached = tracker.isHolding;
+    this.hasResponses &&= this.isReached || hasResponse(first);
+    return [first, this.isReached ? tracker.reached : undefined];
+  }
+
+  #begin({ action, input }: PlannedCall, slot: number, extraMs = 0): Call {
+    const { callers, clock } = this.#context;
+    const letter = String.fromCharCode(65 + this.calls.length);
+    const id = callers.takeId();
+    const nowMs = clock.nowMs();
+    const call: Call = { letter, action, id, steps: [], activeMs: nowMs, resumedMs: nowMs };
+    const service = callers.getNode(slot).name;
+    this.#tracker.calls.push(call);
+    this.#note({ type: 'call', call: letter, service, text: action + formatValue(input) });
+    const op: Op = { f: action, key: this.key, id, value: input as Value };
+    void callers.call(slot, op, extraMs).then((outcome) => {
+      const text = describeOutcome(op, outcome, callers.describeFailure(id));
+      call.outcome = outcome;
+      this.#resume(call);
+      this.#note({ type: 'return', call: letter, service, outcome: outcome.type, text });
+      this.#tracker.onChange();
+    });
+    return call;
+  }
+
+  /** Waits until the calls have returned, which their timeouts ensure, and their late steps are over. */
+  #finish(...calls: Call[]): Promise<void> {
+    return this.#until(() => calls.every((call) => this.#isOver(call)));
+  }
+
+  async #learnLateWork(call: Call): Promise<void> {
+    const { clock, lateWork } = this.#context;
+    if (this.#getLateWork(call)?.gapMs === 0) return;
+    // A worker that polls may take seconds to begin.
+    await poll(clock, async () => (await this.#inspect()) !== 'pending', {
+      intervalMs: 10 * POLL_MS,
+      timeoutMs: MAX_GAP_MS,
+      isCancelled: this.#isCancelled,
+    });
+    await this.#finish(call);
+    lateWork.set(nameLateWork(call), learnLateWork(call, this.#getLateWork(call)));
+  }
+
+  async #inspect(): Promise<KeyState | undefined> {
+    this.#tracker.isObserving = true;
+    const state = await this.#context.inspect?.(this.key);
+    this.#tracker.isObserving = false;
+    return state;
+  }
+
+  #isOver(call: Call): boolean {
+    if (this.#isCancelled()) return call.outcome !== undefined;
+    const scheduled = this.isReached ? 'disturbed' : 'approaching';
+    const phase = this.schedule === undefined ? 'learning' : scheduled;
+    return isOver(call, this.#getLateWork(call), phase, this.#context.clock.nowMs());
+  }
+
+  #getLateWork(call: Call): LateWork | undefined {
+    return this.#context.lateWork.get(nameLateWork(call));
+  }
+
+  /** Restarts the wait for the late steps of a call. */
+  #resume(call: Call): void {
+    call.activeMs = call.resumedMs = this.#context.clock.nowMs();
+  }
+
+  async #until(isDone: () => boolean, timeoutMs = Infinity): Promise<void> {
+    const { clock } = this.#context;
+    const deadlineMs = clock.nowMs() + timeoutMs;
+    while (!isDone() && clock.nowMs() < deadlineMs) {
+      const changed = new Promise<void>((resolve) => (this.#tracker.onChange = resolve));
+      await Promise.race([changed, clock.sleep(POLL_MS)]);
+    }
+  }
+
+  #noteFault({ letter }: Call, step: Step, text: string): void {
+    const described = this.schedule?.side === 'request' && {
+      step: this.#context.tracer.describe(step),
+    };
+    this.#note({ type: 'fault', call: letter, service: step.link.route.from, text, ...described });
+  }
+
+  #note(line: Untimed<TraceLine>): void {
+    const { tracer } = this.#context;
+    tracer.getTrace(this.key).push({ ...line, timeNs: tracer.nowNs() });
+  }
+}
+
+type Untimed<Line> = Line extends unknown ? Omit<Line, 'timeNs'> : never;
+
+function describeOutcome({ f }: Op, outcome: Outcome, failure: string | undefined): string {
+  if (outcome.type !== 'ok')
+    return `${outcome.type === 'fail' ? 'failed' : 'indeterminate'}: ${failure ?? outcome.error}`;
+  return `ok${formatValue((f === 'read' ? outcome.value : outcome.result) ?? null)}`;
+}
+
+function formatValue(value: unknown): string {
+  return value === null ? '' : ` ${JSON.stringify(value)}`;
+}

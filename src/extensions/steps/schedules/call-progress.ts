@@ -1,0 +1,77 @@
+/** Decides from the record of a call whether it is over or blocked, and what it does after it has returned. It is pure. */
+import type { Step } from '../relay/link.ts';
+import type { AttributedStep, Call } from './call.ts';
+
+/** The steps that an action takes after it has returned, as through a worker. */
+export interface LateWork {
+  /** The longest pause before one of them. It is 0 if there are none. */
+  readonly gapMs: number;
+  readonly lastPoint: string | undefined;
+}
+
+/** An attempt either learns the steps of a call, or has yet to reach the step of its schedule, or has disturbed it. */
+export type AttemptPhase = 'learning' | 'approaching' | 'disturbed';
+
+/** Background work that begins later than this is left to the traps. */
+export const MAX_GAP_MS = 5000;
+/** A call is taken for blocked after this time without a step or a reply. */
+export const BLOCKED_MS = 1000;
+/** This much less suffices if its request may be waiting for a lock of the held transaction. */
+const LOCK_WAIT_MS = 60;
+/** How long a call is watched for late steps, beyond the pauses that are expected. */
+const MARGIN_MS = 400;
+/** The late steps of a call are followed for at most this long. */
+const MAX_LATE_MS = 10_000;
+const SPINS = 3;
+
+/** A call whose outcome is unknown may have started the same work as one that succeeded. */
+export function nameLateWork({ action, outcome }: Call): string {
+  return `${action} ${outcome?.type === 'fail'}`;
+}
+
+/** Returns whether a call has returned, and no further step of it is expected. */
+export function isOver(
+  call: Call,
+  expected: LateWork | undefined,
+  phase: AttemptPhase,
+  nowMs: number,
+): boolean {
+  if (call.outcome === undefined) return false;
+  if (expected?.gapMs === 0 || nowMs - call.resumedMs > MAX_LATE_MS) return true;
+  const quietMs = nowMs - call.activeMs;
+  if (expected === undefined) return quietMs > (phase === 'learning' ? MARGIN_MS : LOCK_WAIT_MS);
+  // In the earlier phases, the call may go on beyond the last step that is known so far.
+  const last = call.steps.find(({ point }) => point === expected.lastPoint);
+  if (phase === 'disturbed' && last?.step.unanswered === 0) return true;
+  return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + MARGIN_MS);
+}
+
+/** Returns whether a call cannot proceed until the held step of another one is released. */
+export function isBlocked(call: Call, held: Step, nowMs: number): boolean {
+  const last = call.steps.at(-1)?.step;
+  if (last?.link === held.link) return true;
+  if (call.outcome !== undefined) return false;
+  const mayAwaitLock = last !== undefined && last.unanswered > 0 && held.link.inTransaction;
+  return isSpinning(call) || nowMs - call.activeMs > (mayAwaitLock ? LOCK_WAIT_MS : BLOCKED_MS);
+}
+
+/** Omits the late reads that no write follows, such as those of a search indexer, which are not worth a wait. */
+export function listRelevantSteps({ steps }: Call): AttributedStep[] {
+  return steps.slice(0, steps.findLastIndex(({ isLate, step }) => !isLate || step.isDurable) + 1);
+}
+
+export function learnLateWork(call: Call, known: LateWork | undefined): LateWork {
+  const late = listRelevantSteps(call).filter(({ isLate }) => isLate);
+  if (known !== undefined && late.length === 0) return known;
+  // The first call is often slow, so the expected pause falls by up to half with each further one.
+  const gapMs = Math.max((known?.gapMs ?? 0) / 2, ...late.map((step) => step.gapMs + 1));
+  return { gapMs, lastPoint: late.at(-1)?.point };
+}
+
+/** A call that repeats one step with one result is polling a lock. */
+function isSpinning({ steps }: Call): boolean {
+  const results = steps
+    .slice(-SPINS)
+    .map(({ step }) => step.request.shape + step.replies.at(-1)?.text);
+  return results.length === SPINS && new Set(results).size === 1;
+}

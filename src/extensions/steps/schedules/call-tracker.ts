@@ -1,0 +1,130 @@
+/** Records the calls of one attempt with their steps, and holds the step that its schedule aims at. */
+import type { Schedule } from '../../../checkers/steps/step-events.ts';
+import type { Link, Step } from '../relay/link.ts';
+import type { Message } from '../message.ts';
+import type { Tracer } from '../tracer.ts';
+import { type AttemptState, findCaller, isNamed, listRepetitions } from './attribution.ts';
+import type { Call } from './call.ts';
+
+export class CallTracker implements AttemptState {
+  readonly key: number;
+  readonly calls: Call[] = [];
+  /** The step that the schedule has reached. */
+  reached: Step | undefined;
+  isObserving = false;
+  /** While this is set, no step is attributed, because a service is starting. */
+  isSuspended = false;
+  /** Called after every step and reply of a call. */
+  onChange: () => void = () => {};
+  readonly #tracer: Tracer;
+  readonly #owners = new Map<Step, Call>();
+  readonly #transactions = new Map<Link, Call>();
+  /** The requests that are being held, which enter the trace when they are forwarded. */
+  readonly #unsent: Step[] = [];
+  #target: (Pick<Schedule, 'point' | 'side'> & { readonly call: Call }) | undefined;
+  #held: Link | undefined;
+
+  constructor(key: number, tracer: Tracer) {
+    this.key = key;
+    this.#tracer = tracer;
+  }
+
+  get heldCall(): Call | undefined {
+    return this.#held && this.#target?.call;
+  }
+
+  /** Whether the step has been reached, and the reply has arrived if that is what is held. */
+  get isHolding(): boolean {
+    return (
+      this.#held !== undefined &&
+      (this.#target?.side === 'request' || this.reached?.unanswered === 0)
+    );
+  }
+
+  holdAt(call: Call, { point, side }: Schedule): void {
+    this.#target = { call, point, side };
+  }
+
+  /** Forwards what is being held. No further step is held afterwards. */
+  release(): void {
+    for (const step of this.#unsent.splice(0)) this.#trace(step);
+    this.#held?.requests.release();
+    this.#held?.replies.release();
+    this.#held = this.#target = undefined;
+  }
+
+  /** Discards what is being held, and resets its connection. */
+  discard(): void {
+    this.#held?.break();
+    this.#unsent.length = 0;
+    this.#held = this.#target = undefined;
+  }
+
+  /** Returns whether the message belongs to one of the calls. */
+  claim(message: Message): boolean {
+    const { step, side, timeMs } = message;
+    // Nothing in a BEGIN shows whose it is, so it is left to the traps.
+    if (this.isSuspended || step.request.kind === 'begin') return false;
+    const call = this.#owners.get(step) ?? this.#findOwner(message);
+    if (call === undefined) return false;
+    if (!this.#owners.has(step)) this.#add(call, message);
+    if (side === 'reply' && step.link.inTransaction) this.#transactions.set(step.link, call);
+    else if (side === 'reply') this.#transactions.delete(step.link);
+    call.activeMs = timeMs;
+    this.onChange();
+    return true;
+  }
+
+  #findOwner(message: Message): Call | undefined {
+    const { link } = message.step;
+    if (link.inTransaction && this.#transactions.has(link)) return this.#transactions.get(link);
+    const call = findCaller(this, message);
+    return call === undefined || this.#forgetIfPeriodic(message) ? undefined : call;
+  }
+
+  /** Returns whether the step is periodic, and if so removes its earlier occurrences from their call. */
+  #forgetIfPeriodic(message: Message): boolean {
+    const { renewals } = this.#tracer;
+    const shapes = message.step.requests.map(({ shape }) => shape);
+    const isRenewal = shapes.every((shape) => renewals.has(shape));
+    if (isRenewal && this.calls.some(({ outcome }) => outcome)) return true;
+    const repetitions = listRepetitions(this, message);
+    if (repetitions.length === 0) return false;
+    // After a disturbance, the step may instead be part of a retry.
+    if (this.reached !== undefined) return !isNamed(this, message);
+    if (isNamed(this, message)) for (const shape of shapes) renewals.add(shape);
+    this.#tracer.addBackground(message.step);
+    for (const call of this.calls)
+      call.steps = call.steps.filter((each) => !repetitions.includes(each));
+    return true;
+  }
+
+  #add(call: Call, { step, side, signature, timeMs }: Message): void {
+    const { link } = step;
+    const point = `${signature} #${call.steps.filter((each) => each.signature === signature).length + 1}`;
+    call.steps.push({
+      step,
+      signature,
+      point,
+      gapMs: timeMs - call.activeMs,
+      timeMs,
+      isPolled: side === 'reply',
+      isLate: call.outcome !== undefined,
+    });
+    this.#owners.set(step, call);
+    const target = this.#target;
+    const canHold = side === 'request' || target?.side === 'reply';
+    if (target?.call === call && target.point === point && canHold) {
+      this.reached = step;
+      this.#held = link;
+      link[target.side === 'request' ? 'requests' : 'replies'].hold();
+    }
+    if (link.requests.isHeld) this.#unsent.push(step);
+    else this.#trace(step);
+  }
+
+  #trace(step: Step): void {
+    const { letter } = this.#owners.get(step) as Call;
+    this.#tracer.getTrace(this.key).push({ ...this.#tracer.createLine(step), call: letter });
+  }
+}

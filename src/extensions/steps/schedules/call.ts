@@ -1,0 +1,42 @@
+/** The record of one call in an attempt, from which the pure decisions are made. */
+import type { Outcome } from '../../../base/operation.ts';
+import { isConnectionError } from '../../test-file/call-errors.ts';
+import type { Step } from '../relay/link.ts';
+
+export interface AttributedStep {
+  readonly step: Step;
+  readonly signature: string;
+  /** The signature, and the number of the step among those of its call that have it. */
+  readonly point: string;
+  /** Whether only its reply showed whose it is, as when a worker polls for a job or is sent one. */
+  readonly isPolled: boolean;
+  /** Whether the call had already returned. */
+  readonly isLate: boolean;
+  /** The time since the call's previous step, reply or return. */
+  readonly gapMs: number;
+  readonly timeMs: number;
+}
+
+export interface Call {
+  readonly letter: string;
+  readonly action: string;
+  readonly id: number;
+  steps: AttributedStep[];
+  /** When the call last began, took a step, got a reply or returned. */
+  activeMs: number;
+  /** When it returned, or when its disturbance ended if that was later. */
+  resumedMs: number;
+  outcome?: Outcome;
+  /** Whether it has run alone to its end, so that it takes no further step unless that mentions its id. */
+  isFinished?: boolean;
+}
+
+/** An error such as a deadlock is a response, but a timeout or a lost connection is not. */
+export function hasResponse({ outcome }: Call): boolean {
+  if (outcome?.type === 'ok') return true;
+  return (
+    outcome !== undefined &&
+    outcome.error !== 'timeout' &&
+    !isConnectionError(new Error(outcome.error))
+  );
+}

@@ -1,0 +1,109 @@
+/** Watches the messages for the first one that trips a trap, holds it, and then watches for the same request to succeed. */
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import type { TraceLine, Trap } from '../../../checkers/steps/step-events.ts';
+import { describeFault } from '../fault-text.ts';
+import type { Message } from '../message.ts';
+import type { Step } from '../relay/link.ts';
+import type { Tracer } from '../tracer.ts';
+import type { Firing } from './firings.ts';
+
+export interface ArmedTrap {
+  readonly trap: Trap;
+  /** It ignores the messages before this time, which lets a rarer request come first. */
+  readonly fromMs: number;
+  /** If this is set, it ignores the other instances. */
+  readonly service?: string | undefined;
+}
+
+export interface Trip extends Omit<Firing, 'inFlight' | 'unsettled'> {
+  readonly step: Step;
+}
+
+/** The number of steps that are shown on each side of the fault, and that are kept to choose those before it. */
+const CONTEXT_STEPS = 3;
+const RECENT_STEPS = 50;
+
+export class ArmedTraps {
+  trip: Trip | undefined;
+  /** Whether the same instance has since completed such a request. */
+  hasRecurred = false;
+  readonly #traps: ReadonlyMap<string, ArmedTrap[]>;
+  readonly #tracer: Tracer;
+  /** The latest steps of each instance, with the times at which they were sent. */
+  readonly #recent = new Map<string, { readonly step: Step; readonly timeNs: number }[]>();
+  /** The requests since the fault. One that was already in flight does not show that a new one gets a connection. */
+  #sentLater: WeakSet<Step> | undefined;
+  #laterSteps = 0;
+
+  constructor(traps: readonly ArmedTrap[], tracer: Tracer) {
+    this.#traps = Map.groupBy(traps, ({ trap }) => trap.point);
+    this.#tracer = tracer;
+  }
+
+  /** Returns whether the message is held, and so must not be traced as one that has arrived. */
+  take(message: Message): boolean {
+    const { step, side } = message;
+    const isNew = side === 'request' || step.isPushed === true;
+    if (this.trip !== undefined) return this.#follow(this.trip, message, isNew);
+    const recent = getOrCreate(this.#recent, step.link.route.from, () => []);
+    const trap = this.#findTrap(message);
+    if (trap !== undefined) this.trip = this.#hold(trap, step);
+    else if (isNew && recent.push({ step, timeNs: this.#tracer.nowNs() }) > RECENT_STEPS)
+      recent.shift();
+    return trap !== undefined;
+  }
+
+  /** Must be called once the fault has been injected. */
+  awaitRecurrence(): void {
+    this.#sentLater = new WeakSet();
+  }
+
+  #findTrap(message: Message): Trap | undefined {
+    const { shapes } = this.#tracer;
+    const { from } = message.step.link.route;
+    return shapes
+      .listPoints(message.step)
+      .flatMap((point) => this.#traps.get(point) ?? [])
+      .find(
+        ({ trap, fromMs, service = from }) =>
+          message.timeMs >= fromMs && service === from && shapes.trips(trap, message),
+      )?.trap;
+  }
+
+  #hold(trap: Trap, step: Step): Trip {
+    const tracer = this.#tracer;
+    const service = step.link.route.from;
+    const mentioned = tracer.listKeys(step);
+    step.link[trap.side === 'request' ? 'requests' : 'replies'].hold();
+    const lines = (this.#recent.get(service) ?? [])
+      .filter((each) => each.step !== step && this.#isRelated(each.step, step))
+      .slice(-CONTEXT_STEPS)
+      .map((each): TraceLine => ({ ...tracer.createLine(each.step), timeNs: each.timeNs }));
+    if (trap.side === 'reply') lines.push(tracer.createLine(step));
+    const timeNs = tracer.nowNs();
+    const request = trap.side === 'request' && { step: tracer.describe(step) };
+    lines.push({ type: 'fault', service, timeNs, text: describeFault(trap, step), ...request });
+    return { trap, step, service, timeNs, lines, mentioned };
+  }
+
+  #follow(trip: Trip, { step }: Message, isNew: boolean): boolean {
+    const { link, unanswered } = step;
+    if (link === trip.step.link) return link.requests.isHeld;
+    if (link.route.from !== trip.service) return false;
+    if (isNew && this.#isRelated(step, trip.step) && this.#laterSteps++ < CONTEXT_STEPS)
+      trip.lines.push(this.#tracer.createLine(step));
+    if (isNew) this.#sentLater?.add(step);
+    this.hasRecurred ||=
+      unanswered === 0 &&
+      this.#sentLater?.has(step) === true &&
+      this.#tracer.shapes.listPoints(step).includes(trip.trap.point);
+    return false;
+  }
+
+  /** Under load, the steps of many calls are interleaved. */
+  #isRelated(step: Step, trapped: Step): boolean {
+    const keys = this.#tracer.listKeys(trapped);
+    if (keys.length > 0) return this.#tracer.listKeys(step).some((key) => keys.includes(key));
+    return step.link === trapped.link || step.link.route.to !== trapped.link.route.to;
+  }
+}

@@ -1,0 +1,37 @@
+/** The record of a trap that has fired, and the choice of those that explain a failed key. It is pure. */
+import type { Trace, TraceLine, Trap } from '../../../checkers/steps/step-events.ts';
+import { nameTrap } from './shape-census.ts';
+
+export interface Firing {
+  readonly trap: Trap;
+  readonly service: string;
+  readonly timeNs: number;
+  /** The fault, between the steps that its service took before and after it. */
+  readonly lines: TraceLine[];
+  /** The keys that the request or its transaction mentioned. */
+  readonly mentioned: readonly number[];
+  /** The keys with a call in flight, and those whose background work may have been unfinished. */
+  readonly inFlight: readonly number[];
+  readonly unsettled: readonly number[];
+}
+
+/** Returns the firings with the most direct relation to a key. */
+export function findFirings(firings: readonly Firing[], key: number): Firing[] {
+  const isDirect = ({ mentioned, inFlight }: Firing): boolean =>
+    (mentioned.length > 0 ? mentioned : inFlight).includes(key);
+  const direct = firings.filter(isDirect);
+  return direct.length > 0 ? direct : firings.filter(({ unsettled }) => unsettled.includes(key));
+}
+
+/** Merges firings into the steps of a key, some of which they contain too. */
+export function describeFirings(
+  firings: readonly Firing[],
+  own: readonly TraceLine[],
+): Pick<Trace, 'lines' | 'traps'> {
+  const all = [...firings.flatMap(({ lines }) => lines), ...own];
+  const distinct = new Map(all.map((line) => [line.type === 'step' ? line.step : line, line]));
+  return {
+    lines: [...distinct.values()].toSorted((a, b) => a.timeNs - b.timeNs),
+    traps: [...new Map(firings.map(({ trap }) => [nameTrap(trap), trap])).values()],
+  };
+}

@@ -1,0 +1,227 @@
+/**
+ * Counts the shapes of the requests that each service sends or is pushed, whichever call they belong to, and derives the
+ * traps that they need. It reads no clock, and acts on no connection.
+ */
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import type { Schedule, Trap } from '../../../checkers/steps/step-events.ts';
+import type { StepCounts } from '../../../nemesis/step-coverage.ts';
+import { type Message, nameShape } from '../message.ts';
+import type { Link, Route, Step } from '../relay/link.ts';
+import type { Request } from '../wire/decoder.ts';
+
+export interface Shape {
+  /** The services and the request without its parameters. */
+  readonly point: string;
+  readonly route: Route;
+  readonly kind: Request['kind'];
+  readonly isPushed: boolean;
+  seen: number;
+  lastSeenMs: number;
+}
+
+/** A request that makes a change permanent. Each `COMMIT` is told from the others by its transaction's first write. */
+interface Commit extends Shape {
+  /** Whether it hands work to the service, as a pushed message or the reply to a pop does. */
+  isDelivery?: boolean;
+  followsWrite?: boolean;
+  hasReply?: boolean;
+  last?: { readonly text: string; readonly key: number | undefined };
+}
+
+/** `crashed` counts the faults that schedules and traps have injected at the trap's place. */
+export interface Candidate extends StepCounts {
+  readonly trap: Trap;
+  readonly shape: Shape;
+}
+
+const MIN_OCCURRENCES = 3;
+/** A burst of requests that name no key, such as those with which an ORM reads the schema, is one occurrence. */
+const BURST_MS = 250;
+/** This bounds the memory if a decoder fails to remove a parameter from a shape. */
+const MAX_SHAPES = 10_000;
+
+export function nameTrap({ kind, side, point }: Pick<Schedule, 'kind' | 'side' | 'point'>): string {
+  return `${kind} ${side} ${point}`;
+}
+
+export class ShapeCensus {
+  readonly #shapes = new Map<string, Shape>();
+  readonly #commits = new Map<string, Commit>();
+  readonly #commitNames = new WeakMap<Step, string>();
+  readonly #committed = new WeakSet<Step>();
+  /** The latest request of each instance that returned nothing. */
+  readonly #lastEmpty = new Map<string, string>();
+  /** The shape of the first write in each open transaction. */
+  readonly #openWrites = new WeakMap<Link, string>();
+  /** The latest commit of each instance. */
+  readonly #lastCommits = new Map<string, string>();
+  readonly #faults = new Map<string, number>();
+  readonly #disturbed = new Set<string>();
+  /** The commits with which a call begins, so that no earlier write of it can be left incomplete. */
+  readonly #firstCommits = new Set<string | undefined>();
+  /** The commits that every preparation of a key has made, and those of the current one. */
+  #preparedCommits: string[] | undefined;
+  #preparing: Set<string> | undefined;
+
+  get recurring(): Shape[] {
+    return [...this.#shapes.values()].filter(isRecurring);
+  }
+
+  get undisturbed(): Shape[] {
+    return this.recurring.filter(({ point }) => !this.#disturbed.has(point));
+  }
+
+  /** A message does not count if it may be a reaction to a fault, because it would not recur under the ordinary load. */
+  take(message: Message, isCounted: boolean): void {
+    const { step, side } = message;
+    if (side === 'request' || step.isPushed === true) {
+      this.#followTransaction(step);
+      for (const { shape, kind } of isCounted ? listRequests(step) : [])
+        count(this.#shapes, nameShape(step, shape), kind, message);
+    }
+    if (step.isDurable && !this.#isEmptyPoll(message)) this.#takeCommit(message, isCounted);
+  }
+
+  /** A key whose preparation is interrupted is abandoned, so the commits that `work` causes need no crash. */
+  async prepare(work: () => Promise<boolean>): Promise<boolean> {
+    const commits = (this.#preparing = new Set<string>());
+    const isPrepared = await work();
+    this.#preparing = undefined;
+    if (isPrepared)
+      this.#preparedCommits = (this.#preparedCommits ?? [...commits]).filter((point) =>
+        commits.has(point),
+      );
+    return isPrepared;
+  }
+
+  addFirstCommit(step: Step): void {
+    this.#firstCommits.add(this.nameCommit(step));
+  }
+
+  addFault({ kind, side }: Pick<Schedule, 'kind' | 'side'>, step: Step): void {
+    for (const point of this.listPoints(step)) {
+      const name = nameTrap({ kind, side, point });
+      this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
+      if (kind !== 'race') this.#disturbed.add(point);
+    }
+  }
+
+  /** Returns the point of a step that may make a change permanent. */
+  nameCommit(step: Step): string | undefined {
+    return this.#commitNames.get(step);
+  }
+
+  /** A pipeline has a point for each of its commands. */
+  listPoints(step: Step): string[] {
+    const shapes = listRequests(step).map(({ shape }) => nameShape(step, shape));
+    return [...new Set([...shapes, this.nameCommit(step)])].filter((each) => each !== undefined);
+  }
+
+  /** Returns whether the fault of a trap belongs at this message. */
+  trips({ kind, side, point }: Trap, message: Message): boolean {
+    const { step } = message;
+    if (side !== message.side || !step.link.isEstablished) return false;
+    // Most polls return nothing, and the loss of such a reply loses nothing.
+    if (side === 'reply') return this.#committed.has(step) && this.nameCommit(step) === point;
+    return kind === 'kill'
+      ? this.nameCommit(step) === point
+      : this.listPoints(step).includes(point);
+  }
+
+  /** A reset is cheap, so every request gets one. A kill costs a restart, so it is spent only between two writes. */
+  listCandidates(): Candidate[] {
+    const create = (kind: Trap['kind'], side: Trap['side'], shape: Shape): Candidate => {
+      const trap = { kind, side, point: shape.point };
+      return { trap, shape, seen: shape.seen, crashed: this.#faults.get(nameTrap(trap)) ?? 0 };
+    };
+    const requests = this.recurring.filter(({ isPushed }) => !isPushed);
+    const commits = [...this.#commits.values()].filter(
+      (each) => isRecurring(each) && !this.#preparedCommits?.includes(each.point),
+    );
+    const later = commits.filter(
+      (each) => (each.isDelivery || each.followsWrite) && !this.#firstCommits.has(each.point),
+    );
+    return [
+      ...requests.map((each) => create('reset', 'request', each)),
+      ...commits.filter(({ hasReply }) => hasReply).map((each) => create('reset', 'reply', each)),
+      ...later.map((each) => create('kill', each.isDelivery ? 'reply' : 'request', each)),
+    ];
+  }
+
+  #followTransaction(step: Step): void {
+    const { link, requests } = step;
+    const earlier = link.inTransaction ? this.#openWrites.get(link) : undefined;
+    const write = earlier ?? requests.find(({ kind }) => kind === 'write')?.shape;
+    const commit = requests.find(({ kind }) => kind === 'commit')?.shape;
+    if (write === undefined) return void this.#openWrites.delete(link);
+    this.#openWrites.set(link, write);
+    if (commit !== undefined) this.#commitNames.set(step, nameShape(step, `${commit} of ${write}`));
+    else if (!link.inTransaction) this.#commitNames.set(step, nameShape(step, write));
+  }
+
+  /** A script may write and still return nothing, so the request must also be sent while idle, or again unchanged. */
+  #isEmptyPoll({ step: { link, request, replies }, isBackground }: Message): boolean {
+    if (request.kind !== 'write' || replies.length !== 1 || replies[0]?.isEmpty !== true)
+      return false;
+    const isRepeated = this.#lastEmpty.get(link.route.from) === request.text;
+    this.#lastEmpty.set(link.route.from, request.text);
+    return isBackground || isRepeated;
+  }
+
+  #takeCommit(message: Message, isCounted: boolean): void {
+    const { step, side, keys, isBackground } = message;
+    const { from } = step.link.route;
+    const point = this.nameCommit(step);
+    if (point === undefined) return;
+    this.#committed.add(step);
+    const previous = this.#lastCommits.get(from) ?? point;
+    this.#lastCommits.set(from, point);
+    this.#preparing?.add(point);
+    const commit: Commit | undefined = isCounted
+      ? count(this.#commits, point, 'commit', message)
+      : undefined;
+    if (commit === undefined) return;
+    const { text, kind } = step.request;
+    // A pop is also sent while the application is idle, or else is the same request each time, answered with another key.
+    const [key] = keys;
+    const { last } = commit;
+    const hasNewKey = text === last?.text && key !== undefined && !Object.is(key, last.key);
+    const isPop = kind === 'write' && (isBackground || hasNewKey);
+    commit.hasReply = side === 'reply';
+    commit.isDelivery ||= commit.isPushed || (commit.hasReply && isPop);
+    commit.followsWrite ||= previous !== point;
+    commit.last = { text, key };
+  }
+}
+
+function count(
+  shapes: Map<string, Shape>,
+  point: string,
+  kind: Shape['kind'],
+  { step, keys, timeMs }: Message,
+): Shape | undefined {
+  if (shapes.size >= MAX_SHAPES && !shapes.has(point)) return undefined;
+  const { link, isPushed = false } = step;
+  const create = (): Shape => ({
+    point,
+    kind,
+    isPushed,
+    route: link.route,
+    seen: 0,
+    lastSeenMs: -Infinity,
+  });
+  const shape = getOrCreate(shapes, point, create);
+  if (keys.length > 0 || timeMs - shape.lastSeenMs >= BURST_MS) {
+    shape.seen += 1;
+    shape.lastSeenMs = timeMs;
+  }
+  return shape;
+}
+
+function isRecurring({ seen }: Shape): boolean {
+  return seen >= MIN_OCCURRENCES;
+}
+
+function listRequests({ requests }: Step): Request[] {
+  return requests.filter(({ kind }) => kind !== 'control');
+}

@@ -1,0 +1,125 @@
+/** The traps of one run: their turns before and after the timed faults, and what they add to its coverage and traces. */
+import type { Coverage, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
+import type { HistoryEvent } from '../../../history/event.ts';
+import type { Plan } from '../../../runner/plan/plan.ts';
+import type { RunControls } from '../../../runner/run/run-extension.ts';
+import type { Progress } from '../../../runner/run/run-record.ts';
+import type { Reach } from '../step-obligations.ts';
+import { describeFirings, findFirings } from './firings.ts';
+import { nameTrap } from './shape-census.ts';
+import { KILL_PASS } from './trap-order.ts';
+import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
+
+type TrapsPlan = NonNullable<NonNullable<Plan['steps']>['traps']>;
+
+export interface TrapPhaseOptions extends TrapRunnerOptions, TrapsPlan {
+  readonly run: RunControls;
+  readonly allowsOvertime: boolean | undefined;
+}
+
+/** How long the load runs before the first trap. Without timed faults, no later load can show further requests. */
+const CENSUS_MS = 1000;
+const ONLY_CENSUS_MS = 3000;
+
+export class TrapPhase {
+  isActive = false;
+  readonly #options: TrapPhaseOptions;
+  readonly #runner: TrapRunner;
+  /** The traps that were known at the end of the first turn. */
+  #known: ReadonlySet<string> | undefined;
+  #wasStoppedInTurn = false;
+
+  constructor(options: TrapPhaseOptions) {
+    this.#options = options;
+    this.#runner = new TrapRunner(options);
+  }
+
+  /** When the load ended, if a key has since had the whole settling time in vain. */
+  get quietSinceNs(): number | undefined {
+    return this.#runner.gate.quietSinceNs;
+  }
+
+  get progress(): NonNullable<Progress['opening']> {
+    const { candidates, activity = 'setting traps' } = this.#runner;
+    const done = candidates.filter(({ crashed }) => crashed > 0).length;
+    return { name: 'traps', done, total: candidates.length, activity };
+  }
+
+  get coverage(): NonNullable<Coverage['traps']> {
+    const { firings, unrepeated } = this.#runner;
+    const kills = firings.filter(({ trap }) => trap.kind === 'kill').length;
+    return {
+      resets: firings.length - kills,
+      kills,
+      unrepeated: this.#options.only ? 0 : unrepeated.length,
+    };
+  }
+
+  take(event: HistoryEvent): void {
+    this.#runner.gate.take(event);
+  }
+
+  /** The second turn is for the requests that began to recur during the timed faults, such as those of a slow scheduler. */
+  async runTurn(leftMs: number): Promise<void> {
+    const { run, budgetMs, allowsOvertime, only, isStopped } = this.#options;
+    const runner = this.#runner;
+    const known = this.#known;
+    const earlier = runner.firings.length;
+    const limits = { budgetMs, allowsOvertime, limitMs: Math.max(budgetMs, leftMs) };
+    this.isActive = true;
+    if (known !== undefined) await runner.run(limits, (trap) => !known.has(nameTrap(trap)));
+    else if (only === undefined || !(await runner.replay(only))) {
+      await runner.countShapes(run.plan.steps?.isAlone ? ONLY_CENSUS_MS : CENSUS_MS);
+      await runner.run(limits);
+    }
+    this.#known = new Set(runner.candidates.map(({ trap }) => nameTrap(trap)));
+    this.#wasStoppedInTurn =
+      (isStopped() || this.quietSinceNs !== undefined) && runner.firings.length > earlier;
+    this.isActive = false;
+  }
+
+  /** Adds what the traps have reached, and what they have left out, to what the schedules have. */
+  extendReach(reach: Reach): Reach {
+    const { candidates, firings } = this.#runner;
+    const listEnds = (list: typeof candidates): string[] =>
+      list.flatMap(({ shape }) => [shape.route.from, shape.route.to]);
+    const killed = firings.flatMap(({ trap }) => (trap.kind === 'kill' ? trap.point : []));
+    const missed = reach.missedCrashes.filter((point) => !killed.includes(point));
+    const untried = candidates.filter(KILL_PASS.includes).map(({ trap }) => trap.point);
+    const undisturbed = new Set(this.#options.tracer.shapes.undisturbed);
+    return {
+      ...reach,
+      seen: [...reach.seen, ...listEnds(candidates)],
+      disturbed: [...reach.disturbed, ...listEnds(candidates.filter(({ crashed }) => crashed > 0))],
+      missedCrashes: [...missed, ...untried.filter((point) => !missed.includes(point))],
+      undisturbedWrites: candidates.filter(
+        ({ shape }) => undisturbed.has(shape) && shape.kind === 'write',
+      ).length,
+    };
+  }
+
+  /** Adds the traps that a key has met to its steps. They count as the cause only if no timed fault came in between. */
+  describeKey(key: number, lines: readonly TraceLine[]): Partial<Trace> {
+    const { run, statuses } = this.#options;
+    const { violatedNs = Infinity, failedNs = Infinity } = statuses.get(key);
+    const firings = findFirings(
+      this.#runner.firings.filter(({ timeNs }) => timeNs < violatedNs),
+      key,
+    );
+    const last = firings.at(-1);
+    if (last === undefined) return {};
+    const described = describeFirings(firings, lines);
+    const hasLaterFault = run.recorder.history.nemesis.some(
+      ({ time }) => time > last.timeNs && time < failedNs,
+    );
+    const isMentioned = firings.some(({ mentioned }) => mentioned.includes(key));
+    if (hasLaterFault) return isMentioned ? { lines: described.lines } : {};
+    return { ...described, isMentioned };
+  }
+
+  /** Describes the trap after which the run was stopped, which explains a failure without a key, such as an outage. */
+  describeLast(): Trace | undefined {
+    const last = this.#runner.firings.slice(-1);
+    return this.#wasStoppedInTurn ? { name: '', ...describeFirings(last, []) } : undefined;
+  }
+}

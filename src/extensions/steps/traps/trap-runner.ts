@@ -1,0 +1,241 @@
+/** Sets traps under the ordinary load, one fault at a time, and requires the application to recover from each. */
+import { duration } from '../../../base/format.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import type { Trap } from '../../../checkers/steps/step-events.ts';
+import { describeTrap } from '../../../checkers/steps/trace-text.ts';
+import { staggerSteps } from '../../../nemesis/step-coverage.ts';
+import { Budget, type TimeLimits } from '../budget.ts';
+import { poll } from '../clock.ts';
+import type { Permission } from '../schedules/catalog.ts';
+import { nameGroup } from '../step-obligations.ts';
+import { type ArmedTrap, ArmedTraps, type Trip } from './armed-traps.ts';
+import type { Firing } from './firings.ts';
+import { type GateOptions, SettlingGate } from './settling-gate.ts';
+import { type Candidate, nameTrap } from './shape-census.ts';
+import { isRepeatable, KILL_PASS, type Pass, REPETITIONS, RESET_PASSES } from './trap-order.ts';
+
+export interface TrapRunnerOptions extends GateOptions {
+  readonly allows: Permission;
+  /** Whether the load may exceed its rate while a trap is set. */
+  readonly raisesLoad: boolean;
+}
+
+/** A rare request has this much of a head start over the most frequent one. */
+const MAX_DELAY_MS = 200;
+/** How long a trap stays set, for a repetition, for the first reset of a read, and otherwise. */
+const REPETITION_WAIT_MS = 1500;
+const READ_WAIT_MS = 3000;
+const WAIT_MS = 10_000;
+/** If the request has not succeeded again after this time, the recovery is checked with calls of its own. */
+const RECURRENCE_MS = 2000;
+const REPLAYS = 3;
+const POLL_MS = 5;
+
+export class TrapRunner {
+  readonly firings: Firing[] = [];
+  readonly gate: SettlingGate;
+  activity: string | undefined;
+  readonly #options: TrapRunnerOptions;
+  /** For each service, the instance on which the resets are repeated, because each instance has its own pool. */
+  readonly #instances = new Map<string, string>();
+  readonly #repetitions = new Map<string, number>();
+  /** The traps that were set in vain, and those that were so for a repetition. */
+  readonly #missed = new Set<string>();
+  readonly #tooRare = new Set<string>();
+
+  constructor(options: TrapRunnerOptions) {
+    this.#options = options;
+    this.gate = new SettlingGate(options);
+  }
+
+  get candidates(): Candidate[] {
+    const { tracer, allows } = this.#options;
+    return tracer.shapes
+      .listCandidates()
+      .filter(({ trap, shape }) => allows(trap.kind, shape.route));
+  }
+
+  /** The resets that have not been repeated often enough to exhaust a pool. */
+  get unrepeated(): Candidate[] {
+    return this.candidates.filter((each) => isRepeatable(each) && this.#needsRepetition(each.trap));
+  }
+
+  /** Lets the load run without faults, after the workers have shown that they have started. */
+  async countShapes(ms: number): Promise<void> {
+    this.activity = 'counting the requests';
+    await this.#settleBackgroundWork();
+    await this.#waitUnderLoad(() => false, ms);
+  }
+
+  /** Sets the traps that are due, or only those that `isSelected` accepts. */
+  async run(limits: TimeLimits, isSelected: (trap: Trap) => boolean = () => true): Promise<void> {
+    const { clock, services } = this.#options;
+    const earlier = this.firings.length;
+    const { budgetMs, limitMs = budgetMs } = limits;
+    const whole = new Budget(limits, clock, services);
+    // However slow the resets are, they leave half of the time to the kills.
+    const resets = new Budget(
+      { ...limits, limitMs: Math.max(budgetMs, limitMs / 2) },
+      clock,
+      services,
+    );
+    for (const pass of RESET_PASSES) await this.#runPass(pass, resets, isSelected);
+    await this.#confirmResets(earlier);
+    const kills = new Budget(
+      { ...limits, limitMs: Math.max(budgetMs, whole.leftMs) },
+      clock,
+      services,
+    );
+    await this.#runPass(KILL_PASS, kills, isSelected);
+    if (this.firings.length > earlier) await this.#conclude();
+  }
+
+  /** Repeats stored traps. Returns false if the code has changed so that none of them fires. */
+  async replay(traps: readonly Trap[]): Promise<boolean> {
+    for (const trap of traps) {
+      const earlier = this.firings.length;
+      const times = isRepeatable({ trap }) ? REPETITIONS : REPLAYS;
+      for (let i = 0; i < times && !this.#isOver(); i++) {
+        await this.#settleBackgroundWork();
+        this.activity = `replaying ${describeTrap(trap)}`;
+        const service = this.firings[earlier]?.service;
+        if (!(await this.#fire([{ trap, service, fromMs: 0 }], WAIT_MS))) break;
+      }
+      await this.#confirmResets(earlier);
+    }
+    await this.#conclude();
+    return this.firings.length > 0;
+  }
+
+  readonly #isOver = (): boolean =>
+    this.#options.isStopped() || this.gate.quietSinceNs !== undefined;
+
+  async #runPass(pass: Pass, budget: Budget, isSelected: (trap: Trap) => boolean): Promise<void> {
+    const skipped = pass.repeats ? this.#tooRare : this.#missed;
+    const isDue = ({ trap }: Candidate): boolean =>
+      isSelected(trap) &&
+      !skipped.has(nameTrap(trap)) &&
+      (!pass.repeats || this.#needsRepetition(trap));
+    while (!this.#isOver() && pass.hasTime(budget)) {
+      const due = this.candidates.filter((each) => pass.includes(each) && isDue(each));
+      if (due.length === 0) return;
+      await this.#settleBackgroundWork();
+      this.activity = pass.activity;
+      const firstWaitMs = due.every(({ shape }) => shape.kind === 'read') ? READ_WAIT_MS : WAIT_MS;
+      const waitMs = Math.min(pass.repeats ? REPETITION_WAIT_MS : firstWaitMs, budget.leftMs);
+      if (!(await this.#fire(this.#arm(due, pass), waitMs)))
+        for (const { trap } of due) skipped.add(nameTrap(trap));
+    }
+  }
+
+  #arm(due: readonly Candidate[], { repeats }: Pass): ArmedTrap[] {
+    const nowMs = this.#options.clock.nowMs();
+    const delays = staggerSteps(
+      due.map((each) => [each, each]),
+      repeats ? 0 : MAX_DELAY_MS,
+    );
+    return delays.map(([{ trap, shape }, delayMs]) => ({
+      trap,
+      fromMs: nowMs + delayMs,
+      service: repeats ? this.#instances.get(nameGroup(shape.route.from)) : undefined,
+    }));
+  }
+
+  /** Returns whether one of the traps has fired. */
+  async #fire(traps: readonly ArmedTrap[], waitMs: number): Promise<boolean> {
+    const { tracer, services } = this.#options;
+    if (this.#isOver()) return false;
+    const armed = new ArmedTraps(traps, tracer);
+    const detach = tracer.attach((message) => armed.take(message));
+    await this.#waitUnderLoad(() => armed.trip !== undefined, waitMs);
+    const { trip } = armed;
+    if (trip === undefined) detach();
+    else {
+      const inject = (): Promise<void> =>
+        trip.trap.kind === 'kill' ? this.#kill(trip) : this.#reset(trip, armed);
+      await services.disturb(inject, 'trap').finally(detach);
+    }
+    return trip !== undefined;
+  }
+
+  async #kill(trip: Trip): Promise<void> {
+    const { run, services, isStopped } = this.#options;
+    const resume = run.load.pause();
+    this.#record(trip);
+    await services.restart(trip.service, () => trip.step.link.break(), isStopped);
+    await this.#confirmRecovery();
+    resume();
+  }
+
+  /** The next reset waits until the same request has succeeded, so the last one before an outage is its cause. */
+  async #reset(trip: Trip, armed: ArmedTraps): Promise<void> {
+    const { services } = this.#options;
+    const { trap, service, step } = trip;
+    const { exits } = services;
+    const name = nameTrap(trap);
+    this.#record(trip);
+    step.link.break();
+    armed.awaitRecurrence();
+    await this.#waitUnderLoad(() => armed.hasRecurred || services.exits > exits, RECURRENCE_MS);
+    if (!armed.hasRecurred) await this.#confirmRecovery();
+    if (getOrCreate(this.#instances, nameGroup(service), () => service) === service)
+      this.#repetitions.set(name, (this.#repetitions.get(name) ?? 0) + 1);
+    // A service that exits at a reset cannot accumulate leaks.
+    if (services.exits > exits) this.#repetitions.set(name, REPETITIONS);
+  }
+
+  #record({ step, ...trip }: Trip): void {
+    const { tracer } = this.#options;
+    const inFlight = tracer.keysInFlight;
+    const recent = this.gate.takeRecent();
+    tracer.shapes.addFault(trip.trap, step);
+    this.firings.push({ ...trip, inFlight, unsettled: [...inFlight, ...recent] });
+  }
+
+  #needsRepetition(trap: Trap): boolean {
+    return (this.#repetitions.get(nameTrap(trap)) ?? 0) < REPETITIONS;
+  }
+
+  /** One request may succeed again while another action keeps failing. */
+  async #confirmResets(earlierFirings: number): Promise<void> {
+    if (this.firings.length === earlierFirings) return;
+    await this.#settleBackgroundWork();
+    if (!this.#isOver()) await this.#confirmRecovery();
+  }
+
+  /** This stops the run if the application does not recover. */
+  async #confirmRecovery(): Promise<void> {
+    const { run, services } = this.#options;
+    const { trap } = this.firings.at(-1) as Firing;
+    const times = this.firings.filter((each) => nameTrap(each.trap) === nameTrap(trap)).length;
+    const resume = run.load.pause();
+    await services.confirmRecovery(describeTrap(trap, times));
+    resume();
+  }
+
+  /** Observes and retires the keys that have met a trap, so that no later fault is mistaken for the cause of a failure. */
+  async #conclude(): Promise<void> {
+    for (const key of this.firings.flatMap(({ unsettled }) => unsettled))
+      this.#options.run.keys.retire(key);
+    await this.#settle();
+  }
+
+  async #settleBackgroundWork(): Promise<void> {
+    if (this.#options.statuses.hasEventually) await this.#settle();
+  }
+
+  async #settle(): Promise<void> {
+    const { activity } = this;
+    if (this.#isOver()) return;
+    this.activity = `waiting up to ${duration(this.#options.settleMs)} for the keys to settle`;
+    await this.gate.pass();
+    this.activity = activity;
+  }
+
+  async #waitUnderLoad(isDone: () => boolean, timeoutMs: number): Promise<void> {
+    const { run, clock, raisesLoad } = this.#options;
+    if (raisesLoad) run.load.startSurge([]);
+    await poll(clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled: this.#isOver });
+    run.load.stopSurge();
+  }
+}
