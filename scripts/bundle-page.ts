@@ -6,6 +6,7 @@ import { type Plugin, type Rolldown, build } from 'vite';
 import { PAGE_SCRIPT } from '../src/report/html/page-script.ts';
 import { buildPolicy } from '../src/report/html/policy.ts';
 import { STYLE } from '../src/web/playground/style.ts';
+import { inlinePageScript } from './inline-page-script.ts';
 import { formatLicenses } from './licenses.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -55,7 +56,7 @@ export async function bundle(
     configFile: false,
     logLevel: 'error',
     publicDir: false,
-    plugins: [substituteNodeModules, plugins],
+    plugins: [substituteNodeModules, inlinePageScript, plugins],
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: {
       write: false,

@@ -6,6 +6,7 @@ import { type Plugin, type Rolldown, build, minify, normalizePath } from 'vite';
 import { assignChunks } from './chunks.ts';
 import { findEntryPoints } from './entry-points.ts';
 import { inlineFacades } from './inline-facades.ts';
+import { inlinePageScript } from './inline-page-script.ts';
 
 /** The libraries try to load these packages for features that hermes does not use. Several are native. */
 const OPTIONAL = [
@@ -40,7 +41,14 @@ export async function writeBundle(root: string, plugins: Plugin[]): Promise<stri
     publicDir: false,
     ssr: { noExternal: true, external: OPTIONAL },
     define: { 'process.env.NODE_ENV': '"production"' },
-    plugins: [preserveModuleUrls(root), planChunks, minifyChunks, inlineFacades, plugins],
+    plugins: [
+      inlinePageScript,
+      preserveModuleUrls(root),
+      planChunks,
+      minifyChunks,
+      inlineFacades,
+      plugins,
+    ],
     build: {
       ssr: true,
       ssrEmitAssets: true,
