@@ -20,7 +20,7 @@ test('counts only the attempts that detected a bug, and links to its shrunk run'
     { machine: 'a machine', bugs },
     { M1: ['[shrunk](../src/M1.txt)'] },
   );
-  expect(page).toContain('| [M1](../../src/M1.txt) `one` | a \\| b |');
+  expect(page).toContain('| `p` | [M1](../../src/M1.txt) `one` |');
   expect(page).toContain('any bug except M1.');
   expect(page).toContain('| `hermes explore` | 1 |');
   expect(page).toContain('history | 0 |');

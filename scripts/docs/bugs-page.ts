@@ -10,9 +10,8 @@ const INTRODUCTION = `# Injectable bugs
 Each bug disables one rule of a protocol in the built-in store. Every command that runs replicas accepts \`--bug\` with a bug's
 number or name, and \`hermes fuzz --bug\` also selects the workload and faults that the bug needs, unless you override them.
 
-The prefix of the number identifies the protocol: M for Hermes, A for ABD, C for CRAQ, R for Raft, P for Multi-Paxos,
-E for EPaxos, W for WPaxos, Y for Gryff and Z for ZAB.
-A linked number leads to a shrunk run, and \`hermes bugs\` prints each bug's anomaly and smallest known example.`;
+\`hermes bugs\` describes the mistake behind each bug, its anomaly and its smallest known example. In this index, a linked
+number leads to a shrunk run.`;
 
 const METHODS = [
   ['explore', '`hermes explore`'],
@@ -32,12 +31,18 @@ export function renderBugTable(
   results: DetectionResults,
   examples: BugExamples,
 ): string {
-  const rows = bugs.map((bug) => [nameBug(bug, examples), bug.breaks]);
+  const rows = Array.from(
+    Map.groupBy(bugs, ({ protocol }) => protocol),
+    ([protocol, group]) => [
+      `\`${protocol}\``,
+      group.map((bug) => nameBug(bug, examples)).join(', '),
+    ],
+  );
   const counts = METHODS.map(([method, text]) => [text, countDetected(bugs, results, method)]);
   const blocks = [
     INTRODUCTION,
     describeTraces(bugs, examples),
-    table(['Bug', 'Mistake'], rows).join('\n'),
+    table(['Protocol', 'Bugs'], rows).join('\n'),
     DETECTION,
     table(['Method', `Bugs found, of ${bugs.length}`], counts).join('\n'),
   ];

@@ -22,6 +22,8 @@ const CONVENTIONS = [
   /RUN is the directory of .*? the latest run\. /,
   /Supported formats are .*? gzipped\. /,
   /Exits with 0 if all histories are valid, .*? unknown\. /,
+  /A recipe from hermes hunt .*? the same plan and seed\. /,
+  /If they differ and .*? the exit code is 2\. /,
   / \[--name CLUSTER\]/,
 ];
 const COMMON_ARGUMENT = /^- `\[(RUN|TEST)\]`: .*\(default: the latest\)$/;
@@ -50,6 +52,7 @@ const PAGES: Readonly<Record<string, string>> = {
   replica: '../store/replica.md',
   'runs:add': '../guides/browser.md#browsing-runs',
   serve: '../guides/browser.md#browsing-runs',
+  shrink: '../guides/debugging.md#4-shrink-the-run',
   targets: 'targets.md',
 };
 

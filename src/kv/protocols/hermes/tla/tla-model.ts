@@ -3,7 +3,7 @@
  * machines, using the specifications' rules, network and failures. It must have the same number of distinct states.
  *
  * Messages have no addressee and are never removed, a failure is a simultaneous view change at all nodes, and versions
- * are bounded. docs/store/tla.md maps each action to an input.
+ * are bounded.
  */
 import { latin1Text } from '../../../../base/encodings.ts';
 import { nodeName } from '../../../../base/node-name.ts';

@@ -4,7 +4,7 @@
  * The specification has actions instead of inputs, and keeps history variables that the state machine does not: the
  * last writer, the received acknowledgements and the epoch in which a write was last sent. This wrapper translates each
  * action into inputs and maintains those variables. It decides when an action is enabled, like the specification's
- * guards, and the state machine decides its effect. docs/store/tla.md describes each action.
+ * guards, and the state machine decides its effect.
  */
 import { Reader, Writer } from '../../../../base/bytes.ts';
 import type { Command, NodeId } from '../../../../base/operation.ts';
