@@ -1,5 +1,6 @@
 /** Builds `dist` and `oclif.manifest.json`. It does not check types. */
-import { rm, writeFile } from 'node:fs/promises';
+import { globSync, readFileSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { Plugin } from '@oclif/core';
 import { build } from 'rolldown';
@@ -15,7 +16,7 @@ const root = normalizePath(fileURLToPath(new URL('..', import.meta.url)));
 const manifest = `${root}oclif.manifest.json`;
 
 for (const path of [manifest, `${root}dist`]) await rm(path, { recursive: true, force: true });
-await Promise.all([writeDeclarations(), writeCode()]);
+await Promise.all([writeDeclarations(), writeCode(), writeTranscripts()]);
 // This throws if the code for containers or remote hosts lacks a file or imports a package.
 for (const entries of [undefined, HOST_ENTRIES]) programFiles(`${root}dist/src`, entries, '.js');
 await writeManifest();
@@ -38,6 +39,16 @@ async function writeCode(): Promise<void> {
   const modules = await writeBundle(root, [sbom({ ...options, beforeCollect })]);
   await writeFile(`${root}dist/page.html`, page);
   await writeFile(`${root}dist/libraries.md`, formatLicenses(modules));
+}
+
+/** `hermes replay` reads its named traces from the transcripts. One file for each protocol keeps the package small. */
+async function writeTranscripts(): Promise<void> {
+  for (const directory of globSync('src/kv/protocols/*/scripts', { cwd: root })) {
+    const files = globSync(`${directory}/*.txt`, { cwd: root }).toSorted();
+    const texts = files.map((file) => readFileSync(root + file, 'utf8'));
+    await mkdir(`${root}dist/${directory}`, { recursive: true });
+    await writeFile(`${root}dist/${directory}/all.txt`, texts.join('\n'));
+  }
 }
 
 async function writeDeclarations(): Promise<void> {

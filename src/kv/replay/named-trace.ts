@@ -5,6 +5,7 @@
 import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
@@ -21,7 +22,6 @@ import type { Input, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { Tracer, describeMessage } from '../trace/tracer.ts';
-import { packageRoot } from '../../runner/setup/build-info.ts';
 import { ResponseChecker } from './response-checker.ts';
 
 /**
@@ -61,7 +61,7 @@ function allScripts(): Promise<OwnedScript[]> {
 }
 
 async function readScripts(): Promise<OwnedScript[]> {
-  const directory = join(await packageRoot(), 'src', 'kv', 'protocols');
+  const directory = fileURLToPath(new URL('../protocols/', import.meta.url));
   const scripts = PROTOCOL_NAMES.map(async (name) => {
     const protocol = loadProtocol(name) as Protocol;
     const files = globSync(`${DIRECTORY_NAMES[name] ?? name}/scripts/*.txt`, { cwd: directory });
