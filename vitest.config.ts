@@ -1,6 +1,8 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { readTimes, selectQuick } from './scripts/test-times.ts';
 
 if (!process.features.typescript) {
   throw new Error(
@@ -8,78 +10,13 @@ if (!process.features.typescript) {
   );
 }
 
-/** `npm test` leaves out these unit tests, each of which takes more than four seconds. */
-const SLOW = [
-  'commands/findings.test.ts',
-  'scripts/docs/findings.test.ts',
-  'src/api.test.ts',
-  'src/bench/load/clients.test.ts',
-  'src/checkers/analyze/check-in-worker.test.ts',
-  'src/checkers/analyze/check-registers.test.ts',
-  'src/checkers/analyze/explain-suspects.test.ts',
-  'src/checkers/analyze/external-formats.test.ts',
-  'src/checkers/analyze/external-shapes.test.ts',
-  'src/checkers/analyze/parallel-keys.test.ts',
-  'src/checkers/check-columnar.test.ts',
-  'src/checkers/corpus.test.ts',
-  'src/checkers/elle/corpus.test.ts',
-  'src/checkers/elle/decide-level.test.ts',
-  'src/checkers/elle/edge-cases.test.ts',
-  'src/checkers/elle/garbage.test.ts',
-  'src/checkers/linearizability/brute-force.test.ts',
-  'src/checkers/linearizability/evidence.test.ts',
-  'src/checkers/linearizability/frontier/depth-first.test.ts',
-  'src/checkers/linearizability/frontier/tiers.test.ts',
-  'src/checkers/linearizability/self-check.test.ts',
-  'src/checkers/linearizable-updates.test.ts',
-  'src/checkers/models/in-place.test.ts',
-  'src/checkers/online/memory.test.ts',
-  'src/checkers/online/online-checker.test.ts',
-  'src/checkers/properties/properties.test.ts',
-  'src/checkers/suspect-rows.test.ts',
-  'src/cli/merge/merge-shards.test.ts',
-  'src/cli/new-file.test.ts',
-  'src/cluster/proxy/streams.test.ts',
-  'src/nemesis/constraints.test.ts',
-  'src/history/import/columnar/operation-rows.test.ts',
-  'src/history/read-columnar.test.ts',
-  'src/history/encodings.test.ts',
-  'src/history/formats/write-history.test.ts',
-  'src/history/limits.test.ts',
-  'src/kv/bugs/detect-bug.test.ts',
-  'src/kv/protocols/craq/craq.test.ts',
-  'src/kv/protocols/epaxos/recovery.test.ts',
-  'src/kv/protocols/hermes/model.test.ts',
-  'src/kv/protocols/hermes/scripts.test.ts',
-  'src/kv/protocols/hermes/survivor.test.ts',
-  'src/kv/protocols/hermes/tla/tla-model.test.ts',
-  'src/kv/replay/releases.test.ts',
-  'src/kv/server/faulty-disk.test.ts',
-  'src/kv/sim/hermes-bugs.test.ts',
-  'src/kv/sim/hermes.test.ts',
-  'src/kv/sim/invariant-monitor.test.ts',
-  'src/kv/sim/membership-bugs.test.ts',
-  'src/kv/sim/membership.test.ts',
-  'src/kv/simulate/simulate-plan.test.ts',
-  'src/kv/simulate/simulated-batch.test.ts',
-  'src/kv/target/replica-admin.test.ts',
-  'src/report/check-report.test.ts',
-  'targets/promises.test.ts',
-];
+const TIMES = readTimes();
 const SMOKE = 'commands/smoke.cluster.test.ts';
-/** These run each protocol mode with 10 seeds in `npm test` and with 60 to 100 otherwise. */
-const CONFORMANCE =
-  'src/kv/protocols/*/{abd,craq,epaxos,gryff,hermes,paxos,raft,solo,wpaxos,zab}.test.ts';
-/** CI runs only some of the seeds or variants of these files. */
-const REDUCED = [
-  'commands/disk-steps.cluster',
-  'examples/compose/compose.cluster',
-  'src/extensions/sql/sql.cluster',
-  'src/kv/protocols/epaxos/recovery',
-  'src/kv/replicated/exactly-once.cluster',
-  'src/kv/server/half-close.cluster',
-  'src/kv/sim/{hermes,membership}',
-].map((name) => `${name}.test.ts`);
+/** Only thorough runs include the tests that have "(nightly)" in their titles. */
+const NOT_NIGHTLY = /^(?!.*\(nightly\))/s;
+/** Matches the source of a file that has more tests, variants, random cases or seeds in a thorough run. */
+const REDUCED =
+  /\(nightly\)|IS_THOROUGH|selectVariants|\bcases\(|\/(protocol|transcripts)\.case\.ts/;
 
 /**
  * Unit tests share a process, which saves loading and compiling their modules for each file. These get their own,
@@ -124,21 +61,20 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
 }
 
 /**
- * `--mode quick` is `npm test`, `--mode rest` is what CI runs after it, and `--mode nightly` is what CI leaves out. Any
- * other mode runs everything.
+ * `--mode quick` is `npm test`, `--mode rest` is what CI runs after it, and `--mode ci` is both. `--mode nightly` runs the
+ * files that CI omits or reduces. Any other mode runs everything.
  */
 function selectTests(
   mode: string,
+  isThorough: boolean,
 ): Record<'isolated' | 'transformed' | 'shared' | 'cluster', string[]> {
-  const missing = SLOW.filter((file) => find(file).length === 0);
-  if (missing.length > 0) throw new Error(`SLOW lists missing files: ${missing.join(', ')}`);
-  const isSlow = (file: string): boolean =>
-    SLOW.includes(file) || (isCluster(file) && file !== SMOKE);
-  const reduced = find([CONFORMANCE, ...REDUCED]);
-  const files = find(TESTS).filter((file) => {
-    if (mode === 'quick') return !isSlow(file);
-    if (mode === 'rest') return isSlow(file) && !isNightly(file);
-    return mode !== 'nightly' || isNightly(file) || reduced.includes(file);
+  const all = find(TESTS).filter((file) => isThorough || !isNightly(file));
+  const candidates = all.filter((file) => !isCluster(file));
+  const quick = new Set([SMOKE, ...selectQuick(candidates, TIMES)]);
+  const files = all.filter((file) => {
+    if (mode === 'quick') return quick.has(file);
+    if (mode === 'rest') return !quick.has(file);
+    return mode !== 'nightly' || isNightly(file) || isReduced(file);
   });
   const isolated = new Set(find(NEEDS_ISOLATION));
   const unit = files.filter((file) => !isCluster(file));
@@ -150,21 +86,24 @@ function selectTests(
   };
 }
 
-/** These take minutes. Starting them first keeps one of them from running alone at the end. */
-const LONGEST = [
-  'scripts/docs/guides',
-  'commands/targets',
-  'commands/kubernetes',
-  'commands/exact',
-  'examples/compose/compose',
-].map((name) => `${name}.cluster.test.ts`);
-
+/** Starting the longest files first keeps one of them from running alone at the end. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number =>
-      LONGEST.some((name) => moduleId.endsWith(name)) ? 0 : 1;
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+    // The files of a project stay together, because only consecutive files can share a process.
+    const projects = Map.groupBy(await super.sort(files), ({ project }) => project);
+    return [...projects.values()].flatMap((group) =>
+      group.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a)),
+    );
   }
+}
+
+/** A nightly file without a recorded time is assumed to take minutes. */
+function estimateSeconds({ moduleId }: TestSpecification): number {
+  return TIMES[relative(import.meta.dirname, moduleId)] ?? (isNightly(moduleId) ? 300 : 0);
+}
+
+function isReduced(file: string): boolean {
+  return REDUCED.test(readFileSync(join(import.meta.dirname, file), 'utf8'));
 }
 
 function isCluster(file: string): boolean {
@@ -176,14 +115,16 @@ function isNightly(file: string): boolean {
 }
 
 export default defineConfig(({ mode }) => {
-  const { isolated, transformed, shared, cluster } = selectTests(mode);
-  // CI sets this to 1, so that it runs all the random cases of the quick tests too.
-  if (mode === 'quick') process.env['HERMES_CASES'] ??= '0.25';
-  if (mode === 'quick' || mode === 'rest')
-    process.env['HERMES_SEEDS'] ??= mode === 'quick' ? '10' : '24';
-  else process.env['HERMES_THOROUGH'] ??= '1';
+  process.env['HERMES_THOROUGH'] ??= ['quick', 'rest', 'ci'].includes(mode) ? '0' : '1';
+  const isThorough = process.env['HERMES_THOROUGH'] === '1';
+  if (!isThorough) {
+    process.env['HERMES_CASES'] ??= '0.25';
+    process.env['HERMES_SEEDS'] ??= '10';
+  }
+  const { isolated, transformed, shared, cluster } = selectTests(mode, isThorough);
   return {
     test: {
+      testNamePattern: isThorough ? undefined : NOT_NIGHTLY,
       disableConsoleIntercept: true,
       sequence: { sequencer: LongestFirst },
       globalSetup: 'scripts/global-setup.js',

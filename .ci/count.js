@@ -5,13 +5,7 @@ import { relative } from 'node:path';
 
 const [allowedPath, ...reportPaths] = process.argv.slice(2);
 const reports = reportPaths.map((path) => JSON.parse(readFileSync(path, 'utf8')));
-// A file that is in several reports counts once, unless it failed in the earlier one.
-const files = reports
-  .flatMap((report) => report.testResults)
-  .filter(
-    (file, i, all) =>
-      file.status === 'failed' || !all.slice(i + 1).some(({ name }) => name === file.name),
-  );
+const files = reports.flatMap((report) => report.testResults);
 const allowed = readFileSync(allowedPath, 'utf8')
   .split('\n')
   .filter((line) => line.trim() !== '' && !line.startsWith('#'))
@@ -24,7 +18,11 @@ const names = files.flatMap((file) =>
     name: `${relative(process.cwd(), file.name)} > ${test.fullName}`,
   })),
 );
-const skipped = names.filter((test) =>
+// The nightly run must not skip the tests that other runs leave to it.
+const expected = names.filter(
+  (test) => process.env.HERMES_THOROUGH === '1' || !test.name.includes('(nightly)'),
+);
+const skipped = expected.filter((test) =>
   ['skipped', 'pending', 'todo', 'disabled'].includes(test.status),
 );
 const wrongly = skipped.filter((test) => !allowed.some((pattern) => pattern.test(test.name)));

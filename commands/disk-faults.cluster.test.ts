@@ -33,7 +33,7 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, () => {
     );
   });
 
-  test('Redis survives power losses and disk errors if it syncs every write', async () => {
+  test('Redis survives power losses and disk errors if it syncs every write (nightly)', async () => {
     const results = await fuzz(
       `${REDIS} --runtime netns --nemesis power:all,disk:eio --time-limit 5 --allow-missing-faults`,
     );

@@ -73,7 +73,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     );
   });
 
-  test('the built-in store survives crashes at its steps, also during recovery', async () => {
+  test('the built-in store survives crashes at its steps, also during recovery (nightly)', async () => {
     const { valid, diskSteps, left } = await fuzzAsJson(
       '--protocol raft --nodes 3 --nemesis steps',
     );
@@ -83,7 +83,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   });
 
   test.runIf(hasPostgres)(
-    'PostgreSQL restarts after a crash has left its lock file empty',
+    'PostgreSQL restarts after a crash has left its lock file empty (nightly)',
     async () => {
       const step = 'first write to data/postmaster.pid';
       const kill = { kind: 'kill', forNs: 1e8, sequence: 1 };

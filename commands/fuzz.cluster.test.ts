@@ -59,7 +59,7 @@ const UNTIL_VIOLATION = [
 const SMALL = ['--nodes', '3', '--nemesis', 'none', '--ops', '500', '--time-scale', '3'];
 
 describe('a run', () => {
-  test('checks node logs against --log-pattern', async () => {
+  test('checks node logs against --log-pattern (nightly)', async () => {
     const logged = await results(...SMALL, '--seed', '12', '--log-pattern', 'lease acquired');
     expect(logged).toMatchObject({
       code: 1,
@@ -110,7 +110,7 @@ describe('a run', () => {
     expect(samples.filter((line) => line.includes('"type":"status"')).length).toBeGreaterThan(30);
   });
 
-  test('loses no acknowledged write when a replica is killed and restarted', async () => {
+  test('loses no acknowledged write when a replica is killed and restarted (nightly)', async () => {
     const run = await results(
       '--nodes',
       '3',
@@ -158,7 +158,7 @@ describe('a run', () => {
     expect(run.again).toContain(' --stop-on-violation ');
   });
 
-  test('never serves empty data after all replicas have lost their memory', async () => {
+  test('never serves empty data after all replicas have lost their memory (nightly)', async () => {
     const run = await results(
       '--nodes',
       '3',

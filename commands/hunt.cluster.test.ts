@@ -116,7 +116,7 @@ test('known signatures pass, and shards merge', async () => {
   ]);
 });
 
-test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster", async () => {
+test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster (nightly)", async () => {
   const target = join(dir, 'target.ts');
   const source = JSON.stringify(
     new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname,

@@ -24,7 +24,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(stdout).toContain('rests on its own assertions');
     });
 
-    test('runs a check beside slow drivers, and reads its indented message as Python would', async () => {
+    test('runs a check beside slow drivers, and reads its indented message as Python would (nightly)', async () => {
       const fields =
         '"assert_type": "always",\n"message": "has a row",\n"condition": null,\n"details": {"ratio": NaN}';
       const message = `{\n  "antithesis_assert": {\n${fields.replaceAll(/^/gm, '    ')}\n  }\n}`;

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { IS_THOROUGH } from '../src/base/cases.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
 import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -41,7 +42,11 @@ const [there, missing] = [true, false].map((installed) =>
 ) as [Listed, Listed];
 type Listed = (readonly [string, (typeof targets)[number]])[];
 
-test.each(there)('%s', async (name, target) => {
+/** These take long to start, so only thorough runs include them. */
+const SLOW_TARGETS = ['galera', 'mariadb', 'mongodb', 'postgres', 'zookeeper'];
+const selected = there.filter(([name]) => IS_THOROUGH || !SLOW_TARGETS.includes(name));
+
+test.each(selected)('%s', async (name, target) => {
   const results = await hermes<Results>(`fuzz --target ${name} --seed 1 ${RUNS[name]}`);
   expect(results, JSON.stringify(results.errors)).toMatchObject({ valid: true, left: [] });
   expect(results.build).toMatchObject({ path: target.path, version: target.version });
@@ -62,7 +67,7 @@ test.runIf(there.some(([name]) => name === 'redis') && (await dockerSkipReason()
 );
 
 test.runIf(there.some(([name]) => name === 'etcd'))(
-  'keeps the mode and build of a running cluster and does not reuse keys from earlier runs',
+  'keeps the mode and build of a running cluster and does not reuse keys from earlier runs (nightly)',
   async () => {
     const { path } = targets.find(({ name }) => name === 'etcd') as { readonly path: string };
     const up = `cluster up --target etcd --mode serializable --bin ${path}`;
@@ -91,7 +96,7 @@ test.each(missing)('prints installation instructions when %s is not installed', 
 });
 
 test.runIf(there.some(([name]) => name === 'etcd') && hasPython())(
-  'a client in another language drives the real system',
+  'a client in another language drives the real system (nightly)',
   async () => {
     const client = 'examples/client/client.py';
     const results = await hermes<Results>(
@@ -104,7 +109,7 @@ test.runIf(there.some(([name]) => name === 'etcd') && hasPython())(
 );
 
 test.runIf(there.some(([name]) => name === 'mariadb'))(
-  'a published anomaly is reproduced, and its control run is valid',
+  'a published anomaly is reproduced, and its control run is valid (nightly)',
   async () => {
     const reproduce = (flags: string): Promise<Record<'seen' | 'held', Results>> =>
       hermes(`findings mariadb-lost-update ${flags}`);

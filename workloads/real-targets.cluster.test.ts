@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { selectVariants } from '../src/base/cases.case.ts';
 import { checkFile } from '../src/checkers/analyze/check-in-worker.ts';
 import { start } from '../src/cli/start.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
@@ -35,7 +36,7 @@ const RUNS = [
   { workload: 'log', target: nats, anomaly: 'lost' },
 ];
 
-for (const { workload, target, anomaly } of RUNS)
+for (const { workload, target, anomaly } of selectVariants(RUNS, 2))
   test.runIf(target.needs?.every(findProgram))(
     `${workload} on ${target.name} ${anomaly === undefined ? 'is valid' : `reports a lost write as ${anomaly}`}`,
     async () => {

@@ -151,7 +151,7 @@ const membersRuntime = (await netnsSkipReason()) === undefined ? 'netns' : 'proc
 describe('hermes cluster, members', () => {
   const kind = membersRuntime;
 
-  test('updates the view and loses no data when nodes join, leave, rejoin or are replaced', async () => {
+  test('updates the view and loses no data when nodes join, leave, rejoin or are replaced (nightly)', async () => {
     const up = JSON.parse(
       await runOk('up', '--runtime', kind, '--name', kind, '--json', ...SLOW_TIMERS),
     ) as Report;

@@ -5,11 +5,10 @@ import { followGuides } from './guides.case.ts';
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES: [path: string, commands: number][] = [
   ['guides/tutorial.md', 3],
-  ['store/cluster.md', 5],
-  ['guides/your-system.md', 5],
   ['guides/debugging.md', 5],
 ];
-// The other guides already run commands like the README's, so only thorough runs spend the time on it.
-if (IS_THOROUGH) GUIDES.push(['../README.md', 2]);
+// Other tests already run commands like these, so only thorough runs spend the time on them.
+if (IS_THOROUGH)
+  GUIDES.push(['store/cluster.md', 5], ['guides/your-system.md', 5], ['../README.md', 2]);
 
 followGuides(GUIDES, { includesSlow: false });

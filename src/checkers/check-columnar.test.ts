@@ -47,7 +47,7 @@ describe.each([{}, { nilRead: 'any', failedCas: 'observed' } as const])(
   (reading) => {
     test.each(FAMILIES)('produces the same columns and verdicts for a $name', (family) => {
       const seen = { columns: 0, valid: 0, passed: 0 };
-      const count = cases(240);
+      const count = cases(240, 240);
       for (let i = 0; i < count; i++) {
         const text = generateText(`packed/${family.name}/${i}`, family.initial, family);
         const { history } = parseHistory(text);

@@ -25,7 +25,7 @@ test('a generated workload runs unchanged, and all its operations can be checked
   expect(verdict).toMatchObject({ valid: true });
 });
 
-test('a generated target runs unchanged', async () => {
+test('a generated target runs unchanged (nightly)', async () => {
   const { file } = await writeNewFile('target', join(dir, 'store'));
   expect(readFileSync(file, 'utf8')).toContain(
     "import type { NodeInfo, NodePlace, Responses, Target } from 'hermes';",

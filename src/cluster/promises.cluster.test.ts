@@ -148,7 +148,7 @@ async function readingDuring(
 }
 
 describe('protocol guarantees', () => {
-  test('returns LOST instead of stale or empty data when all memory is lost, until a reset', async () => {
+  test('returns LOST instead of stale or empty data when all memory is lost, until a reset (nightly)', async () => {
     const lab = await Lab.open('all-memory');
     expect(ok(await lab.write('n1', 1, 7))).toBe(true);
     const restart = await lab.kill(ALL);
@@ -235,7 +235,7 @@ describe('protocol guarantees', () => {
     expect(await lab.read('n3', 1)).toEqual({ type: 'ok', value: 8 });
   });
 
-  test('rejects all requests until a reset when a majority of acceptors lose their disks', async () => {
+  test('rejects all requests until a reset when a majority of acceptors lose their disks (nightly)', async () => {
     const lab = await Lab.open('two-disks');
     expect(ok(await lab.write('n1', 1, 7))).toBe(true);
     const seen = await readingDuring({ read: (node) => lab.read(node, 1) }, ALL, async () => {

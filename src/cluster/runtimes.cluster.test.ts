@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
+import { IS_THOROUGH } from '../base/cases.case.ts';
 import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from './system.ts';
 import { conforms, type SystemUnderTest } from './target.case.ts';
@@ -71,12 +72,14 @@ conforms({
   unavailable: problem,
 });
 
-conforms({
-  name: 'docker',
-  open: () => open('docker'),
-  skips: [],
-  unavailable: noEngine,
-});
+// Containers are slow to start, and docker.cluster.test.ts covers them in CI.
+if (IS_THOROUGH)
+  conforms({
+    name: 'docker',
+    open: () => open('docker'),
+    skips: [],
+    unavailable: noEngine,
+  });
 
 /** Returns helpers that inject faults into a system with direct links. */
 function getFaults(system: System) {

@@ -181,7 +181,7 @@ test.concurrent('replay reproduces the recorded responses and detects a differen
   expect(fixed.first).toMatchObject({ recorded: { echo: 'what?' } });
 });
 
-test.concurrent('shrinks a message lost in a partition to one request and one fault', async () => {
+test.concurrent('shrinks a message lost in a partition to one request and one fault (nightly)', async () => {
   const stored = readTest(lossy.dir);
   const options = { bin: undefined, tries: 1, timeLimitS: 60, problems: lossy.problems };
   const shrunk = await shrinkTest(stored, options, hooks);

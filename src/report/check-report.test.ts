@@ -140,7 +140,7 @@ describe('a history file', () => {
     expect(tryLine).toMatch(new RegExp(` --steps ${10 * (1_000_000 + 200 * 525)}$`));
   });
 
-  test('that exceeds the memory limit is unknown', async () => {
+  test('that exceeds the memory limit is unknown (nightly)', async () => {
     const tight = options({
       request: { algorithm: 'wgl', limits: { steps: Number.MAX_SAFE_INTEGER, bytes: 1e12 } },
       limits: { timeLimitS: 60, memoryMb: 24 },

@@ -95,7 +95,7 @@ describe.runIf(server)('s3', () => {
     expect(await request('GET', '/suspended?versions')).not.toContain('<Key>');
   });
 
-  test('lists and removes more objects than fit in one response, under the prefix of the URL', async () => {
+  test('lists and removes more objects than fit in one response, under the prefix of the URL (nightly)', async () => {
     await request('PUT', '/plain');
     const { target, nodes } = await load('plain/some/prefix');
     const client = await target.connect(nodes[0], signal);

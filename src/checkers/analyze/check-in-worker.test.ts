@@ -51,7 +51,7 @@ function queueLines(events: number): string {
 const endless = { limits: { steps: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER } };
 
 test(
-  'leaves no threads running after checking a history in parts',
+  'leaves no threads running after checking a history in parts (nightly)',
   { timeout: 180_000 },
   async () => {
     const path = join(dir, 'parts.jsonl');
@@ -69,7 +69,7 @@ test(
   },
 );
 
-test('reports a corrupt line even if memory runs out before reaching it', async () => {
+test('reports a corrupt line even if memory runs out before reaching it (nightly)', async () => {
   const path = join(dir, 'damaged.jsonl');
   writeHistory(path, { operations: 400_000, clients: 5, values: 0, lostPermille: 0, keys: 1 });
   appendFileSync(path, '{"process":\n');

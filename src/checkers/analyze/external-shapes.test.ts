@@ -17,7 +17,7 @@ test.each([true, false])('histories with the verdict %s', async (isValid) => {
       ({ verdict }) => verdict.valid,
       (error: unknown) => (error instanceof UserError ? 'rejected' : Promise.reject(error)),
     );
-  const total = cases(150);
+  const total = cases(150, 150);
   let undecided = 0;
   for (let i = 0; i < total; i++) {
     const r = random(`shapes/${isValid}/${i}`);

@@ -43,7 +43,7 @@ test.each(['set', 'list', 'queue', 'bag', 'stack'] as const)(
   (kind) => {
     const met = { right: 0, wrong: 0 };
     const names = OPERATIONS[kind];
-    for (let i = 0; i < cases(2000); i++) {
+    for (let i = 0; i < cases(2000, 2000); i++) {
       const r = random(`in-place/${kind}/${i}`);
       const all = [0, 1, '1', [1], 2]
         .slice(0, 2 + r.below(4))

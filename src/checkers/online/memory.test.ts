@@ -2,6 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
+import { selectVariants } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -87,17 +88,22 @@ function upAndDown(): Family {
 }
 
 describe('memory use of the online checker', () => {
-  test.each([
-    ['register', { family: registerFamily(0), operations: 300_000, clients: 5 }],
-    ['register', { family: registerFamily(4, 1), operations: 200_000, clients: 5 }],
-    ['register', { family: registerFamily(4, 1), operations: 60_000, clients: 5, perKey: 60 }],
-    ['counter', { family: counterFamily(1, 0), operations: 400_000, clients: 5, lost: 2 }],
-    ['counter', { family: upAndDown(), operations: 200_000, clients: 4 }],
-    ['append-list', { family: listFamily(10), operations: 100_000, clients: 5, perKey: 200 }],
-    ['queue', { family: shortQueue(), operations: 300_000, clients: 5, perKey: 10_000 }],
-    ['set', { family: setFamily(false), operations: 60_000, clients: 5, perKey: 100 }],
-    ['mutex', { family: mutexFamily(), operations: 200_000, clients: 4 }],
-  ] as const)('%s: %o', (model, of) => {
+  test.each(
+    selectVariants(
+      [
+        ['register', { family: registerFamily(0), operations: 300_000, clients: 5 }],
+        ['register', { family: registerFamily(4, 1), operations: 200_000, clients: 5 }],
+        ['register', { family: registerFamily(4, 1), operations: 60_000, clients: 5, perKey: 60 }],
+        ['counter', { family: counterFamily(1, 0), operations: 400_000, clients: 5, lost: 2 }],
+        ['counter', { family: upAndDown(), operations: 200_000, clients: 4 }],
+        ['append-list', { family: listFamily(10), operations: 100_000, clients: 5, perKey: 200 }],
+        ['queue', { family: shortQueue(), operations: 300_000, clients: 5, perKey: 10_000 }],
+        ['set', { family: setFamily(false), operations: 60_000, clients: 5, perKey: 100 }],
+        ['mutex', { family: mutexFamily(), operations: 200_000, clients: 4 }],
+      ] as const,
+      2,
+    ),
+  )('%s: %o', (model, of) => {
     const { initial } = of.family;
     const events = stream(random(`stream/${model}`), of);
     const { grown, checker } = checkOnline(events, 2 * of.operations, { model, initial });

@@ -271,7 +271,7 @@ describe('detects a wrong result in a long history promptly', () => {
   });
 });
 
-test('raises no false alarm when the search is rebuilt at a return', () => {
+test('raises no false alarm when the search is rebuilt at a return (nightly)', () => {
   const family = setFamily(true);
   const events = [...stream(random('x10'), { family, operations: 1000, clients: 8, lost: 30 })];
   const { checker } = checkOnline(events, { model: 'set', initial: family.initial });

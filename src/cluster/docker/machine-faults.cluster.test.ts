@@ -97,7 +97,7 @@ describe.skipIf(problem !== undefined)(
       ];
     }
 
-    test('a skew outlasts a power loss, and killing the disk container stops the cluster', async () => {
+    test('a skew outlasts a power loss, and killing the disk container stops the cluster (nightly)', async () => {
       const name = freshName();
       const system = await open(dockerRuntime({ image }), name);
       const events: SystemEvent[] = [];
@@ -118,7 +118,7 @@ describe.skipIf(problem !== undefined)(
       await expect.poll(() => listLeftovers(volumes), POLL).toEqual([]);
     });
 
-    test('a stalled fsync loses its data, and the clock of a busy init process can be set', async () => {
+    test('a stalled fsync loses its data, and the clock of a busy init process can be set (nightly)', async () => {
       const system = await open(dockerRuntime({ image }), freshName());
       const spin = `for (const start = Date.now(); Date.now() - start < ${HOUR_MS / 2}; ); process.pid`;
       const spinning = run(spin);

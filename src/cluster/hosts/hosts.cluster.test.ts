@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
+import { IS_THOROUGH } from '../../base/cases.case.ts';
 import type { FaultReport, Link } from '../../nemesis/fault.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
 import type { System, SystemEvent } from '../system.ts';
@@ -102,12 +103,14 @@ async function subject(): Promise<SystemUnderTest> {
   };
 }
 
-conforms({
-  name: 'hosts',
-  open: subject,
-  skips: [{ test: 'counts lost packets', why: 'plain processes have no packet faults' }],
-  unavailable: reason,
-});
+// CI runs this suite on local nodes, and the tests below on hosts.
+if (IS_THOROUGH)
+  conforms({
+    name: 'hosts',
+    open: subject,
+    skips: [{ test: 'counts lost packets', why: 'plain processes have no packet faults' }],
+    unavailable: reason,
+  });
 
 driverConforms({
   name: 'hosts',
@@ -146,7 +149,7 @@ describe.skipIf(reason !== undefined)(
       expect(addresses.length).toBeGreaterThan(others.length);
     });
 
-    test('injects packet loss in namespaces, loses nodes with their host, and cleans up', async () => {
+    test('injects packet loss in namespaces, loses nodes with their host, and cleans up (nightly)', async () => {
       const system = await openOn('netns', HOSTS, 'lost');
       const session = system.session('n1');
       await new Promise<void>((up) => session.onUp(up));

@@ -73,7 +73,7 @@ describe.each(DIALECTS)('%s', (dialect) => {
     'a script has the effects that it has in %s',
     { timeout: 1_800_000 },
     async (name, generate, protocol, count) => {
-      const total = cases(IS_THOROUGH ? 50 * count : count);
+      const total = cases(IS_THOROUGH ? 50 * count : count, count);
       let compared = 0;
       for (let i = 0; i < total; i++) {
         const body = generate(random(TEST_SEED).split(`${name} ${i}`));

@@ -1,5 +1,6 @@
 /** Checks pipelined histories of real replicas. */
 import { describe, expect, test } from 'vitest';
+import { selectVariants } from '../../base/cases.case.ts';
 import type { StringCommand } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { RespClient } from '../../cluster/target/resp-client.ts';
@@ -44,7 +45,7 @@ async function recordRound(
   return history;
 }
 
-describe.each(['hermes', 'raft'])('%s', (protocol) => {
+describe.each(selectVariants(['hermes', 'raft']))('%s', (protocol) => {
   test('keeps the order of each connection, also under faults, unless it opts out', async () => {
     const flags = ['--protocol', protocol, '--op-timeout-ms', '200'];
     await using cluster = await startReplicas(3, flags);
@@ -83,7 +84,7 @@ describe.each(['hermes', 'raft'])('%s', (protocol) => {
   });
 });
 
-test('of two clients that each set a key and read the other, at least one sees a write', async () => {
+test('of two clients that each set a key and read the other, at least one sees a write (nightly)', async () => {
   await using cluster = await startReplicas(3, ['--time-scale', '5']);
   const [n1, n2] = cluster.nodes as [TestReplica, TestReplica];
   for (const other of [n1, n2]) {

@@ -82,7 +82,7 @@ describe('fixed seeds', () => {
 });
 
 test(
-  'a run is unchanged when the state is saved and loaded after every step',
+  'a run is unchanged when the state is saved and loaded after every step (nightly)',
   { timeout: 120_000 },
   () => {
     const { machine } = RELIABLE;

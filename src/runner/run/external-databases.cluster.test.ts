@@ -1,5 +1,6 @@
 /** Tests what the database targets do to a server that is given by `--address`. */
 import { afterAll, expect, test } from 'vitest';
+import { selectVariants } from '../../base/cases.case.ts';
 import type { Op } from '../../base/operation.ts';
 import { usePrivateStateDirectory } from '../../cluster/lab.case.ts';
 import type { ClusterSystem } from '../../cluster/cluster-system.ts';
@@ -42,41 +43,44 @@ const installed = (await listTargets())
   .filter(({ name, path }) => name in CATALOGS && path !== null)
   .map(({ name }) => name);
 
-test.each(installed)('%s: concurrent runs remove their own data and nothing else', async (name) => {
-  const { value: loaded } = await loadTarget(name);
-  const target = configureTarget(loaded, { build: await resolveBuild(loaded, undefined) });
-  const options = { name, nodes: ['n1'], links: 'direct' } as const;
-  const system = (await processRuntime.open(target, options, () => {}, signal)) as ClusterSystem;
-  const invoke = (node: NodeInfo, op: Op): Promise<unknown> =>
-    withConnection(target.connect(node, signal), signal, (client) => client.invoke(op, signal));
-  const peek = async (node: NodeInfo, key: number): Promise<unknown> =>
-    (await target.peek?.(node, key, signal))?.value;
-  try {
-    // This client has another run name and no setup, as in `fuzz --cluster`. Its data must survive.
-    const existing = { ...(system.infos[0] as NodeInfo), run: 'later' };
-    await invoke(existing, { f: 'write', key: 1, value: 1 });
-    const before = await CATALOGS[name]?.(existing);
+test.each(selectVariants(installed))(
+  '%s: concurrent runs remove their own data and nothing else',
+  async (name) => {
+    const { value: loaded } = await loadTarget(name);
+    const target = configureTarget(loaded, { build: await resolveBuild(loaded, undefined) });
+    const options = { name, nodes: ['n1'], links: 'direct' } as const;
+    const system = (await processRuntime.open(target, options, () => {}, signal)) as ClusterSystem;
+    const invoke = (node: NodeInfo, op: Op): Promise<unknown> =>
+      withConnection(target.connect(node, signal), signal, (client) => client.invoke(op, signal));
+    const peek = async (node: NodeInfo, key: number): Promise<unknown> =>
+      (await target.peek?.(node, key, signal))?.value;
+    try {
+      // This client has another run name and no setup, as in `fuzz --cluster`. Its data must survive.
+      const existing = { ...(system.infos[0] as NodeInfo), run: 'later' };
+      await invoke(existing, { f: 'write', key: 1, value: 1 });
+      const before = await CATALOGS[name]?.(existing);
 
-    const external = (run: string): NodeInfo =>
-      parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
-    const a = external('fuzz-a-1');
-    const b = external('fuzz-b-1');
-    const key = 1_000_000_000;
-    await Promise.all([a, b].map(async (node) => target.setup?.([node], signal)));
-    await invoke(a, { f: 'write', key, value: 5 });
-    await invoke(b, { f: 'append', key, value: 6 });
-    await invoke(b, { f: 'append', key, value: 7 });
-    expect([await peek(a, key), await peek(a, 1)]).toEqual([5, null]);
-    expect(await CATALOGS[name]?.(existing)).not.toEqual(before);
+      const external = (run: string): NodeInfo =>
+        parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
+      const a = external('fuzz-a-1');
+      const b = external('fuzz-b-1');
+      const key = 1_000_000_000;
+      await Promise.all([a, b].map(async (node) => target.setup?.([node], signal)));
+      await invoke(a, { f: 'write', key, value: 5 });
+      await invoke(b, { f: 'append', key, value: 6 });
+      await invoke(b, { f: 'append', key, value: 7 });
+      expect([await peek(a, key), await peek(a, 1)]).toEqual([5, null]);
+      expect(await CATALOGS[name]?.(existing)).not.toEqual(before);
 
-    await target.teardown?.([a], signal);
-    expect(await peek(b, key)).toEqual([6, 7]);
-    await Promise.all(
-      [b, external('no-setup')].map(async (node) => target.teardown?.([node], signal)),
-    );
-    expect(await CATALOGS[name]?.(existing)).toEqual(before);
-    expect(await peek(existing, 1)).toBe(1);
-  } finally {
-    await system.stop();
-  }
-});
+      await target.teardown?.([a], signal);
+      expect(await peek(b, key)).toEqual([6, 7]);
+      await Promise.all(
+        [b, external('no-setup')].map(async (node) => target.teardown?.([node], signal)),
+      );
+      expect(await CATALOGS[name]?.(existing)).toEqual(before);
+      expect(await peek(existing, 1)).toBe(1);
+    } finally {
+      await system.stop();
+    }
+  },
+);

@@ -43,7 +43,7 @@ test.each([
   expect(simulateRecoveries(seed, nodes).failure).toBeUndefined();
 });
 
-test('the explorer finds single-ballot', { timeout: 120_000 }, async () => {
+test('the explorer finds single-ballot (nightly)', { timeout: 120_000 }, async () => {
   const bounds = { ...parseConfiguration('3-w1-e3', epaxos)!, bugs: ['single-ballot'] };
   const { counterexample } = await explore(buildModel(epaxos, bounds), {
     limits: { states: 70_000 },

@@ -29,7 +29,7 @@ function defineChecks(protocol: Protocol, path: URL): void {
     expect(transcribe(protocol, text)).toBe(text);
   });
 
-  test('matches its transcript when the state is saved and loaded after every step', () => {
+  test('matches its transcript when the state is saved and loaded after every step (nightly)', () => {
     expect(transcribe(protocol, text, true)).toBe(text);
   });
 

@@ -49,7 +49,7 @@ describe.runIf(process.env['HERMES_LARGE'] === '1')('large configurations', () =
   test.each(LARGE)('%s', { timeout: 900_000 }, expectStateCount);
 });
 
-describe('distinguishing states by all saved bytes yields more states but the same projections', () => {
+describe('distinguishing states by all saved bytes yields more states but the same projections (nightly)', () => {
   test.each([
     ['tla-2x3', 1236],
     ['tla-2x3-rmw', 1385],
@@ -89,7 +89,7 @@ const RULE_VARIANTS: readonly (readonly [string, Partial<TlaBounds>, number])[] 
 ];
 
 test.each(RULE_VARIANTS)(
-  '%s with one of our rules: %j',
+  '%s with one of our rules: %j (nightly)',
   { timeout: 60_000 },
   (name, ours, distinct) => {
     const search = runSearch({ ...(parseTlaBounds(name) as TlaBounds), ...ours });

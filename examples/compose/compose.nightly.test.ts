@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the README. CI runs one example, the nightly tests one for each client, and `npm run soak` all.
+ * Runs the commands of the README. The nightly tests run one example for each client, and `npm run soak` all.
  * No registry is needed, because the Dockerfile is replaced by an image of the same packages from this machine.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from '../../scripts/docs/fenced-blocks.ts';
-import { IS_THOROUGH } from '../../src/base/cases.case.ts';
 import { composeSkipReason } from '../../src/cluster/compose/lab.case.ts';
 import { resolveEngine } from '../../src/cluster/docker/engine.ts';
 import { systemImage } from '../../src/cluster/docker/image/system-image.ts';
@@ -22,7 +21,7 @@ const selection = process.env['HERMES_EXAMPLES'];
 const names =
   selection === 'all'
     ? readdirSync(source).filter((name) => existsSync(join(source, name, 'compose.yaml')))
-    : (selection ?? (IS_THOROUGH ? 'etcd,consul,garage,rabbitmq' : 'etcd')).split(',');
+    : (selection ?? 'etcd,consul,garage,rabbitmq').split(',');
 const problem = await composeSkipReason();
 const state = usePrivateStateDirectory();
 const root = testDirectory();
