@@ -56,3 +56,19 @@ test.runIf(process.platform === 'linux').each([
   await node.stop(500);
   expect(lastLines(node.logFile)).toEqual(['ready', 'TERM']);
 });
+
+test.each(['', 'exec'])(
+  'a worker gets SIGTERM only once its parent has exited (%s)',
+  async (prefix) => {
+    const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const node = new NodeProcess('n1', join(dir, 'n1.log'), () => {});
+    const worker = `trap 'echo worker; exit' TERM; sleep 60 & echo ready; wait`;
+    const parent = `trap 'sleep 0.2; echo parent; exit' TERM; sh -c "$0" & wait`;
+    const argv = ['/bin/sh', '-c', `trap exit TERM; ${prefix} sh -c "$0" "$1"`, parent, worker];
+    await node.start(argv, { command: '', args: [], env: { [MARKER_VARIABLE]: dir } });
+    await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
+    await node.stop(10_000);
+    expect(lastLines(node.logFile)).toEqual(['ready', 'parent', 'worker']);
+  },
+);

@@ -13,9 +13,16 @@ import { runTool } from '../netns/tool.ts';
 import { spawnGroup } from '../watchdog.ts';
 import { sleep, waitUntil } from '../../base/timers.ts';
 import { prepareSpawn } from './drop-root.ts';
-import { findDescendants, findMarked, MARKER_VARIABLE } from './process-tree.ts';
+import {
+  findDescendants,
+  findMarked,
+  findParents,
+  MARKER_VARIABLE,
+  readProc,
+} from './process-tree.ts';
 
 const POLL_INTERVAL_MS = 2;
+const EXIT_POLLING = { intervalMs: POLL_INTERVAL_MS, maxIntervalMs: 50 };
 const STATE_TIMEOUT_MS = 1_000;
 /** Some init processes reap orphans only every few seconds, and that of a container may never do so. */
 const REAP_TIMEOUT_MS = 5_000;
@@ -120,12 +127,15 @@ export class NodeProcess {
     // A script or a package manager may exit while the server that it started is still shutting down.
     const hasExited = async (): Promise<boolean> =>
       this.#child !== child && !(sendSignal(-pid, 0) && (await isAnyAlive(descendants)));
-    const terminate = (signal: NodeJS.Signals, timeoutMs: number): Promise<boolean> => {
-      sendSignal(-pid, signal);
-      return waitUntil(hasExited, { intervalMs: POLL_INTERVAL_MS, maxIntervalMs: 50, timeoutMs });
-    };
+    const awaitExit = (timeoutMs: number): Promise<boolean> =>
+      waitUntil(hasExited, { ...EXIT_POLLING, timeoutMs });
     this.#stoppingGroup = pid;
-    if (!(await terminate('SIGTERM', graceMs))) await terminate('SIGINT', graceMs / 2);
+    if (this.#marker === undefined) sendSignal(-pid, 'SIGTERM');
+    else void terminateTree(pid, child.spawnargs, () => this.#stoppingGroup !== pid);
+    if (!(await awaitExit(graceMs))) {
+      sendSignal(-pid, 'SIGINT');
+      await awaitExit(graceMs / 2);
+    }
     this.#stoppingGroup = undefined;
     if (this.#child === child) {
       this.#signal('SIGKILL', []);
@@ -187,11 +197,7 @@ export class NodeProcess {
       // A server stops its own workers in the right order.
       const workers = signal === 'SIGKILL' ? [] : pids.flatMap(findDescendants);
       for (const pid of pids) if (!workers.includes(pid)) sendSignal(pid, signal);
-      const polling = {
-        intervalMs: POLL_INTERVAL_MS,
-        maxIntervalMs: 50,
-        timeoutMs: DAEMON_GRACE_MS,
-      };
+      const polling = { ...EXIT_POLLING, timeoutMs: DAEMON_GRACE_MS };
       await waitUntil(async () => !(await isAnyAlive(pids)), polling);
     }
   }
@@ -205,6 +211,34 @@ export class NodeProcess {
     }
     return false;
   }
+}
+
+/**
+ * Sends SIGTERM to the main process of a user's command, as a container runtime does, and to any other one once its parent
+ * has exited. Parents forward the signal or stop their workers themselves, and many servers exit at a second signal.
+ */
+async function terminateTree(
+  root: number,
+  argv: readonly string[],
+  isCancelled: () => boolean,
+): Promise<void> {
+  const parents = [...findParents(root)];
+  // The shell that runs the command forwards nothing, unless the command has replaced it.
+  const isShell = (await readCommandLine(root)).startsWith(argv.slice(0, 2).join(' '));
+  const terminate = async (pid: number): Promise<void> => {
+    if (isCancelled()) return;
+    sendSignal(pid, 'SIGTERM');
+    const children = parents.filter(([, parent]) => parent === pid);
+    if (children.length > 0 && !(pid === root && isShell))
+      await waitUntil(async () => !(await isAnyAlive([pid])), { ...EXIT_POLLING, isCancelled });
+    await Promise.all(children.map(([child]) => terminate(child)));
+  };
+  await terminate(root);
+}
+
+async function readCommandLine(pid: number): Promise<string> {
+  if (process.platform === 'linux') return readProc(`${pid}/cmdline`).replaceAll('\0', ' ');
+  return runTool(['ps', '-o', 'args=', '-p', String(pid)]).catch(() => '');
 }
 
 /** Returns the kernel's state code for a process, such as `T` for stopped, or an empty string if it has exited. */

@@ -11,11 +11,17 @@ export const MARKER_VARIABLE = 'HERMES_PROCESS';
  * in its own group.
  */
 export function findDescendants(pid: number): readonly number[] {
+  return [...findParents(pid).keys()];
+}
+
+/** Returns the parent of each descendant. Parents precede their children. */
+export function findParents(pid: number): Map<number, number> {
   const getChildren = process.platform === 'linux' ? childrenFromProc : childrenFromPs();
-  const pids = [pid];
+  const parents = new Map(getChildren(pid).map((child) => [child, pid]));
   // The loop also visits pids that are added while it runs.
-  for (const each of pids) pids.push(...getChildren(each));
-  return pids.slice(1);
+  for (const each of parents.keys())
+    for (const child of getChildren(each)) parents.set(child, each);
+  return parents;
 }
 
 function childrenFromProc(pid: number): readonly number[] {
@@ -48,13 +54,20 @@ function toLockLimit(marker: string): number {
 
 /** Returns the processes that have this marker. Only Linux reveals them. */
 export function findMarked(marker: string): number[] {
-  const entry = `${MARKER_VARIABLE}=${marker}\0`;
-  const limit = ` ${toLockLimit(marker)} `;
-  const isMarked = (pid: number): boolean =>
-    readProc(`${pid}/limits`).includes(limit) || readProc(`${pid}/environ`).includes(entry);
+  return listPids().filter((pid) => hasMarker(pid, marker));
+}
+
+export function hasMarker(pid: number, marker: string): boolean {
+  return (
+    readProc(`${pid}/limits`).includes(` ${toLockLimit(marker)} `) ||
+    readProc(`${pid}/environ`).includes(`${MARKER_VARIABLE}=${marker}\0`)
+  );
+}
+
+export function listPids(): number[] {
   return listProc('')
     .map(Number)
-    .filter((pid) => pid > 0 && isMarked(pid));
+    .filter((pid) => pid > 0);
 }
 
 /** Returns nothing if the process has just exited, or belongs to another user. The same holds for `readProc`. */
