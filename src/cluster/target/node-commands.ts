@@ -40,7 +40,7 @@ export function buildNodeCommands(
  * socket. The socket is dropped rather than relocated, because root would connect to whatever `nobody` linked in its
  * place, on behalf of any local client.
  */
-function withoutRoot(info: NodeInfo): NodeInfo {
+export function withoutRoot(info: NodeInfo): NodeInfo {
   const { socket, ...rest } = info;
   if (process.getuid?.() !== 0 || socket === undefined) return info;
   return { ...rest, dataDir: exposeDataDirectory(info.dataDir) };

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { System } from '../../../cluster/system.ts';
 import { promisify } from 'node:util';
 import { formatMarkCommand, MARKER_VARIABLE } from '../../../cluster/local/process-tree.ts';
+import { withoutRoot } from '../../../cluster/target/node-commands.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { Program } from '../../../cluster/target/program.ts';
 import type { Instance } from './instances.ts';
@@ -17,7 +18,8 @@ export function createProgram(
   directory: string,
 ): Program {
   const { command, env = {} } = all.find(({ name }) => name === node.name) as Instance;
-  const provided = listVariables(all, node);
+  // A server such as PostgreSQL refuses to run as root, so another user must be able to reach the data directory.
+  const provided = listVariables(all, withoutRoot(node));
   const expand = (value: unknown): string =>
     String(value).replaceAll(
       /\$(?:([A-Z\d_]+)|\{([A-Z\d_]+)\})/g,
