@@ -7,10 +7,12 @@ import type { Results } from '../../runner/run/results.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 import type { TestExtension } from '../test-file/extension.ts';
 import { listRelayed, planSteps, withoutStepsWord } from './plan-steps.ts';
+import { Adjustments } from './relay/adjustments.ts';
 import { given } from '../../base/given.ts';
 import { withSteps as addTraces } from '../../checkers/steps/check-steps.ts';
 
 export function withSteps(base: TestExtension): Extension {
+  const adjustments = new Adjustments();
   return {
     ...base,
     planFaults: (request, planning) =>
@@ -26,7 +28,9 @@ export function withSteps(base: TestExtension): Extension {
       // The shrinker replaces the load with fixed operations.
       if (plan.steps === undefined || plan.operations !== undefined) return test;
       const { StepsRun } = await import('./steps-run.ts');
-      return [new StepsRun(plan, plan.steps, test, options.run), test];
+      const { selectRelay } = await import('./relay/select-relay.ts');
+      const createRelay = selectRelay(base.system, attachment, adjustments);
+      return [new StepsRun(plan, plan.steps, test, options.run, createRelay), test];
     },
     isSystematic: ({ steps }) => steps?.isAlone === true,
     amendVerdict: addTraces,

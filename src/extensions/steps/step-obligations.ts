@@ -34,7 +34,7 @@ export function listStepObligations(
   const all = [...steps.services.race, ...(services?.data ?? []), ...connected];
   const groups = new Set(all.filter((name) => !services?.spared.includes(name)).map(nameGroup));
   const remedy = services?.processes
-    ? 'hermes relays only the TCP connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'
+    ? 'hermes relays only the connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'
     : 'hermes relays only the TCP connections without TLS between services; list one that no action uses in "spare"';
   const common = { level: 'default', reason: 'nothing-to-check' } as const;
   const schedules = {

@@ -1,9 +1,17 @@
-/** The cookies of one simulated browser, which belongs to a key or to the set-up of a test. */
+/** The cookies of a test, each of which belongs to its set-up, to a client or to a key. */
 import { Cookie, CookieJar } from 'tough-cookie';
 import { rememberCredentials } from '../../base/secrets.ts';
 
-export class Cookies {
+export interface CookieStore {
+  /** Returns the value of the `cookie` header. */
+  read(url: string): string;
+  store(url: string, headers?: readonly string[]): void;
+}
+
+export class Cookies implements CookieStore {
   readonly #ownPrefix: string | undefined;
+  /** The names of the cookies that this jar has received itself, as opposed to those that it was copied with. */
+  readonly #received = new Set<string>();
   #jar = new CookieJar(undefined, { rejectPublicSuffixes: false });
 
   /** Values that start with `ownPrefix` are the run's keys, which are not masked. */
@@ -17,7 +25,6 @@ export class Cookies {
     return copy;
   }
 
-  /** Returns the value of the `cookie` header. */
   read(url: string): string {
     return this.#jar.getCookieStringSync(url);
   }
@@ -28,6 +35,27 @@ export class Cookies {
       // The service names its public domain, which a test does not use.
       cookie.domain = null;
       this.#jar.setCookieSync(cookie, url, { ignoreError: true });
+      this.#received.add(cookie.key);
     }
+  }
+
+  /** Returns a key's cookies as one client uses them. Those from its `connect` stay its own, unless the key has replaced them. */
+  combine(client: Cookies): CookieStore {
+    const findOwner = (name = ''): Cookies =>
+      client.#received.has(name) && !this.#received.has(name) ? client : this;
+    return {
+      read: (url) =>
+        [this, client]
+          .flatMap((each) =>
+            each.#jar
+              .getCookiesSync(url, { sort: true })
+              .filter(({ key }) => findOwner(key) === each),
+          )
+          .map((cookie) => cookie.cookieString())
+          .join('; '),
+      store(url, headers = []) {
+        for (const header of headers) findOwner(Cookie.parse(header)?.key).store(url, [header]);
+      },
+    };
   }
 }

@@ -21,6 +21,7 @@ export interface TestRequest extends PlanRequest {
 /** The extension with the members that the schedules of its steps build on. */
 export interface TestExtension extends Omit<Extension, keyof TestHooks>, TestHooks {
   readonly test: Test;
+  readonly system: TestSystem;
   attach(run: Attachment): Promise<TestRun>;
 }
 
@@ -36,6 +37,7 @@ export async function createTestExtension(
   const impliedOptions = test.savedOptions ?? test.options;
   return {
     test: test.value,
+    system,
     ...planTest(test.value),
     ...deploySystem(system),
     // The roles of the services depend on whether the subject is a store or an application.
@@ -46,7 +48,7 @@ export async function createTestExtension(
     impliedOptions: { ...impliedOptions, ...complete(impliedOptions.address ?? request.address) },
     resolveSubject: (flags) => resolveTestSubject(flags, test, system),
     resolveWorkload: (flags) => resolveTestWorkload(flags, test),
-    async attach({ plan, flags, options: { signal, logDir } }) {
+    async attach({ plan, flags, start, options: { signal, logDir } }) {
       const services = plan.services === undefined ? plan.nodes : listNodes(plan.services);
       const proxies = services.filter((name) => plan.services?.reasons?.[name] === 'proxy');
       const { attachTest } = await import('./test-run.ts');
@@ -59,6 +61,7 @@ export async function createTestExtension(
         services,
         proxies,
         logDir,
+        restarts: start.restarts,
       });
     },
     addResults: async (_, { results, logTails }) => ({

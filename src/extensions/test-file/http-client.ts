@@ -7,7 +7,7 @@ import { WorkloadError } from '../../base/client-error.ts';
 import { Definite } from '../../base/operation.ts';
 import { HttpTransport } from '../../cluster/target/http-transport.ts';
 import type { TlsSettings } from '../../cluster/target/url-target.ts';
-import type { Cookies } from './cookies.ts';
+import type { CookieStore } from './cookies.ts';
 import { encodeBody } from './http-body.ts';
 import type { Network } from './network.ts';
 import type { HttpResponse } from './test.ts';
@@ -18,7 +18,7 @@ export interface HttpRequest {
   readonly body: unknown;
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
-  readonly cookies?: Cookies | undefined;
+  readonly cookies?: CookieStore | undefined;
   /** Whether a redirect is a response like any other, instead of an error. */
   readonly allowsRedirect?: boolean;
 }
@@ -94,7 +94,8 @@ export class HttpClient {
   }: HttpRequest): Promise<IncomingMessage> {
     const { type, bytes } = await encodeBody(body, headers);
     const { username, password } = url;
-    const cookie = cookies?.read(this.#toCookieUrl(url));
+    const hasCookie = Object.keys(headers).some((name) => /^cookie$/i.test(name));
+    const cookie = hasCookie ? undefined : cookies?.read(this.#toCookieUrl(url));
     const options = {
       method,
       signal,

@@ -58,6 +58,7 @@ export interface TestRunOptions {
   readonly services: readonly NodeName[];
   readonly proxies: readonly NodeName[];
   readonly logDir: string;
+  readonly restarts: number;
 }
 
 const TEARDOWN_TIMEOUT_MS = 60_000;
@@ -117,6 +118,11 @@ export class TestRun implements RunExtension {
   /** It exists once the run has started, unless the preflight has failed. */
   get monitor(): TestMonitor | undefined {
     return this.#monitor;
+  }
+
+  /** Whether the preflight has failed, or a service has exited during it. */
+  get hasFailedStart(): boolean {
+    return this.#failedPreflight !== undefined || this.#exits.length > 0;
   }
 
   /** The ids below this one are not the workload's. */
@@ -262,6 +268,7 @@ export class TestRun implements RunExtension {
     return [
       RECOVERY,
       EARLIER_RECOVERY,
+      ...this.clients.sharedSession.listObligations(),
       ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime),
     ];
   }
@@ -312,6 +319,7 @@ export class TestRun implements RunExtension {
       { ...this.#address, test: this.#options.test, proxies: this.#proxies },
       nodes,
       this.#options.system.kind === 'processes',
+      this.#options.restarts,
     ));
   }
 
@@ -324,7 +332,11 @@ export class TestRun implements RunExtension {
       const message = [error, (error as Error | null)?.cause].some(isHttpFailure)
         ? `setup failed: ${describeRequestFailure(error)}`
         : describeException('setup', error);
-      throw new UserError(message, 'Fix the test, or wait in it until the service is ready.');
+      const hint =
+        this.#options.restarts > 0
+          ? 'The system was started again, so "setup" must tolerate its own earlier data, or "teardown" must remove it.'
+          : 'Fix the test, or wait in it until the service is ready.';
+      throw new UserError(message, hint);
     } finally {
       user.close();
     }

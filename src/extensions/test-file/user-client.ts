@@ -3,7 +3,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { isObject } from '../../base/modules/members.ts';
 import { Definite } from '../../base/operation.ts';
 import { WorkloadError } from '../../base/client-error.ts';
-import type { Cookies } from './cookies.ts';
+import type { Cookies, CookieStore } from './cookies.ts';
 import { redact, rememberCredentials } from '../../base/secrets.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { TlsSettings } from '../../cluster/target/url-target.ts';
@@ -25,8 +25,8 @@ export interface Environment extends Address {
   readonly test: Test;
   readonly network: Network;
   readonly proxies: Proxies;
-  /** What `setup` returned, and the cookies that it and `connect` received. */
-  readonly shared: { value: unknown; readonly cookies: Cookies };
+  /** What `setup` returned, and the cookies that it ended with. */
+  readonly shared: { value: unknown; cookies: Cookies };
 }
 
 export interface CallOptions<Extra> {
@@ -35,8 +35,8 @@ export interface CallOptions<Extra> {
   readonly signal: AbortSignal;
   /** The further members of the context. */
   readonly extra: Extra;
-  /** The default is the cookies of the set-up. */
-  readonly cookies?: Cookies | undefined;
+  /** The default is the client's own cookies. */
+  readonly cookies?: CookieStore | undefined;
   /** If it is set, a missing resource yields null, and this receives the error. */
   readonly onMissing?: (error: unknown) => void;
   /** Returns the node for the next request, if it may differ from the client's own. */
@@ -54,6 +54,7 @@ const CLOSERS = ['disconnect', '$disconnect', 'close', 'end', 'stop', 'destroy']
 const CONNECT_TIMEOUT_MS = 15_000;
 
 export class UserClient {
+  readonly cookies: Cookies;
   readonly #environment: Environment;
   readonly #node: NodeInfo;
   readonly #http: HttpClient;
@@ -63,6 +64,7 @@ export class UserClient {
   private constructor(environment: Environment, node: NodeInfo) {
     this.#environment = environment;
     this.#node = node;
+    this.cookies = environment.shared.cookies.copy();
     this.#http = new HttpClient(environment.network, environment.tls);
   }
 
@@ -128,8 +130,8 @@ export class UserClient {
     effects: Effects,
     options: Pick<CallOptions<unknown>, 'cookies' | 'onMissing' | 'pickNode'>,
   ): Access {
-    const { network, proxies, locate, shared } = this.#environment;
-    const { cookies = shared.cookies, onMissing, pickNode } = options;
+    const { network, proxies, locate } = this.#environment;
+    const { cookies = this.cookies, onMissing, pickNode } = options;
     const request = async (
       allowsRedirect: boolean,
       name: string,

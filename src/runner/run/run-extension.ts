@@ -22,6 +22,8 @@ export interface RunExtension {
   readonly beforeStart?: RuntimeOptions['beforeStart'];
   /** Called once the system has started, and before the faults are final. */
   prepare?(system: System): Promise<void>;
+  /** Called once all extensions are prepared, or the start has failed. It is the last chance to call `Start.restart`. */
+  reviewStart?(hasFailed: boolean): Promise<void>;
   /** Returns other roles for the services, if the started system shows them. The faults are then planned again. */
   reviseRoles?(roles: Roles): { readonly roles: Roles; readonly note?: string } | undefined;
   /** Whether the workload calls the user's code, whose exceptions are then reported as mistakes. */
@@ -114,31 +116,4 @@ export interface OpenRun {
   readonly extensions: readonly RunExtension[];
   /** Closes the extensions, and then stops the system. It is safe to call this more than once. */
   stop: System['stop'];
-}
-
-/** Starts a system through `open`, and prepares the extensions in turn. Everything is closed if that fails. */
-export async function openRun(
-  extensions: readonly RunExtension[],
-  target: Target,
-  open: (target: Target, beforeStart: RuntimeOptions['beforeStart']) => Promise<System>,
-): Promise<OpenRun> {
-  let system: System | undefined;
-  const stop = async (): Promise<{ readonly left: readonly string[] }> => {
-    const left: string[] = [];
-    for (const extension of extensions) left.push(...((await extension.close?.()) ?? []));
-    return { left: [...left, ...((await system?.stop())?.left ?? [])] };
-  };
-  try {
-    system = await open(
-      extensions.reduce((inner, each) => each.wrapTarget?.(inner) ?? inner, target),
-      async (cluster) => {
-        for (const extension of extensions) await extension.beforeStart?.(cluster);
-      },
-    );
-    for (const extension of extensions) await extension.prepare?.(system);
-    return { system, extensions, stop };
-  } catch (error) {
-    await stop();
-    throw error;
-  }
 }

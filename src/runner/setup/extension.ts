@@ -7,6 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Subject } from '../plan/subject.ts';
 import type { BestEffort } from '../run/best-effort.ts';
 import type { Recording, RunToRecord } from '../run/record-run.ts';
+import type { Start } from '../run/open-run.ts';
 import type { Results } from '../run/results.ts';
 import type { RunExtension } from '../run/run-extension.ts';
 import type { Deployment, OpenOptions } from './deployment.ts';
@@ -61,6 +62,7 @@ export interface FinishedRun {
 }
 
 export interface Attachment {
+  readonly start: Start;
   readonly plan: Plan;
   /** The request, together with the flags with which a running cluster was started. */
   readonly flags: PlanRequest;

@@ -31,7 +31,8 @@ import { isUrl } from '../../cluster/target/address.ts';
 import { getSpec } from '../../cluster/target/target-spec.ts';
 import { isTemplate } from '../../cluster/target/url-target.ts';
 import type { Subject } from '../plan/subject.ts';
-import { type OpenRun, openRun } from '../run/run-extension.ts';
+import { openRun } from '../run/open-run.ts';
+import type { OpenRun } from '../run/run-extension.ts';
 import type { Extension, ExtensionFactory } from './extension.ts';
 import { holdsUserData } from '../../base/deployment-facts.ts';
 
@@ -168,14 +169,25 @@ async function createSetup(
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
       const settings = { ...options, run, sharedWith, upgrade: replacement };
       const flags = { ...clusterFlags, ...given(request) };
-      const attached = await Promise.all(
-        extensions.map(async (each) => each.attach?.({ plan, flags, workload, options: settings })),
-      );
-      return openRun(
-        attached.flatMap((each) => each ?? []),
-        clientTarget,
-        (target, beforeStart) => deployment.open(plan, target, { ...settings, beforeStart }),
-      );
+      return openRun({
+        ...options,
+        target: clientTarget,
+        async attach(start) {
+          const attachment = {
+            plan,
+            flags,
+            workload,
+            start,
+            options: { ...settings, signal: start.signal },
+          };
+          const attached = await Promise.all(
+            extensions.map(async (each) => each.attach?.(attachment)),
+          );
+          return attached.flatMap((each) => each ?? []);
+        },
+        open: (target, beforeStart, signal) =>
+          deployment.open(plan, target, { ...settings, beforeStart, signal }),
+      });
     },
   };
 }

@@ -1,102 +1,276 @@
-/** Relays the connections of processes, by replacing the local ports in their `env` with its own. */
-import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+/** Relays the connections of processes, by replacing the local addresses in their variables with its own. */
+import type { Socket } from 'node:net';
+import { basename, join } from 'node:path';
+import { joinList } from '../../../base/format.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
-import type { Address } from '../../../cluster/driver.ts';
-import { LOOPBACK, portOf } from '../../../cluster/ports.ts';
 import type { PreparedCluster } from '../../../cluster/runtime.ts';
+import { clusterDir } from '../../../cluster/state/state-directory.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
-import { LOCALHOST } from '../../test-file/network.ts';
-import { isListening } from '../../test-file/processes/readiness.ts';
-import type { Route } from './link.ts';
-import type { Relay, RelayOptions } from './relay.ts';
-import { rewriteEnv } from './rewrite-env.ts';
+import { inspectProject, readDotenv } from '../../test-file/processes/env-files.ts';
+import type { Instance } from '../../test-file/processes/instances.ts';
+import { createProgram, getMarker } from '../../test-file/processes/program.ts';
+import {
+  type Endpoint,
+  formatEndpoint,
+  listMentions,
+  type Mention,
+  replaceEndpoints,
+  type Variables,
+} from './addresses.ts';
+import type { Adjustments } from './adjustments.ts';
+import { describeConnection, describeSqlite, isLocal } from './bypass.ts';
+import { declineTls } from './decline-tls.ts';
+import {
+  findObjection,
+  leadsTo,
+  listCandidates,
+  mergeSources,
+  type Project,
+  type Sources,
+} from './follow.ts';
+import { Listeners, type Member } from './listeners.ts';
+import { copyPasswords, type Replacement } from './password-file.ts';
+import { ProcessObserver } from './process-observer.ts';
+import type { Bypass, Relay, RelayOptions } from './relay.ts';
 
-const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true };
-const PROBE_MS = 1000;
-/** A variable with such a name says where the process listens, or where others reach it. */
-const OWN_ADDRESS = /(?:^|_)(?:LISTEN|BIND|ORIGINS?|PUBLIC|ADVERTISED?)(?:_|$)/;
+export interface ProcessOptions {
+  readonly instances: readonly Instance[];
+  readonly directory: string;
+  readonly spared: readonly NodeName[];
+  readonly adjustments: Adjustments;
+  /** It aborts when the start is abandoned, which `restart` causes. */
+  readonly signal: AbortSignal;
+  readonly restart: (reason: string) => void;
+}
+
+interface Process extends Member, Sources {
+  /** The addresses in variables other than those of `env`. */
+  readonly candidates: readonly Mention[];
+  readonly requiresTls: boolean;
+  readonly relayed: Mention[];
+  rewritten?: Variables;
+}
+
+/** An application may connect only for the duration of a request, and the preflight sends few. */
+const SAMPLE_MS = { search: 2, run: 250 };
+const REQUIRED_TLS = /ssl[ _-]?mode=(?:require|verify)/i;
+const WITHDRAWN = 'the application did not work with its connections adjusted for the relay';
 
 export class ProcessRelay implements Relay {
-  readonly #options: RelayOptions;
-  readonly #groups: readonly (readonly NodeName[])[];
-  readonly #servers: Server[] = [];
-  /** For each service, the variables that lead to the relay. */
-  readonly #variables = new Map<NodeName, Record<string, string>>();
-  #base!: Target;
+  readonly #options: RelayOptions & ProcessOptions;
+  readonly #projects = new Map<string, Project>();
+  #processes: readonly Process[] = [];
+  #listeners: Listeners | undefined;
+  #observer: ProcessObserver | undefined;
 
-  constructor(options: RelayOptions, groups: readonly (readonly NodeName[])[]) {
+  constructor(options: RelayOptions & ProcessOptions) {
     this.#options = options;
-    this.#groups = groups;
   }
 
   wrapTarget(base: Target): Target {
-    this.#base = base;
     const program: NonNullable<Target['program']> = (node, start) => {
       const original = (base.program as NonNullable<Target['program']>)(node, start);
-      return { ...original, env: { ...original.env, ...this.#variables.get(node.name) } };
+      return { ...original, env: { ...original.env, ...this.#find(node.name)?.rewritten } };
     };
-    return withSpec({ ...base, program }, getSpec(base));
+    // If the processes have connected by now, they can start again before the set-up has changed any data.
+    const setup: NonNullable<Target['setup']> = async (nodes, signal) => {
+      const hasCandidates = this.#processes.some(({ candidates }) => candidates.length > 0);
+      if (hasCandidates) await this.#follow();
+      this.#options.signal.throwIfAborted();
+      this.#observer?.sampleEvery(SAMPLE_MS[hasCandidates || !this.#hasRoutes ? 'search' : 'run']);
+      await base.setup?.(nodes, signal);
+    };
+    return withSpec({ ...base, program, setup }, getSpec(base));
   }
 
   async open(cluster: PreparedCluster): Promise<boolean> {
+    const { services, adjustments } = this.#options;
     const nodes = await cluster.listNodes();
-    for (const node of nodes.filter(({ name }) => this.#options.services.includes(name)))
-      await this.#openFor(node, nodes);
-    return this.#servers.length > 0;
+    const relayed = nodes.filter(({ name }) => services.includes(name));
+    const state = clusterDir((nodes[0] as NodeInfo).run);
+    // A start is repeated if another program has taken one of its ports.
+    this.close();
+    this.#processes = nodes.map((node) => this.#describe(node));
+    this.#observer = new ProcessObserver(
+      new Map(relayed.map((node) => [node.name, getMarker(node)])),
+    );
+    this.#listeners = new Listeners(this.#processes, state, (...rest) => this.#accept(...rest));
+    for (const each of this.#processes)
+      if (services.includes(each.name)) each.rewritten = await this.#rewrite(each, state);
+    adjustments.beginStart(this.#processes.some(usesSockets) || this.listNotes().length > 0);
+    return this.#hasRoutes;
+  }
+
+  async reviewStart(hasFailed: boolean): Promise<void> {
+    const { adjustments, restart } = this.#options;
+    if (!hasFailed) await this.#follow();
+    // A server with peer authentication would take a process of another user for the user of hermes.
+    const changesUser = this.#processes.some(
+      (each) => usesSockets(each) && this.#observer?.hasOtherUser(each.name),
+    );
+    if (adjustments.endStart(hasFailed || changesUser)) restart(WITHDRAWN);
+    this.#observer?.sampleEvery(SAMPLE_MS.run);
+  }
+
+  listNotes(): string[] {
+    if (this.#options.adjustments.isWithdrawn)
+      return [`${WITHDRAWN}, so only the ports in "env" are relayed, and TLS is passed through`];
+    const notes = this.#processes.flatMap(({ service, relayed, env, inherited }) =>
+      relayed
+        .filter(({ variable }) => !(variable in env))
+        .map(({ variable, endpoint }) => {
+          const source = variable in inherited ? 'your environment' : '.env';
+          return `${variable} from ${source} was rewritten, so that ${service} reaches ${formatEndpoint(endpoint)} through the relay`;
+        }),
+    );
+    return [...new Set(notes)];
+  }
+
+  listBypasses(): Bypass[] {
+    const all = [
+      ...this.#listDirect().flatMap((connection) => this.#describeBypass(...connection) ?? []),
+      ...Array.from(this.#observer?.databases ?? [], ([path, name]) =>
+        describeSqlite(this.#find(name)?.service ?? name, basename(path)),
+      ),
+    ];
+    return [...new Map(all.map((each) => [each.problem, each])).values()];
   }
 
   close(): void {
-    for (const server of this.#servers) server.close();
+    this.#listeners?.close();
+    this.#observer?.stop();
   }
 
-  async #openFor(node: NodeInfo, all: readonly NodeInfo[]): Promise<void> {
-    const { env = {} } = this.#base.program?.(node, { bootstrap: true, founders: [] }) ?? {};
-    const outbound = Object.fromEntries(
-      Object.entries(env).filter(([name]) => !OWN_ADDRESS.test(name)),
-    );
-    const group = this.#groups.find((each) => each.includes(node.name)) ?? [];
-    const ownPorts = all.map(({ port }) => port);
-    const found = new Map<string, Address>();
-    rewriteEnv(
-      outbound,
-      ownPorts,
-      (port, host) => void found.set(`${host}:${port}`, { host, port }),
-    );
-    const relayed = new Map<string, number>();
-    for (const [address, { host, port }] of found) {
-      const peer = all.find((each) => each.port === port)?.name;
-      // The process may be about to listen on a port that nothing listens on yet.
-      const isDependency =
-        peer === undefined
-          ? await isListening(port, AbortSignal.timeout(PROBE_MS), host)
-          : !group.includes(peer);
-      const route = { from: node.name, to: peer ?? `${LOCALHOST}:${port}` };
-      if (isDependency) relayed.set(address, await this.#listen(route, { host, port }));
-    }
-    this.#variables.set(
-      node.name,
-      rewriteEnv(outbound, ownPorts, (port, host) => relayed.get(`${host}:${port}`)),
-    );
+  get #hasRoutes(): boolean {
+    return this.#processes.some(({ relayed }) => relayed.length > 0);
   }
 
-  async #listen(route: Route, to: Address): Promise<number> {
-    const accept = (client: Socket): void => {
-      const server = connect({ ...SOCKET_OPTIONS, ...to });
-      for (const socket of [client, server]) socket.unref();
-      this.#options.onConnection(route, client, server);
+  #find(name: NodeName | undefined): Process | undefined {
+    return this.#processes.find((each) => each.name === name);
+  }
+
+  #describe(node: NodeInfo): Process {
+    const { instances, directory } = this.#options;
+    const { name, service, command } = instances.find(
+      (each) => each.name === node.name,
+    ) as Instance;
+    const { env = {} } = createProgram(instances, node, directory);
+    const sources = {
+      env,
+      inherited: process.env as Variables,
+      dotenv: readDotenv(command, directory),
     };
-    const ipv4 = createServer(SOCKET_OPTIONS, accept);
-    const ipv6 = createServer(SOCKET_OPTIONS, accept);
-    this.#servers.push(ipv4, ipv6);
-    await once(ipv4.listen(0, LOOPBACK).unref(), 'listening');
-    // A client may resolve `localhost` to either address, if the machine has both.
-    const isTaken = await once(ipv6.listen(portOf(ipv4), '::1').unref(), 'listening').then(
-      () => false,
-      ({ code }: NodeJS.ErrnoException) => code === 'EADDRINUSE',
-    );
-    return isTaken ? this.#listen(route, to) : portOf(ipv4);
+    const settings = Object.entries(env).map((entry) => entry.join('='));
+    return {
+      ...sources,
+      name,
+      service,
+      command,
+      port: node.port,
+      candidates: listCandidates(sources),
+      requiresTls: settings.some((each) => REQUIRED_TLS.test(each)),
+      relayed: [],
+    };
   }
+
+  /** Opens the listeners for a process, and returns the variables that lead to them. */
+  async #rewrite(from: Process, state: string): Promise<Variables> {
+    const { adjustments, directory } = this.#options;
+    const ownPorts = this.#processes.map(({ port }) => port);
+    const isFollowed = ({ variable }: Mention): boolean =>
+      adjustments.follows(from.service, variable);
+    const replacements = new Map<string, Replacement>();
+    const replace = ({ endpoint }: Mention): string | undefined =>
+      replacements.get(formatEndpoint(endpoint))?.[1];
+    for (const mention of [
+      ...listMentions(from.env, ownPorts),
+      ...from.candidates.filter(isFollowed),
+    ]) {
+      const { endpoint } = mention;
+      if ('path' in endpoint && adjustments.isWithdrawn) continue;
+      const replacement = replace(mention) ?? (await this.#listeners?.open(from, endpoint));
+      if (replacement === undefined) continue;
+      replacements.set(formatEndpoint(endpoint), [endpoint, replacement]);
+      from.relayed.push(mention);
+    }
+    const merged = mergeSources(from);
+    return {
+      ...replaceEndpoints(merged, [], (each) => (isFollowed(each) ? replace(each) : undefined)),
+      ...replaceEndpoints(from.env, ownPorts, replace),
+      ...copyPasswords(
+        merged,
+        directory,
+        [...replacements.values()],
+        join(state, `${from.name}.pgpass`),
+      ),
+    };
+  }
+
+  #accept(clients: readonly Member[], to: string, client: Socket, server: Socket): void {
+    const { adjustments, restart } = this.#options;
+    const owner = clients.length > 1 ? this.#observer?.findClient(client) : undefined;
+    const { name, service, requiresTls } = this.#find(owner ?? clients[0]?.name) as Process;
+    const proceed = (): void => this.#options.onConnection({ from: name, to }, client, server);
+    if (requiresTls || !adjustments.declinesTls(service, to)) return proceed();
+    declineTls(client, server, proceed, (login) => {
+      if (!this.#options.signal.aborted && adjustments.takeLogin(service, to, login))
+        restart(`${service} could not log in to ${to} without TLS`);
+    });
+  }
+
+  /** Starts again if a process has connected to an address that one of its variables can redirect. */
+  async #follow(): Promise<void> {
+    const { adjustments, restart } = this.#options;
+    await this.#observer?.sample();
+    const added = new Set<string>();
+    for (const [from, seen] of this.#listDirect())
+      for (const each of from.candidates.filter(({ endpoint }) => leadsTo(endpoint, seen)))
+        if (!this.#findObjection(from, each) && adjustments.follow(from.service, each.variable))
+          added.add(each.variable);
+    if (added.size > 0) restart(`${joinList([...added])} can be relayed`);
+  }
+
+  #findObjection(from: Process, mention: Mention): string | undefined {
+    const inspect = (): Project => inspectProject(from.command, this.#options.directory);
+    return findObjection(mention, from, getOrCreate(this.#projects, from.service, inspect));
+  }
+
+  #listDirect(): [Process, Endpoint][] {
+    return [...(this.#observer?.connections.values() ?? [])]
+      .filter(({ endpoint }) => this.#listeners?.has(endpoint) !== true)
+      .map(({ from, endpoint }) => [this.#find(from) as Process, endpoint]);
+  }
+
+  #describeBypass(from: Process, endpoint: Endpoint): Bypass | undefined {
+    const { service, relayed, candidates } = from;
+    const { spared, adjustments } = this.#options;
+    const port = 'port' in endpoint && isLocal(endpoint) ? endpoint.port : undefined;
+    const peer = this.#processes.find((each) => each.port === port);
+    if (peer && (peer.service === service || spared.includes(peer.name))) return undefined;
+    // Every process gets the ports of the others, which does not show that it reads them.
+    const named = [...relayed, ...candidates].find(
+      (each) => leadsTo(each.endpoint, endpoint) && !(peer && each.variable.endsWith('_PORT')),
+    );
+    const fallback = adjustments.isWithdrawn
+      ? WITHDRAWN
+      : 'the connection was seen only after the start';
+    const objection =
+      named && !relayed.includes(named)
+        ? (this.#findObjection(from, named) ?? fallback)
+        : undefined;
+    return describeConnection({
+      service,
+      endpoint,
+      peer: peer?.name,
+      variable: named?.variable,
+      objection,
+    });
+  }
+}
+
+function usesSockets({ relayed }: Process): boolean {
+  return relayed.some(({ endpoint }) => 'path' in endpoint);
 }

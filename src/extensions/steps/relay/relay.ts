@@ -8,9 +8,22 @@ export interface Relay {
   wrapTarget?(target: Target): Target;
   /** Called before the services start. Returns whether there is anything to relay, or throws why that is impossible. */
   open(cluster: PreparedCluster): Promise<boolean>;
+  /** Called after the preflight, or when the start has failed. The relay may then have the system started again. */
+  reviewStart?(hasFailed: boolean): Promise<void>;
+  /** Describes what it has changed without the test asking for it. */
+  listNotes?(): string[];
+  listBypasses?(): Bypass[];
   /** Stops accepting connections. */
   close(): void;
 }
+
+/** A dependency that a service has used without the relay. Both members are clauses. */
+export interface Bypass {
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+export type RelayFactory = (options: RelayOptions) => Relay;
 
 export interface RelayOptions {
   /** The services whose connections are relayed. */

@@ -28,18 +28,19 @@ const PART = new RegExp(
 );
 
 /**
- * `replace` returns the new port, or undefined to keep one. A variable such as `DB_PORT` counts if `DB_HOST` is local, or
+ * `replaceIn` returns the new port, or undefined to keep one. A variable such as `DB_PORT` counts if `DB_HOST` is local, or
  * if it is missing and the port is among `ownPorts`.
  */
 export function rewriteEnv(
   env: Readonly<Record<string, string>>,
   ownPorts: readonly number[],
-  replace: Replace,
+  replaceIn: (port: number, host: string, variable: string) => number | undefined,
 ): Record<string, string> {
   const variables = new Map(
     Object.entries(env).map(([name, value]) => [name.toUpperCase(), value]),
   );
   const rewrite = (name: string, value: string): string => {
+    const replace: Replace = (port, host) => replaceIn(port, host, name);
     if (isSecretName(name) && !ADDRESS_NAME.test(name)) return value;
     if (!/.PORT$/i.test(name) || !/^\d+$/.test(value)) return rewriteValue(value, replace);
     const prefix = name.toUpperCase().slice(0, -'PORT'.length);

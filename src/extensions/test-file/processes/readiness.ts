@@ -1,8 +1,8 @@
 /** Decides whether a test's process is ready, and explains why one never opens its port. */
-import { readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logToStderr } from '../../../cluster/create-runtime.ts';
-import { findMarked, listProc, readProc } from '../../../cluster/local/process-tree.ts';
+import { listOpenFiles, listTcpSockets } from '../../../cluster/local/open-files.ts';
+import { findMarked } from '../../../cluster/local/process-tree.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { openSocket } from '../../../cluster/target/open-socket.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -16,7 +16,6 @@ const WORKER_START_MS = 1000;
 const SEARCH_INTERVAL_MS = 1000;
 /** Build tools and debuggers open ports long before the application does, so other ports only cause a hint. */
 const SEARCHES_BEFORE_HINT = 5;
-const LISTEN_STATE = '0A';
 
 export function createProbe(
   instance: Instance,
@@ -58,12 +57,8 @@ export async function requireFreePorts(
       );
 }
 
-export function isListening(
-  port: number,
-  signal: AbortSignal,
-  host: string = LOCALHOST,
-): Promise<boolean> {
-  return openSocket({ host, port }, signal, () => new Error('timeout')).then(
+export function isListening(port: number, signal: AbortSignal): Promise<boolean> {
+  return openSocket({ host: LOCALHOST, port }, signal, () => new Error('timeout')).then(
     (socket) => socket.destroy().destroyed,
     () => false,
   );
@@ -88,22 +83,7 @@ function explainOtherPorts(instance: Instance, node: NodeInfo): string | undefin
 }
 
 function listListeningPorts(pids: readonly number[]): number[] {
-  const files = new Set(
-    pids.flatMap((pid) => listProc(`${pid}/fd`).map((fd) => readLink(`/proc/${pid}/fd/${fd}`))),
-  );
-  const rows = (readProc('net/tcp') + readProc('net/tcp6')).split('\n');
-  const ports = rows.flatMap((row) => {
-    const [, local = '', , state, , , , , , inode] = row.trim().split(/\s+/);
-    const isOwn = state === LISTEN_STATE && files.has(`socket:[${inode}]`);
-    return isOwn ? Number.parseInt(local.split(':')[1] ?? '', 16) : [];
-  });
-  return [...new Set(ports)];
-}
-
-function readLink(path: string): string {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return ''; // The file has just been closed.
-  }
+  const files = new Set(pids.flatMap(listOpenFiles));
+  const own = listTcpSockets().filter((each) => each.isListening && files.has(each.file));
+  return [...new Set(own.map(({ localPort }) => localPort))];
 }

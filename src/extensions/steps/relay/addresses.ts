@@ -1,0 +1,72 @@
+/** Lists and replaces the local ports and Unix sockets that a process's variables tell it to connect to. It is pure. */
+import { isSecretName } from '../../../base/secrets.ts';
+import type { Address } from '../../../cluster/driver.ts';
+import { rewriteEnv } from './rewrite-env.ts';
+
+export type Variables = Readonly<Record<string, string>>;
+/** A path may also be a directory with PostgreSQL's sockets. */
+export type Endpoint = Address | { readonly path: string };
+
+export interface Mention {
+  readonly variable: string;
+  readonly endpoint: Endpoint;
+}
+
+/** These variables say where a process listens, or have a value that it puts into links and tokens or compares with them. */
+const IDENTITY = [
+  /(?:^|_)(?:LISTEN|BIND|ORIGINS?|PUBLIC|ADVERTISED?|CANONICAL|CORS|FRONTEND)(?:_|$)/i,
+  /(?:^|_)(?:ISS|ISSUERS?|AUDIENCES?|AUTHORITY|REDIRECT|CALLBACK)(?:_|$)/i,
+  /^(?:(?:APP|SITE|ROOT|EXTERNAL|NEXTAUTH)_(?:BASE_)?|BASE_)UR[LI]$/i,
+];
+/** Their protocols pass file descriptors, or their clients pass the path on. */
+const SYSTEM_SOCKET = /^(?:DOCKER|DBUS|SSH|NOTIFY|WAYLAND|VSCODE)_/;
+const PATH = /(?<=^|[=(,'"\s]|:\/\/|@|(?:unix|localhost):)(?:\/(?!\/)[\w.+/-]+|%2F[\w.+%-]+)/gi;
+const SOCKET_NAME = /\.sock(?:et)?$|\.s\.PGSQL\.\d+$/;
+/** The text that precedes the path of a socket, beginning with the variable's name. */
+const SOCKET_CONTEXT = /(?:host|sock(?:et)?(?:_?(?:path|dir))?)\s*=\s*['"]?$|unix(?:\(|:|:\/\/)$/i;
+
+export function formatEndpoint(endpoint: Endpoint): string {
+  return 'path' in endpoint ? `unix:${endpoint.path}` : `${endpoint.host}:${endpoint.port}`;
+}
+
+export function listMentions(env: Variables, ownPorts: readonly number[]): Mention[] {
+  const mentions: Mention[] = [];
+  replaceEndpoints(env, ownPorts, (mention) => void mentions.push(mention));
+  return mentions;
+}
+
+/** Returns the variables that change. `replace` returns the new port or path, or undefined to keep the old one. */
+export function replaceEndpoints(
+  env: Variables,
+  ownPorts: readonly number[],
+  replace: (mention: Mention) => string | undefined,
+): Variables {
+  const outbound = Object.entries(env).filter(
+    ([name]) => !IDENTITY.some((each) => each.test(name)),
+  );
+  const withPorts = rewriteEnv(Object.fromEntries(outbound), ownPorts, (port, host, variable) =>
+    Number(replace({ variable, endpoint: { host, port } }) ?? port),
+  );
+  const rewritten = Object.entries(withPorts).map(([variable, value]): [string, string] => [
+    variable,
+    replacePaths(variable, value, (path) => replace({ variable, endpoint: { path } })),
+  ]);
+  return Object.fromEntries(rewritten.filter(([name, value]) => value !== env[name]));
+}
+
+function replacePaths(
+  name: string,
+  value: string,
+  replace: (path: string) => string | undefined,
+): string {
+  if (isSecretName(name) || SYSTEM_SOCKET.test(name)) return value;
+  return value.replaceAll(PATH, (text: string, at: number) => {
+    const path = text.replaceAll(/%2F/gi, '/');
+    const before = `${name}=${value.slice(0, at)}`;
+    const isUrlHost = path !== text && /(?:@|:\/\/)$/.test(before);
+    const isSocket = isUrlHost || SOCKET_NAME.test(path) || SOCKET_CONTEXT.test(before);
+    const replaced = isSocket ? replace(path) : undefined;
+    if (replaced === undefined) return text;
+    return path === text ? replaced : encodeURIComponent(replaced);
+  });
+}

@@ -1,0 +1,65 @@
+/** Describes a dependency that a process uses without the relay, and how to change that. It is pure. */
+import type { Obligation } from '../../../runner/obligations/obligation.ts';
+import { type Endpoint, formatEndpoint } from './addresses.ts';
+import type { Bypass } from './relay.ts';
+
+export interface DirectConnection {
+  readonly service: string;
+  readonly endpoint: Endpoint;
+  /** The process of the test that listens there. */
+  readonly peer?: string | undefined;
+  /** The variable that names the endpoint, and why it was not rewritten. */
+  readonly variable?: string | undefined;
+  readonly objection?: string | undefined;
+}
+
+const EXAMPLES: Readonly<Record<number, string>> = {
+  3306: "DATABASE_URL: 'mysql://USER@127.0.0.1:3306/NAME'",
+  5432: "DATABASE_URL: 'postgres://USER@localhost:5432/NAME'",
+  5672: "AMQP_URL: 'amqp://localhost:5672'",
+  6379: "REDIS_URL: 'redis://localhost:6379'",
+  27_017: "MONGODB_URI: 'mongodb://localhost:27017/NAME?directConnection=true'",
+};
+
+export function describeConnection(connection: DirectConnection): Bypass {
+  const { service, endpoint, peer = formatEndpoint(endpoint) } = connection;
+  return {
+    problem: `${service} connects to ${peer} without the relay`,
+    remedy: suggestRemedy(connection),
+  };
+}
+
+export function describeSqlite(service: string, file: string): Bypass {
+  return {
+    problem: `${service} uses the SQLite database ${file}, whose statements are not steps`,
+    remedy: `if the application supports a database server, name one, as in env: { ${EXAMPLES[5432]} }; otherwise hermes hunt tries more random kills`,
+  };
+}
+
+/** No evidence meets this obligation, so a bypass makes a pass weak. */
+export function oweRelay(bypass: Bypass): Obligation {
+  return { ...bypass, name: bypass.problem, level: 'default', reason: 'nothing-to-check' };
+}
+
+export function isLocal(endpoint: Endpoint): boolean {
+  return 'path' in endpoint || ['127.0.0.1', '::1'].includes(endpoint.host);
+}
+
+function suggestRemedy({ endpoint, peer, variable, objection }: DirectConnection): string {
+  if (!isLocal(endpoint)) return 'run the dependency on localhost, and name it in "env"';
+  if (variable === undefined)
+    return `pass the address in a variable that the application reads, as in env: { ${suggestVariable(endpoint, peer)} }`;
+  if (objection !== undefined)
+    return `${variable} was not rewritten, because ${objection}; set the value to test with in env: { ${variable}: '…' }`;
+  return `${variable} leads to the relay, so the application overrides it or discovers the server's own address; use a direct connection, such as MongoDB's directConnection=true, or "compose"`;
+}
+
+function suggestVariable(endpoint: Endpoint, peer: string | undefined): string {
+  if ('path' in endpoint) {
+    const [, directory] = /^(.*)\/\.s\.PGSQL\.\d+$/.exec(endpoint.path) ?? [];
+    return directory === undefined ? `DB_SOCKET: '${endpoint.path}'` : `PGHOST: '${directory}'`;
+  }
+  const name = peer?.toUpperCase().replaceAll('-', '_');
+  if (name !== undefined) return `${name}_ADDRESS: 'localhost:$${name}_PORT'`;
+  return EXAMPLES[endpoint.port] ?? `DB_ADDRESS: 'localhost:${endpoint.port}'`;
+}
