@@ -31,6 +31,11 @@ const APPLICATION = `
       if (await redis.incr(key + ':entered') > 1) await new Promise(() => {});
     },
     local: () => {},
+    // No schedule makes so many calls on one key.
+    async busy(key, id) {
+      await redis.sadd(key, id);
+      if (await redis.scard(key) > 4) await routes.crash(key, id);
+    },
     async lease(key) {
       await redis.incr(key);
       setInterval(() => redis.pexpire(key, 600000), 250);
@@ -214,6 +219,20 @@ describe.concurrent('the schedules', () => {
     expect([code, summary]).toEqual([1, expect.stringContaining('! A is held before')]);
     expect(summary).toMatch(/steps \d+ of \d+ races/);
   });
+});
+
+test('a trap finds a crash on a path that only the load takes, and a replay repeats it alone', async () => {
+  const directory = save(
+    'busy',
+    `${PAIRED}, always: ${IS_PAIRED}, faults: ['kill'], concurrency: 1, keys: 2`,
+  );
+  const { code, summary, stored, read } = await run(directory, ['fuzz', '--nemesis', 'steps']);
+  expect(code, summary).toBe(1);
+  expect(summary).toMatch(/api[12] is killed before this reaches redis: .*SADD KEY:b /);
+  expect(summary).toMatch(/trap a crash before "api → redis SADD \?:b/);
+  expect(JSON.parse(read('replay-plan.json')).steps.traps.only.at(-1).kind).toBe('kill');
+  const replayed = await run(directory, ['replay', stored]);
+  expect([replayed.code, replayed.results().steps?.schedules]).toEqual([1, {}]);
 });
 
 test('a violation in the random phase is shown with the steps on its key', async () => {

@@ -34,3 +34,18 @@ test('a long trace keeps its fault and the steps around it, and counts the other
 test('only the key itself is abbreviated, and not a longer one', () => {
   expect(shorten('MSET run-1 a run-12 b', 'run-1')).toBe('MSET KEY a run-12 b');
 });
+
+test('a shortened statement keeps the value in which it differs from a similar one', () => {
+  const columns = Array.from({ length: 30 }, (_, i) => `"column_${i}"`);
+  const update = (changed?: string) =>
+    `UPDATE flags SET ${columns.map((each) => `${each} = ${each === changed}`).join(', ')} WHERE name = 'run-1'`;
+  for (const column of columns) {
+    const text = shorten(update(column), 'run-1', 110, [update()]);
+    expect(text).toMatch(/^UPDATE flags SET .*… .*name = 'KEY'$/);
+    expect(text).toContain(`${column} = true`);
+    expect(text.length).toBeLessThanOrEqual(110);
+  }
+  expect(
+    shorten(`SELECT ${columns.join(', ')} FROM flags ORDER BY ${columns.join(', ')}`, ''),
+  ).toContain('FROM flags');
+});

@@ -12,6 +12,8 @@ export interface KeyStatus {
   readonly pending?: string | undefined;
   /** Since when either kind has been false. */
   readonly failedNs?: number | undefined;
+  /** When all assertions last held. */
+  readonly goodNs?: number | undefined;
   /** When the state last changed. */
   readonly changedNs: number;
 }
@@ -76,6 +78,7 @@ export class KeyStatuses {
         violatedNs: violated === undefined ? undefined : (earlier.violatedNs ?? time),
         pending,
         failedNs: (violated ?? pending) === undefined ? undefined : (earlier.failedNs ?? time),
+        goodNs: (violated ?? pending) === undefined ? time : earlier.goodNs,
         changedNs: time,
       });
     }

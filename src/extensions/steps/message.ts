@@ -18,6 +18,10 @@ export interface Message {
 
 const MAX_TEXT_LENGTH = 1000;
 
+export function beginsStep({ side, step }: Message): boolean {
+  return side === 'request' || step.isPushed === true;
+}
+
 /** Returns a name such as `api → db BEGIN`, which is the same for all instances of the services. */
 export function nameShape({ link: { route }, isPushed }: Step, shape: string): string {
   return `${nameGroup(route.from)} ${isPushed ? '←' : '→'} ${nameGroup(route.to)} ${limitText(shape)}`;

@@ -4,11 +4,16 @@ import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Link, LinkListener, Route, Step } from './relay/link.ts';
 import type { Clock } from './clock.ts';
-import { limitText, type Message, nameShape } from './message.ts';
+import { beginsStep, limitText, type Message, nameShape } from './message.ts';
 import { ShapeCensus } from './traps/shape-census.ts';
 
 /** Returns whether it takes the message, which it may then hold, and must trace itself. */
 export type Claimant = (message: Message) => boolean;
+
+interface SentStep {
+  readonly step: Step;
+  readonly timeNs: number;
+}
 
 export interface TracerOptions {
   /** The start of every key of the run. */
@@ -21,6 +26,7 @@ export interface TracerOptions {
 
 const MAX_SCANNED_BYTES = 65_536;
 const MAX_LINES_PER_KEY = 200;
+const MAX_RECENT_STEPS = 50;
 const MAX_KEYS = 5000;
 /** A reply that lists more keys than this says nothing about any one of them. */
 const MAX_KEYS_PER_STEP = 8;
@@ -42,8 +48,10 @@ export class Tracer implements LinkListener {
   readonly #texts = new WeakMap<Step, StepText>();
   /** The keys that each open transaction has mentioned. */
   readonly #transactions = new WeakMap<Link, readonly number[]>();
+  readonly #recorded = new WeakSet<Step>();
   readonly #keys = new WeakMap<Step, readonly number[]>();
   readonly #inFlight = new Map<number, number>();
+  readonly #recent = new Map<string, SentStep[]>();
   #claimant: Claimant | undefined;
 
   constructor(options: TracerOptions) {
@@ -64,6 +72,11 @@ export class Tracer implements LinkListener {
   /** Returns the keys of the history that a step or its transaction has mentioned. */
   listKeys(step: Step): readonly number[] {
     return this.#keys.get(step) ?? [];
+  }
+
+  /** Returns the latest steps of an instance, whichever key they concern. */
+  listRecent(service: string): SentStep[] {
+    return getOrCreate(this.#recent, service, () => []);
   }
 
   createLine(step: Step): TraceLine {
@@ -141,7 +154,11 @@ export class Tracer implements LinkListener {
     const message = { step, side, content, keys, timeMs: clock.nowMs(), ...this.#classify(step) };
     this.#followKeys(message);
     this.shapes.take(message, isUndisturbed(link.route.from));
-    if (this.#claimant?.(message) === true || this.#texts.has(step)) return;
+    if (this.#claimant?.(message) === true) return void this.#recorded.add(step);
+    const recent = this.listRecent(link.route.from);
+    if (beginsStep(message)) recent.push({ step, timeNs: this.nowNs() });
+    if (recent.length > MAX_RECENT_STEPS) recent.shift();
+    if (this.#recorded.has(step)) return;
     for (const key of this.listKeys(step)) this.#record(step, key);
   }
 
@@ -176,6 +193,7 @@ export class Tracer implements LinkListener {
     // A read of a key on which no call is in flight is usually part of an observation.
     if (step.request.kind === 'read' && !this.#inFlight.has(key)) return;
     const lines = this.getTrace(key);
+    this.#recorded.add(step);
     if (lines.length < MAX_LINES_PER_KEY) lines.push(this.createLine(step));
   }
 }

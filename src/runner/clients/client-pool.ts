@@ -131,7 +131,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
     await work();
     this.#remaining = remaining;
     this.#workloadStartNs = this.system.nowNs();
-    this.#races?.reopen();
   }
 
   /** Starts a race now, if the run has races. */

@@ -46,17 +46,12 @@ export class Races<S> {
   readonly #pending = new Set<HistoryEvent>();
   #key = 0;
   #roundsLeft = 0;
-  #openingLeft = 0;
+  #openingLeft: number;
   #cancelRound: (() => void) | undefined;
 
   constructor(options: RacesOptions<S>) {
     this.#options = options;
-    this.reopen();
-  }
-
-  /** Lets the next race begin the series with which a colliding run opens. */
-  reopen(): void {
-    this.#openingLeft = this.#options.colliding === true ? OPENING_RACES : 0;
+    this.#openingLeft = options.colliding === true ? OPENING_RACES : 0;
   }
 
   /** Whether a race is in progress, during which clients must not invoke ordinary operations. */

@@ -210,10 +210,14 @@ export class Runner {
     const { clients } = this.#load;
     await extension.open?.();
     if (this.#isStopping) return;
+    const { clock, plan } = this.#options;
     const { disturbLoad } = extension;
+    const loadNs = clock.nowNs();
     if (disturbLoad === undefined) clients.start();
     else await clients.startEarly(disturbLoad);
-    if (!this.#isStopping) this.#startFaults(this.#options.clock.nowNs());
+    // The load so far replaces the one that was planned before the first fault.
+    const leadNs = Math.min(clock.nowNs() - loadNs, ...plan.faults.map(({ atNs }) => atNs));
+    if (!this.#isStopping) this.#startFaults(clock.nowNs(), leadNs);
   }
 
   /** Ends a run whose length is that of its faults. */
@@ -231,10 +235,10 @@ export class Runner {
     );
   }
 
-  #startFaults(fromNs: number): void {
+  #startFaults(nowNs: number, leadNs = 0): void {
     const { system, plan, clock } = this.#options;
-    this.#nemesis.start(fromNs);
-    system.at(clock.systemNs(fromNs + plan.timeLimitMs * MS), () => this.#stopWork());
+    this.#nemesis.start(nowNs, nowNs - leadNs);
+    system.at(clock.systemNs(nowNs + plan.timeLimitMs * MS), () => this.#stopWork());
   }
 
   #stopWork(): void {

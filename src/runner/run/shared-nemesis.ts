@@ -68,8 +68,8 @@ export class SharedNemesis {
       damaged: (node) => nemesis.damaged(node),
       observe: (event) => (run === 0 ? nemesis.observe(event) : undefined),
       ready: () => this.#arrive(run),
-      start: (fromNs) => {
-        if (!this.#started) nemesis.start(fromNs);
+      start: (nowNs, fromNs) => {
+        if (!this.#started) nemesis.start(nowNs, fromNs);
         this.#started = true;
       },
       stop: () => this.stop(),

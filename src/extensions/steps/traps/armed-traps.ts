@@ -1,8 +1,7 @@
 /** Watches the messages for the first one that trips a trap, holds it, and then watches for the same request to succeed. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { TraceLine, Trap } from '../../../checkers/steps/step-events.ts';
 import { describeFault } from '../fault-text.ts';
-import type { Message } from '../message.ts';
+import { beginsStep, type Message } from '../message.ts';
 import type { Step } from '../relay/link.ts';
 import type { Tracer } from '../tracer.ts';
 import type { Firing } from './firings.ts';
@@ -19,9 +18,8 @@ export interface Trip extends Omit<Firing, 'inFlight' | 'unsettled'> {
   readonly step: Step;
 }
 
-/** The number of steps that are shown on each side of the fault, and that are kept to choose those before it. */
+/** The number of steps that are shown on each side of the fault. */
 const CONTEXT_STEPS = 3;
-const RECENT_STEPS = 50;
 
 export class ArmedTraps {
   trip: Trip | undefined;
@@ -29,8 +27,6 @@ export class ArmedTraps {
   hasRecurred = false;
   readonly #traps: ReadonlyMap<string, ArmedTrap[]>;
   readonly #tracer: Tracer;
-  /** The latest steps of each instance, with the times at which they were sent. */
-  readonly #recent = new Map<string, { readonly step: Step; readonly timeNs: number }[]>();
   /** The requests since the fault. One that was already in flight does not show that a new one gets a connection. */
   #sentLater: WeakSet<Step> | undefined;
   #laterSteps = 0;
@@ -42,14 +38,9 @@ export class ArmedTraps {
 
   /** Returns whether the message is held, and so must not be traced as one that has arrived. */
   take(message: Message): boolean {
-    const { step, side } = message;
-    const isNew = side === 'request' || step.isPushed === true;
-    if (this.trip !== undefined) return this.#follow(this.trip, message, isNew);
-    const recent = getOrCreate(this.#recent, step.link.route.from, () => []);
+    if (this.trip !== undefined) return this.#follow(this.trip, message);
     const trap = this.#findTrap(message);
-    if (trap !== undefined) this.trip = this.#hold(trap, step);
-    else if (isNew && recent.push({ step, timeNs: this.#tracer.nowNs() }) > RECENT_STEPS)
-      recent.shift();
+    if (trap !== undefined) this.trip = this.#hold(trap, message.step);
     return trap !== undefined;
   }
 
@@ -75,8 +66,9 @@ export class ArmedTraps {
     const service = step.link.route.from;
     const mentioned = tracer.listKeys(step);
     step.link[trap.side === 'request' ? 'requests' : 'replies'].hold();
-    const lines = (this.#recent.get(service) ?? [])
-      .filter((each) => each.step !== step && this.#isRelated(each.step, step))
+    const recent = tracer.listRecent(service).filter((each) => each.step !== step);
+    const related = recent.filter((each) => this.#isRelated(each.step, step));
+    const lines = (related.length > 0 || mentioned.length > 0 ? related : recent)
       .slice(-CONTEXT_STEPS)
       .map((each): TraceLine => ({ ...tracer.createLine(each.step), timeNs: each.timeNs }));
     if (trap.side === 'reply') lines.push(tracer.createLine(step));
@@ -86,7 +78,9 @@ export class ArmedTraps {
     return { trap, step, service, timeNs, lines, mentioned };
   }
 
-  #follow(trip: Trip, { step }: Message, isNew: boolean): boolean {
+  #follow(trip: Trip, message: Message): boolean {
+    const { step } = message;
+    const isNew = beginsStep(message);
     const { link, unanswered } = step;
     if (link === trip.step.link) return link.requests.isHeld;
     if (link.route.from !== trip.service) return false;

@@ -1,6 +1,7 @@
 /** The record of a trap that has fired, and the choice of those that explain a failed key. It is pure. */
 import type { Trace, TraceLine, Trap } from '../../../checkers/steps/step-events.ts';
 import { nameTrap } from './shape-census.ts';
+import type { KeyStatus } from '../key-statuses.ts';
 
 export interface Firing {
   readonly trap: Trap;
@@ -15,8 +16,21 @@ export interface Firing {
   readonly unsettled: readonly number[];
 }
 
-/** Returns the firings with the most direct relation to a key. */
-export function findFirings(firings: readonly Firing[], key: number): Firing[] {
+/** Returns the firings with the most direct relation to a key, if possible of those since it was last in a good state. */
+export function findFirings(
+  firings: readonly Firing[],
+  key: number,
+  { goodNs = 0, violatedNs = Infinity }: Pick<KeyStatus, 'goodNs' | 'violatedNs'>,
+): Firing[] {
+  const earlier = firings.filter(({ timeNs }) => timeNs < violatedNs);
+  const recent = selectRelated(
+    earlier.filter(({ timeNs }) => timeNs > goodNs),
+    key,
+  );
+  return recent.length > 0 ? recent : selectRelated(earlier, key);
+}
+
+function selectRelated(firings: readonly Firing[], key: number): Firing[] {
   const isDirect = ({ mentioned, inFlight }: Firing): boolean =>
     (mentioned.length > 0 ? mentioned : inFlight).includes(key);
   const direct = firings.filter(isDirect);

@@ -5,7 +5,7 @@
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Schedule, Trap } from '../../../checkers/steps/step-events.ts';
 import type { StepCounts } from '../../../nemesis/step-coverage.ts';
-import { type Message, nameShape } from '../message.ts';
+import { beginsStep, type Message, nameShape } from '../message.ts';
 import type { Link, Route, Step } from '../relay/link.ts';
 import type { Request } from '../wire/decoder.ts';
 
@@ -73,8 +73,8 @@ export class ShapeCensus {
 
   /** A message does not count if it may be a reaction to a fault, because it would not recur under the ordinary load. */
   take(message: Message, isCounted: boolean): void {
-    const { step, side } = message;
-    if (side === 'request' || step.isPushed === true) {
+    const { step } = message;
+    if (beginsStep(message)) {
       this.#followTransaction(step);
       for (const { shape, kind } of isCounted ? listRequests(step) : [])
         count(this.#shapes, nameShape(step, shape), kind, message);

@@ -101,11 +101,9 @@ export class TrapPhase {
   /** Adds the traps that a key has met to its steps. They count as the cause only if no timed fault came in between. */
   describeKey(key: number, lines: readonly TraceLine[]): Partial<Trace> {
     const { run, statuses } = this.#options;
-    const { violatedNs = Infinity, failedNs = Infinity } = statuses.get(key);
-    const firings = findFirings(
-      this.#runner.firings.filter(({ timeNs }) => timeNs < violatedNs),
-      key,
-    );
+    const status = statuses.get(key);
+    const { failedNs = Infinity } = status;
+    const firings = findFirings(this.#runner.firings, key, status);
     const last = firings.at(-1);
     if (last === undefined) return {};
     const described = describeFirings(firings, lines);

@@ -13,6 +13,7 @@ import type { Firing } from './firings.ts';
 import { type GateOptions, SettlingGate } from './settling-gate.ts';
 import { type Candidate, nameTrap } from './shape-census.ts';
 import { isRepeatable, KILL_PASS, type Pass, REPETITIONS, RESET_PASSES } from './trap-order.ts';
+import type { Route } from '../relay/link.ts';
 
 export interface TrapRunnerOptions extends GateOptions {
   readonly allows: Permission;
@@ -39,6 +40,8 @@ export class TrapRunner {
   /** For each service, the instance on which the resets are repeated, because each instance has its own pool. */
   readonly #instances = new Map<string, string>();
   readonly #repetitions = new Map<string, number>();
+  /** The routes on which one connection has carried the whole load. */
+  readonly #unpooled = new Set<string>();
   /** The traps that were set in vain, and those that were so for a repetition. */
   readonly #missed = new Set<string>();
   readonly #tooRare = new Set<string>();
@@ -57,14 +60,21 @@ export class TrapRunner {
 
   /** The resets that have not been repeated often enough to exhaust a pool. */
   get unrepeated(): Candidate[] {
-    return this.candidates.filter((each) => isRepeatable(each) && this.#needsRepetition(each.trap));
+    return this.candidates.filter((each) => isRepeatable(each) && this.#needsRepetition(each));
   }
 
   /** Lets the load run without faults, after the workers have shown that they have started. */
   async countShapes(ms: number): Promise<void> {
     this.activity = 'counting the requests';
     await this.#settleBackgroundWork();
-    await this.#waitUnderLoad(() => false, ms);
+    const { clock, tracer } = this.#options;
+    await poll(clock, () => false, {
+      intervalMs: POLL_MS,
+      timeoutMs: ms,
+      isCancelled: this.#isOver,
+    });
+    const links = Map.groupBy(tracer.links, ({ route }) => nameRoute(route));
+    for (const [route, { length }] of links) if (length === 1) this.#unpooled.add(route);
   }
 
   /** Sets the traps that are due, or only those that `isSelected` accepts. */
@@ -112,10 +122,10 @@ export class TrapRunner {
 
   async #runPass(pass: Pass, budget: Budget, isSelected: (trap: Trap) => boolean): Promise<void> {
     const skipped = pass.repeats ? this.#tooRare : this.#missed;
-    const isDue = ({ trap }: Candidate): boolean =>
-      isSelected(trap) &&
-      !skipped.has(nameTrap(trap)) &&
-      (!pass.repeats || this.#needsRepetition(trap));
+    const isDue = (each: Candidate): boolean =>
+      isSelected(each.trap) &&
+      !skipped.has(nameTrap(each.trap)) &&
+      (!pass.repeats || this.#needsRepetition(each));
     while (!this.#isOver() && pass.hasTime(budget)) {
       const due = this.candidates.filter((each) => pass.includes(each) && isDue(each));
       if (due.length === 0) return;
@@ -192,7 +202,9 @@ export class TrapRunner {
     this.firings.push({ ...trip, inFlight, unsettled: [...inFlight, ...recent] });
   }
 
-  #needsRepetition(trap: Trap): boolean {
+  /** Each reset of a single shared connection stalls all calls until it is back, which only the writes are worth. */
+  #needsRepetition({ trap, shape }: Candidate): boolean {
+    if (shape.kind === 'read' && this.#unpooled.has(nameRoute(shape.route))) return false;
     return (this.#repetitions.get(nameTrap(trap)) ?? 0) < REPETITIONS;
   }
 
@@ -209,6 +221,7 @@ export class TrapRunner {
     const { trap } = this.firings.at(-1) as Firing;
     const times = this.firings.filter((each) => nameTrap(each.trap) === nameTrap(trap)).length;
     const resume = run.load.pause();
+    this.activity = 'waiting for the recovery';
     await services.confirmRecovery(describeTrap(trap, times));
     resume();
   }
@@ -238,4 +251,8 @@ export class TrapRunner {
     await poll(clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled: this.#isOver });
     run.load.stopSurge();
   }
+}
+
+function nameRoute({ from, to }: Route): string {
+  return `${from} ${to}`;
 }

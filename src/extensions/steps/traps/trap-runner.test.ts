@@ -1,0 +1,166 @@
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../../../history/event.ts';
+import { Simulation } from '../simulation.case.ts';
+import { findFirings } from './firings.ts';
+import { nameTrap } from './shape-census.ts';
+import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
+
+const LIMITS = { budgetMs: 20_000, limitMs: 180_000, allowsOvertime: true };
+
+/** Calls an action on a new key every 30 ms. `pending` has the keys whose `eventually` assertion is false. */
+function startLoad(
+  sim: Simulation,
+  action: (key: number) => Promise<unknown>,
+  { pending, kinds = ['reset', 'kill'] }: { pending?: Set<number>; kinds?: string[] } = {},
+) {
+  let pauses = 0;
+  const pause = () => {
+    pauses += 1;
+    return () => (pauses -= 1);
+  };
+  const runner = new TrapRunner({
+    run: { load: { pause, stopSurge() {} }, keys: { retire() {} }, nowNs: sim.tracer.nowNs },
+    statuses: {
+      hasEventually: pending !== undefined,
+      observe: async () => true,
+      get: (key: number) => ({ pending: pending?.has(key) ? 'done' : undefined, changedNs: 0 }),
+    },
+    clock: sim,
+    tracer: sim.tracer,
+    services: sim.services,
+    settleMs: 15_000,
+    allows: (kind: string) => kinds.includes(kind),
+    isStopped: () => sim.isStopped,
+  } as unknown as TrapRunnerOptions);
+  const call = async (key: number) => {
+    const invocation = { key, type: 'invoke' } as HistoryEvent;
+    runner.gate.take(invocation);
+    sim.tracer.takeOperation(invocation);
+    await action(key).catch(() => {});
+    sim.tracer.takeOperation({ ...invocation, type: 'ok' });
+  };
+  void (async () => {
+    for (let key = 0; ; await sim.sleep(30)) if (pauses === 0) void call(key++);
+  })();
+  return runner;
+}
+
+async function runTraps(sim: Simulation, runner: TrapRunner) {
+  await sim.run(sim.sleep(100));
+  await sim.run(runner.countShapes(1000));
+  await sim.run(runner.run(LIMITS));
+  return runner.firings.map(({ trap }) => nameTrap(trap));
+}
+
+test.each(['BEGIN', 'UPDATE', 'COMMIT'])(
+  'a pool of 20 that leaks at %s is exhausted, on one of two instances',
+  async (leaking) => {
+    const sim = new Simulation();
+    const slots = [20, 20];
+    sim.isServing = () => !slots.includes(0);
+    const runner = startLoad(sim, async (key) => {
+      if (slots[key % 2] === 0) return;
+      const link = sim.createLink(`api${1 + (key % 2)}`);
+      for (const statement of ['BEGIN', 'UPDATE', 'COMMIT'])
+        await sim.send(link, statement).catch((error) => {
+          if (statement === leaking) slots[key % 2]! -= 1;
+          throw error;
+        });
+    });
+    const fired = await runTraps(sim, runner);
+    expect([sim.isStopped, sim.kills]).toEqual([true, []]);
+    expect(fired.at(-1)).toBe(`reset request api → db ${leaking}`);
+    expect(sim.recoveries.at(-1)).toContain(`resets before "api → db ${leaking}"`);
+  },
+);
+
+test('kills follow all resets, and precede only a write that follows another', async () => {
+  const sim = new Simulation();
+  const runner = startLoad(sim, async (key) => {
+    await sim.sendAll('api', `GET key-${key}`, `PUSH key-${key}`);
+    await sim.sendAll('worker', 'BEGIN', `CHARGE key-${key}`, 'COMMIT', 'BEGIN', 'SHIP', 'COMMIT');
+  });
+  const fired = await runTraps(sim, runner);
+  expect(fired.slice(-2).toSorted()).toEqual([
+    'kill request worker → db COMMIT of CHARGE',
+    'kill request worker → db COMMIT of SHIP',
+  ]);
+  expect([sim.kills.length, sim.tracer.shapes.undisturbed]).toEqual([2, []]);
+});
+
+/** The worker starts after 10 s. If it `retries`, it puts a job back 300 ms after an error. */
+function startQueue(sim: Simulation, retries: boolean, kinds?: string[]) {
+  const queue: number[] = [];
+  const pending = new Set<number>();
+  const failures: number[] = [];
+  const work = async () => {
+    const link = sim.createLink('worker');
+    let job: number | undefined;
+    try {
+      while (
+        await sim.send(link, 'POP', () =>
+          (job = queue.shift()) === undefined ? undefined : `key-${job}`,
+        )
+      ) {
+        await sim.send(link, 'LOG');
+        await sim.send(link, `SAVE key-${job}`, () => String(pending.delete(job!)));
+        job = undefined;
+      }
+    } catch {
+      if (job === undefined) return;
+      failures.push(job);
+      if (retries && pending.has(job)) void sim.sleep(300).then(() => queue.push(job!));
+    }
+  };
+  void (async () => {
+    for (await sim.sleep(10_000); ; await sim.sleep(50)) await work();
+  })();
+  const enqueue = (key: number) => String(pending.add(key) && queue.push(key));
+  const action = (key: number) =>
+    sim.send(sim.createLink('api'), `PUSH key-${key}`, () => enqueue(key));
+  return {
+    pending,
+    failures,
+    runner: startLoad(sim, action, { pending, ...(kinds && { kinds }) }),
+  };
+}
+
+test.each(['reset', 'kill'])(
+  'a %s loses the job of a late worker, and no trap follows it',
+  async (kind) => {
+    const sim = new Simulation();
+    const { runner, pending } = startQueue(sim, false, [kind]);
+    await runTraps(sim, runner);
+    expect([pending.size, runner.gate.quietSinceNs]).toEqual([1, expect.any(Number)]);
+    expect(findFirings(runner.firings, [...pending][0]!, {}).at(-1)).toBe(runner.firings.at(-1));
+    expect(runner.firings.at(-1)?.service).toBe('worker');
+    expect(new Set(runner.firings.map(({ trap }) => trap.kind))).toEqual(new Set([kind]));
+  },
+);
+
+test('no job meets two traps, so that one retry suffices', async () => {
+  const sim = new Simulation();
+  const { runner, failures } = startQueue(sim, true);
+  expect(await runTraps(sim, runner)).toContain('kill reply worker → db POP');
+  expect(failures.length).toBeGreaterThan(20);
+  expect(new Set(failures).size).toBe(failures.length);
+  expect(runner.gate.quietSinceNs).toBeUndefined();
+});
+
+test('a handshake is never interrupted, and is listed as undisturbed', async () => {
+  const sim = new Simulation();
+  const runner = startLoad(sim, () => sim.send(sim.createLink('api', 'db', false), 'HELLO'));
+  expect(await runTraps(sim, runner)).toEqual([]);
+  expect(sim.tracer.shapes.undisturbed).toMatchObject([{ point: 'api → db HELLO' }]);
+});
+
+test('a replay repeats only its trap, and reports one that no longer fires', async () => {
+  const replay = async (point: string) => {
+    const sim = new Simulation();
+    const runner = startLoad(sim, () => sim.sendAll('api', 'BEGIN', 'UPDATE', 'COMMIT'));
+    const hasFired = await sim.run(runner.replay([{ kind: 'reset', side: 'request', point }]));
+    return [hasFired, runner.firings.map(({ trap }) => trap.point)];
+  };
+  expect(await replay('api → db BEGIN')).toEqual([true, Array(21).fill('api → db BEGIN')]);
+  expect(await replay('api → db LOCK')).toEqual([false, []]);
+});
