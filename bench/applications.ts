@@ -5,12 +5,14 @@
  *   --seeds 1..10        the seeds of each bug and of each fixed variant       (default 1..10)
  *   --only lock,orders   only these tests, by the names of their files
  *   --variants bugs      `bugs`, `fixed`, or `random` for the bugs without the schedules of their steps (default all)
+ *   --serial             removes the assertions, and runs only the comparison with serial runs
  *   --jobs 1             the number of concurrent runs; more keep the cores busy (default 1)
  *   --store DIR          keeps the runs in this directory
  *
  * The exit code is 1 if a bug is found in fewer than 90% of its ordinary runs, or if a run of a fixed variant is not valid.
+ * With `--serial`, a fixed variant may also be unknown because `observe` is blind to its action.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -43,6 +45,7 @@ interface Outcome {
 }
 
 const BUGS: readonly Omit<Variant, 'kind'>[] = [
+  { test: 'seats/seats', fixes: [], violates: 'a seat is sold at most once' },
   { test: 'narrow/carts', fixes: [], violates: 'the total is the sum of the items' },
   { test: 'narrow/moves', fixes: [], violates: 'the books balance' },
   { test: 'narrow/votes', fixes: [], violates: 'no vote counts twice' },
@@ -54,6 +57,7 @@ const BUGS: readonly Omit<Variant, 'kind'>[] = [
   { test: 'jobs/jobs', fixes: ['DEDUPLICATED'], violates: 'every accepted job runs' },
 ];
 const FIXED: readonly Omit<Variant, 'kind'>[] = [
+  { test: 'seats/seats', fixes: ['FIXED'] },
   { test: 'narrow/carts', fixes: ['FIXED'] },
   { test: 'narrow/moves', fixes: ['FIXED'] },
   { test: 'narrow/votes', fixes: ['FIXED'] },
@@ -76,13 +80,16 @@ const { values: flags } = parseArgs({
     seeds: { type: 'string', default: '1..10' },
     only: { type: 'string' },
     variants: { type: 'string', default: 'bugs,random,fixed' },
+    serial: { type: 'boolean', default: false },
     jobs: { type: 'string', default: '1' },
     store: { type: 'string' },
   },
 });
 const seeds = parseSeeds(flags.seeds, 1, 1);
 const selected = VARIANTS.filter(
-  ({ test, kind }) =>
+  ({ test, kind, fixes }) =>
+    // The bug that remains after a partial fix needs a failover, which the comparison does not cause.
+    (!flags.serial || kind === 'fixed' || (kind === 'bugs' && fixes.length === 0)) &&
     (flags.only?.split(',').includes(basename(test)) ?? true) &&
     flags.variants.split(',').includes(kind),
 );
@@ -102,7 +109,10 @@ async function run(
       env,
       reject: false,
     });
-  const argv = ['fuzz', `${test}.hermes.ts`, '--seed', `${seed}`];
+  const subject = flags.serial
+    ? [saveWithoutAssertions(directory, test), '--nemesis', 'steps']
+    : [`${test}.hermes.ts`];
+  const argv = ['fuzz', ...subject, '--seed', `${seed}`];
   const running =
     kind === 'random'
       ? start(['replay', saveWithoutSteps((await start([...argv, '--print-plan'])).stdout)])
@@ -118,6 +128,16 @@ async function run(
   if (results.valid !== undefined) return results as Results;
   console.error(stdout, stderr);
   return undefined;
+}
+
+/** Returns the path of the new file. The test of the seats has no `observe`, and so has its own version without assertions. */
+function saveWithoutAssertions(directory: string, test: string): string {
+  if (test === 'seats/seats') return 'seats/serial.hermes.ts';
+  const file = join(directory, `${test}-serial.hermes.ts`);
+  const source = `import test from './${basename(test)}.hermes.ts';
+    export default { ...test, always: {}, eventually: {}, sometimes: {} };`;
+  if (!existsSync(file)) writeFileSync(file, source);
+  return file;
 }
 
 /** No flag omits the first phase, so the plan is changed and saved as a run. Returns its directory. */
@@ -138,6 +158,12 @@ function measureSeconds({ steps, seen, durationMs, files }: Results): number {
 
 function classify(results: Results | undefined, { violates }: Variant): Outcome {
   if (results === undefined) return { name: 'error' };
+  const { differences = [], blind = [] } = results.comparison ?? {};
+  if (differences.length > 0) {
+    const name = `found ${differences.map(({ subject }) => subject).join(' and ')}`;
+    return { name, seconds: measureSeconds(results), replays: differences[0]?.replays };
+  }
+  if (results.reason === 'nothing-to-check' && blind.length > 0) return { name: 'blind' };
   if (results.valid === 'unknown') return { name: `unknown (${results.reason})` };
   if (results.valid) return { name: 'valid' };
   const anomaly = results.anomalies.find(({ form }) => violates !== undefined && form === violates);
@@ -167,7 +193,7 @@ async function measure(directory: string, variant: Variant): Promise<boolean> {
   const seconds = outcomes.flatMap((outcome) => outcome.seconds ?? []);
   const summary = [...counts, ...formatSeconds(seconds), ...formatReplays(outcomes)];
   console.log(`${title}: ${summary.join(', ')}`);
-  if (kind === 'fixed') return outcomes.every(({ name }) => name === 'valid');
+  if (kind === 'fixed') return outcomes.every(({ name }) => name === 'valid' || name === 'blind');
   return kind === 'random' || seconds.length >= 0.9 * seeds.length;
 }
 
@@ -189,7 +215,8 @@ process.env['HERMES_STATE'] = join(root, 'state');
 try {
   const directory = installApplications(root);
   for (const application of new Set(selected.map(({ test }) => dirname(test))))
-    await useLocalImages(join(directory, application));
+    if (existsSync(join(directory, application, 'compose.yaml')))
+      await useLocalImages(join(directory, application));
   for (const variant of selected) if (!(await measure(directory, variant))) process.exitCode = 1;
 } finally {
   rmSync(root, { recursive: true, force: true });

@@ -27,7 +27,7 @@ test('a file without packages can also import hermes/check', async () => {
   expect(JSON.stringify(await hermes('fuzz imports.hermes.ts'))).toContain('shared: true function');
 });
 
-test('a generated test is valid, and invalid after the change that its comment suggests', async () => {
+test('a generated test is valid, and invalid after the changes that its comments suggest', async () => {
   expect(await hermes('new test tickets')).toMatchObject({ file: 'tickets.hermes.ts' });
   const fuzz = 'fuzz tickets.hermes.ts --runtime process --seed 1 --time-limit 2';
   const passed = await hermes<Results>(fuzz);
@@ -35,7 +35,7 @@ test('a generated test is valid, and invalid after the change that its comment s
   expect(passed.faults).toContainEqual(expect.objectContaining({ kind: 'pause', bitten: true }));
 
   const file = join(cwd, 'tickets.hermes.ts');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('// await', 'await'));
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/\/\/ (?=await|always)/g, ''));
   const { anomalies } = await hermes<Results>(fuzz);
   expect(anomalies).toMatchObject([{ type: 'assertion', form: 'no event is oversold' }]);
 });

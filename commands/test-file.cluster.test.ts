@@ -250,7 +250,7 @@ describe.concurrent('the library', () => {
   });
 
   test.for<[string, Partial<Test>, string]>([
-    ['has no assertion', { always: {} }, 'nothing-to-check'],
+    ['checks nothing', { always: {}, atomic: false }, 'nothing-to-check'],
     ['has one client', { concurrency: 1 }, 'nothing-to-check'],
     ['never reaches a situation', { sometimes: { never: () => false } }, 'nothing-to-check'],
     ['has an assertion that throws', { always: { a: ({ state }) => state.x.y } }, 'crashed-check'],

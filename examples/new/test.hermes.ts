@@ -1,14 +1,11 @@
 /**
- * NAME: a test, which describes a service, the actions of its clients, and what must be true. It starts a small demo
+ * NAME: a test, which describes a service, the actions of its clients, and how to read its state. It starts a small demo
  * service so that it runs as is. docs/reference/tests.md describes every member.
  *
  *     hermes fuzz ./NAME.hermes.ts
  *     hermes hunt ./NAME.hermes.ts --for 10m
  */
 import { defineTest } from '../../src/api.ts';
-
-/** The number of tickets for each event. */
-const CAPACITY = 3;
 
 export default defineTest({
   // hermes starts these in this directory, each with a free PORT and an empty DATA_DIR, and pauses and kills them.
@@ -21,28 +18,23 @@ export default defineTest({
     api: { command: 'node --eval "$DEMO"', env: { DEMO: writeDemoService() } },
   },
 
-  // Concurrent clients call these about ten times for each `key`, a new name that here identifies an event. An action
+  // Concurrent clients call these with a `key`, a new name that here identifies an event with one ticket. An action
   // that returns is `ok`. A 4xx response makes it `failed`, and a timeout or a 5xx response makes it `indeterminate`.
   // `http.get`, `post` and the others resolve with the body. `http.request('GET', path)` also gives the status and headers.
   actions: {
     buy: ({ http, key, id }) => http.post(`/events/${key}/tickets`, { buyer: id }),
   },
 
-  // This function returns the `state` of a key after its actions.
+  // This function returns the `state` of a key after its actions. hermes reports the concurrent calls whose state or
+  // outcomes match no serial order, so the test needs no assertions. It masks ids and timestamps by itself.
   observe: ({ http, key }) => http.get<number[]>(`/events/${key}/tickets`),
 
-  // These assertions must hold for every key. An indeterminate action may or may not have taken effect, so require
-  // nothing of it. For work that finishes later, such as a queued job, use `eventually` instead.
-  always: {
-    'no event is oversold': ({ state }) => state.length <= CAPACITY,
-    'every confirmed buyer has a ticket': ({ ok, state }) =>
-      ok.every(({ id }) => state.includes(id)),
-  },
+  // Such a difference makes the verdict unknown. With this member, it is invalid.
+  // atomic: true,
 
-  // These must hold for at least one key. Otherwise, the run has not tested the case, and the verdict is unknown.
-  sometimes: {
-    'an event sells out': ({ failed }) => failed.some(({ error }) => error === 'HTTP 409'),
-  },
+  // Later, add the rules that you know, and keep the comparison with `atomic`. An assertion must hold for every key,
+  // also after crashes under load. For work that finishes later, such as a queued job, use `eventually` instead.
+  // always: { 'no event is oversold': ({ state }) => state.length <= 1 },
 });
 
 /** Returns the source of the demo service. Delete this function once the test uses your own service. */
@@ -54,8 +46,8 @@ function writeDemoService(): string {
       const file = process.env.DATA_DIR + '/' + encodeURIComponent(request.url);
       const buyers = existsSync(file) ? readFileSync(file, 'utf8').split(' ').slice(1).map(Number) : [];
       if (request.method === 'POST') {
-        if (body === '' || buyers.length >= ${CAPACITY}) return response.writeHead(409).end();
-        // To see a violation, uncomment the next line. It lets other requests run between the check and the sale.
+        if (body === '' || buyers.length > 0) return response.writeHead(409).end();
+        // To see a difference, uncomment the next line. It lets other requests run between the check and the sale.
         // await new Promise((resolve) => setTimeout(resolve, 10));
         appendFileSync(file, ' ' + JSON.parse(body).buyer);
       }

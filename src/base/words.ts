@@ -370,6 +370,10 @@ not-serializable, not-strong-session-serializable, not-snapshot-isolation, not-s
 An anomaly in which some transactions violate the named model, whatever the order of their writes. Reads of registers do not reveal that order, so the evidence lists a forbidden cycle for each possibility. The name is that of the weakest model that these transactions violate.
 ✘ invalid   not-read-atomic
 
+not-atomic
+Two concurrent calls ended as they do in no serial order, or an interrupted call took effect only in part. Only you know whether that is a bug, so the verdict is unknown until the test has the member atomic. With atomic: true it is invalid, and except and ignore accept a difference.
+atomic: { except: ['cancel + reject'] }
+
 not-settled
 A reason for an unknown verdict: the state that a test file observes was still changing when hermes stopped waiting. Raise settle, or lower the rate if the system has a backlog. Remove fields that always change from the result of observe.
 settle: '90s'

@@ -36,6 +36,7 @@ import { checkRecovery } from './assertions/check-recovery.ts';
 import { ASSERTIONS } from './assertions/observations.ts';
 import { checkSuite } from './suite/check-suite.ts';
 import { SUITE } from './suite/suite-events.ts';
+import { checkSerial } from './serial/check-serial.ts';
 
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
   /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
@@ -107,7 +108,8 @@ function listBuiltInChecks(
   const failedPreflight = checkPreflight(history);
   if (failedPreflight !== undefined) return [() => failedPreflight];
   const model = request.model ?? history.header.model;
-  const checks: Check[] = [];
+  // The first unknown verdict is the one that is reported, and a confirmed difference matters most.
+  const checks: Check[] = [() => checkSerial(history)];
   // A transactional history is checked with Elle's rules instead of for linearizability. Any other history is checked
   // with Elle's rules only on request.
   const isTransactional = isTxnKind(model);
@@ -170,12 +172,13 @@ export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
   const first = verdicts[0];
   if (first === undefined) return unknownVerdict('nothing-to-check', 'Nothing was checked.');
   const consistency = verdicts.find((v) => v.consistency !== undefined)?.consistency;
+  const comparison = verdicts.find((v) => v.comparison !== undefined)?.comparison;
   const summary = {
     checker: verdicts.map((v) => v.checker).join('; '),
     operations: Math.max(...verdicts.map((v) => v.operations)),
     keys: Math.max(...verdicts.map((v) => v.keys)),
     ...(first.checkMs !== undefined && { checkMs: first.checkMs }),
-    ...(consistency && { consistency }),
+    ...given({ consistency, comparison }),
     ...joinProperties(verdicts),
   };
   const invalidVerdicts = verdicts.filter((v): v is Invalid => v.valid === false);

@@ -5,6 +5,7 @@ import { truncate } from '../base/truncate.ts';
 import { findAssertionDetail, formatCall } from './assertions/evidence.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
 import { explainWeakness } from './weak.ts';
+import { formatFindings } from './serial/difference-text.ts';
 
 const MAX_LINE_LENGTH = 600;
 
@@ -17,7 +18,10 @@ export function explain(verdict: Verdict): string {
       return `valid: ${operations} operations on ${keys} ${keys === 1 ? 'key' : 'keys'}, ${checker}${caveat}`;
     }
     case 'unknown':
-      return `unknown (${verdict.reason}): ${verdict.why}`;
+      return [
+        `unknown (${verdict.reason}): ${verdict.why}`,
+        ...formatFindings(verdict.comparison),
+      ].join('\n');
     case false:
       return verdict.anomalies.map(explainAnomaly).join('\n');
   }

@@ -3,6 +3,7 @@
  * timed out or had nothing to check is unknown.
  */
 import type { Value } from '../base/operation.ts';
+import type { Comparison } from './serial/comparison.ts';
 
 /** An anomaly, named as in the literature, with evidence that a person can verify. */
 export interface Anomaly {
@@ -33,6 +34,7 @@ export type UnknownReason =
   | 'no-response'
   | 'not-served'
   | 'not-settled'
+  | 'not-atomic'
   | 'suite-incomplete'
   | 'not-proved'
   | 'not-recovered'
@@ -93,6 +95,8 @@ export interface VerdictBase {
    * Set if only property checkers such as `set` or `bank` ran, so a valid verdict says nothing about linearizability.
    */
   readonly onlyProperties?: true;
+  /** For a test file, the comparison of its concurrent and interrupted calls with serial runs. */
+  readonly comparison?: Comparison;
   /**
    * Set if a compare-and-set expected nil and succeeded, so the verdict relies on the key having been empty initially.
    */

@@ -3,12 +3,20 @@ import { redactValue } from '../base/secrets.ts';
 import type { History } from './event.ts';
 
 const CLIENT_FIELDS = ['value', 'result', 'observed', 'error'];
-const OBSERVER_FIELDS = ['state', 'errors', 'message', 'lines', 'schedule'];
+const CALL_FIELDS = ['input', 'error'];
+const OBSERVER_FIELDS = ['state', 'errors', 'message', 'lines', 'schedule', 'prepared'];
 
 export function redactEvent<Event extends object>(event: Event): Event {
   const { process, value } = event as { readonly process?: unknown; readonly value: object };
-  if (process === 'observer') return { ...event, value: redactFields(value, OBSERVER_FIELDS) };
+  if (process === 'observer') return { ...event, value: redactObservation(value) };
   return typeof process === 'number' ? redactFields(event, CLIENT_FIELDS) : event;
+}
+
+export function redactObservation<Value extends object>(value: Value): Value {
+  const { calls } = value as { readonly calls?: unknown };
+  const redacted = redactFields(value, OBSERVER_FIELDS);
+  if (!Array.isArray(calls)) return redacted;
+  return { ...redacted, calls: calls.map((call: object) => redactFields(call, CALL_FIELDS)) };
 }
 
 export function redactHistory(history: History): History {

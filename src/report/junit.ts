@@ -4,6 +4,8 @@ import { formatReplayedTrace } from '../checkers/steps/trace-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { RunOutcome } from '../runner/run/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
+import { NOT_ATOMIC } from '../checkers/serial/serial-events.ts';
+import { formatFindings } from '../checkers/serial/difference-text.ts';
 
 export interface TestSuite {
   readonly name: string;
@@ -91,22 +93,22 @@ function testCase({ classname, name, durationMs, outcome }: TestCase): string[] 
 
 function runOutcome(run: RunOutcome): TestOutcome | undefined {
   if (run.valid === true) return undefined;
-  const repeatLine = `repeat: ${run.again}`;
+  const ending = [...formatFindings(run.comparison), `repeat: ${run.again}`].join('\n');
   if (run.valid === 'unknown') {
     const type = run.reason ?? 'unknown';
-    return { element: 'error', type, message: run.why ?? '', text: repeatLine };
+    return { element: 'error', type, message: run.why ?? '', text: ending };
   }
   const [first] = run.anomalies;
   const anomalyLines = run.anomalies.map((anomaly) => {
     const { type, key, why } = anomaly;
     const heading = `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`;
-    const trace = findTrace(anomaly);
+    const trace = type === NOT_ATOMIC ? undefined : findTrace(anomaly);
     return [heading, ...(trace === undefined ? [] : formatReplayedTrace(trace))].join('\n');
   });
   return {
     element: 'failure',
     type: first?.type ?? 'invalid',
     message: first?.why ?? '',
-    text: [...anomalyLines, repeatLine].join('\n'),
+    text: [...anomalyLines, ending].join('\n'),
   };
 }

@@ -5,11 +5,12 @@ import type { Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 import { describeAssertion, isAssertion } from './assertion-text.ts';
 import { describeValidSuite, suiteLines } from './suite-text.ts';
+import { ATOMICITY } from '../checkers/serial/check-serial.ts';
 
 /** Returns a line per property, with its name and metrics. */
 export function propertyLines(properties: readonly PropertyResult[] = []): Line[] {
   const lines = properties.flatMap((property): Line[] => {
-    if (property.inSuite !== undefined) return [];
+    if (property.inSuite !== undefined || property.name === ATOMICITY) return [];
     if (isAssertion(property)) return describeAssertion(property);
     const { name, valid, figures } = property;
     const metricTexts = formatMetrics(figures);
@@ -56,6 +57,9 @@ export function describeValidProperties(
   if (committed !== undefined) return `no violation found in ${plural(committed, 'transaction')}`;
   if (properties.some(isAssertion))
     return `no assertion was violated in ${plural(operations, 'operation')} on ${plural(keys, 'key')}`;
+  const judged = properties.find(({ name }) => name === ATOMICITY)?.figures['judged'];
+  if (judged !== undefined && properties.length === 1)
+    return `no difference from serial runs was confirmed in ${plural(judged, 'result')}`;
   const names = properties.map(({ name }) => name).join(', ');
   return `${plural(operations, 'operation')} on ${plural(keys, 'key')} satisfy the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
 }

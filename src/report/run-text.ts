@@ -46,7 +46,9 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
   const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
   // A failed schedule or trap names its own fault, and is already as small as it can be.
-  const isScheduled = results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));
+  const isScheduled =
+    (results.comparison?.differences.length ?? 0) > 0 ||
+    results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));
   const hasNoFaults = results.steps?.isAlone || (isScheduled && results.faultKinds.length === 0);
   return withText([
     ['caveat', results.caveat],

@@ -23,6 +23,9 @@ import { type TimelineOperation, timeline } from './timeline.ts';
 import { stepsSection } from './steps-text.ts';
 import { assertionLines } from './assertion-text.ts';
 import { SUITE_CAVEAT, suiteFailureLines } from './suite-text.ts';
+import { countDifferences, formatFindings } from '../checkers/serial/difference-text.ts';
+import { NOT_ATOMIC } from '../checkers/serial/serial-events.ts';
+import { comparisonLines } from './serial-text.ts';
 
 export interface VerdictTextInput {
   readonly verdict: Verdict;
@@ -49,7 +52,8 @@ export function verdictText(input: VerdictTextInput): string {
         ? invalidLines(verdict, history)
         : unknownLines(verdict);
   const internals = verbose ? listInternals(verdict) : [];
-  const rest = [...internals, ...more, ...helpLine(verdict)].flatMap(labelled);
+  const compared = comparisonLines(verdict.comparison, verdict.valid === true);
+  const rest = [...compared, ...internals, ...more, ...helpLine(verdict)].flatMap(labelled);
   const style = verdict.valid === 'unknown' ? 'yellow' : verdict.valid ? 'green' : 'red';
   // Colors are added last, so that color codes in the history are removed with the other control characters.
   return printable([...lines, ...rest].join('\n')).replaceAll(VERDICT_LABEL, (label) =>
@@ -117,7 +121,7 @@ function listInternals(verdict: Verdict): Line[] {
   ]);
 }
 
-function unknownLines({ why, detail, keys, properties }: Unknown): string[] {
+function unknownLines({ why, detail, keys, properties, comparison }: Unknown): string[] {
   const head = wrap(why, COLUMNS - 12);
   const lines: Line[] = [];
   const decided = detail?.['decided'];
@@ -126,6 +130,7 @@ function unknownLines({ why, detail, keys, properties }: Unknown): string[] {
   lines.push(...propertyLines(properties));
   return [
     ...head.map((line, i) => `${i === 0 ? '? unknown   ' : ' '.repeat(12)}${line}`),
+    ...formatFindings(comparison),
     ...lines.flatMap(labelled),
   ];
 }
@@ -133,7 +138,9 @@ function unknownLines({ why, detail, keys, properties }: Unknown): string[] {
 /** The number of anomalies that are shown in full. The rest are only counted. */
 const MAX_SHOWN_ANOMALIES = 2;
 
-function invalidLines({ anomalies, consistency, properties }: Invalid, history: History): string[] {
+function invalidLines(verdict: Invalid, history: History): string[] {
+  const { consistency, properties, comparison } = verdict;
+  const anomalies = verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC);
   const shown = anomalies
     .slice(0, MAX_SHOWN_ANOMALIES)
     .flatMap((anomaly, i) =>
@@ -146,6 +153,13 @@ function invalidLines({ anomalies, consistency, properties }: Invalid, history: 
           ]
         : anomalyLines(anomaly, history),
     );
+  if (comparison?.differences.length) {
+    const label = comparison.atomic === undefined ? '? unknown' : '✘ invalid';
+    shown.push(
+      `${label}   ${countDifferences(comparison.differences)}`,
+      ...formatFindings(comparison),
+    );
+  }
   const hidden = anomalies.length - MAX_SHOWN_ANOMALIES;
   const lines: Line[] = [];
   if (hidden > 0)
@@ -183,6 +197,8 @@ export function headline({ type, form, key, detail }: Anomaly): string {
       return detail?.['kind'] === 'assert'
         ? `the assertion at ${form} failed`
         : `the assertion "${form}" was violated`;
+    case NOT_ATOMIC:
+      return `the ${form} matches no serial order`;
     case 'no-recovery':
       return 'the system did not recover from the faults';
     case 'failed-command':

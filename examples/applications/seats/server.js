@@ -18,11 +18,13 @@ async function book(seat, customer) {
   return true;
 }
 
-// The only route is POST /seats/SEAT/CUSTOMER.
-createServer(({ url }, response) => {
+// POST /seats/SEAT/CUSTOMER books a seat, and GET /seats/SEAT returns its owner.
+createServer(async ({ method, url }, response) => {
   const [seat, customer] = url.split('/').slice(2);
-  book(seat, customer).then(
-    (isBooked) => response.writeHead(isBooked ? 201 : 409).end(),
-    () => response.writeHead(503).end(),
-  );
+  try {
+    if (method === 'GET') response.end(JSON.stringify({ owner: await redis.get(seat) }));
+    else response.writeHead((await book(seat, customer)) ? 201 : 409).end();
+  } catch {
+    response.writeHead(503).end();
+  }
 }).listen(PORT, 'localhost');

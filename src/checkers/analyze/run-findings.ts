@@ -31,6 +31,7 @@ const CHECK_REASONS: ReadonlySet<UnknownReason> = new Set([
   'nothing-to-check',
   'not-applicable',
   'not-proved',
+  'not-atomic',
 ]);
 
 /** After these events, even an anomaly in the history is no evidence against the system. */
@@ -69,7 +70,7 @@ function sortUnique(events: readonly HistoryEvent[]): HistoryEvent[] {
 /** Returns `verdict` itself if the stored one adds nothing to it. */
 function combine(verdict: Verdict, stored: StoredVerdict): Verdict {
   const { anomalies = [], reason, why = '' } = stored;
-  const { checker, operations, keys, checkMs, workers, consistency } = verdict;
+  const { checker, operations, keys, checkMs, workers, consistency, comparison } = verdict;
   const properties = verdict.properties?.flatMap((each) =>
     isSkipped(each) ? (stored.properties?.find(({ name }) => name === each.name) ?? []) : each,
   );
@@ -77,7 +78,7 @@ function combine(verdict: Verdict, stored: StoredVerdict): Verdict {
     checker,
     operations,
     keys,
-    ...given({ checkMs, workers, consistency, properties }),
+    ...given({ checkMs, workers, consistency, properties, comparison }),
   };
   const ofHistory = verdict.valid === false ? verdict.anomalies : [];
   const hasSkipped = verdict.properties?.some(isSkipped) === true;

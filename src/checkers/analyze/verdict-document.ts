@@ -29,12 +29,14 @@ export interface VerdictDocument {
   readonly properties?: Verdict['properties'];
   /** Set if only property checkers such as `set` or `bank` ran, so the verdict says nothing about linearizability. */
   readonly onlyProperties?: true;
+  /** For a test file, the comparison with serial runs. */
+  readonly comparison?: Verdict['comparison'];
 }
 
 /** Returns the fields that derive from the verdict. The caller adds the evidence, which needs the history. */
 export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'> {
   const { valid, checker, operations, keys, checkMs } = verdict;
-  const { consistency, properties, onlyProperties } = verdict;
+  const { consistency, properties, onlyProperties, comparison } = verdict;
   return {
     valid,
     anomalies: verdict.valid === false ? verdict.anomalies : [],
@@ -47,7 +49,7 @@ export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'>
     keys,
     checker,
     checkMs: checkMs ?? null,
-    ...given({ consistency, properties, onlyProperties }),
+    ...given({ consistency, properties, onlyProperties, comparison }),
   };
 }
 

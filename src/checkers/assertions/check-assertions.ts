@@ -15,6 +15,7 @@ import {
   type ObserveEvent,
   type Settlement,
 } from './observations.ts';
+import { findScope } from '../serial/serial-events.ts';
 
 interface Assessment {
   readonly kind: AssertionKind;
@@ -124,11 +125,12 @@ function summarize(
   };
 }
 
-function findMissingChecks({ header }: History): Doubt | undefined {
+function findMissingChecks(history: History): Doubt | undefined {
+  const { header } = history;
   const hasOthers = header.checks?.some((name) => name !== ASSERTIONS) === true;
   const count =
     listAssertions(header, 'always').length + listAssertions(header, 'eventually').length;
-  if (hasOthers || count > 0) return undefined;
+  if (hasOthers || count > 0 || findScope(history) !== undefined) return undefined;
   return {
     reason: 'nothing-to-check',
     why: 'The test has no "always", "eventually" or "checks", and hermes cannot tell whether its actions assert anything.',

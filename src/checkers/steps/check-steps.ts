@@ -7,6 +7,8 @@ export function withSteps(verdict: Verdict, history: History): Verdict {
   const coverage = findCoverage(history);
   if (verdict.valid === false)
     return { ...verdict, anomalies: verdict.anomalies.map((each) => withTrace(each, history)) };
+  // The comparison with serial runs rejects an empty pass itself, and can race calls without a relay.
+  if (verdict.comparison !== undefined) return verdict;
   const { resets = 0, kills = 0 } = coverage?.traps ?? {};
   // The replay of a trap has no schedules. Otherwise, a trap may have met nothing but observations.
   const isReplayed = resets + kills > 0 && coverage?.isReplay === true;

@@ -4,7 +4,6 @@
  */
 import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
-import type { Anomaly } from '../verdict.ts';
 
 export const SCHEDULE_KINDS = ['race', 'reset', 'kill', 'stall'] as const;
 export type ScheduleKind = (typeof SCHEDULE_KINDS)[number];
@@ -115,7 +114,11 @@ export function namesFault(trace: Trace | undefined): boolean {
   return (trace?.schedule ?? trace?.traps) !== undefined;
 }
 
-export function findTrace({ detail }: Anomaly): Trace | undefined {
+export function findTrace({
+  detail,
+}: {
+  readonly detail?: Readonly<Record<string, unknown>>;
+}): Trace | undefined {
   return detail?.['trace'] as Trace | undefined;
 }
 

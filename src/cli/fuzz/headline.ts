@@ -32,7 +32,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
       : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
     ...(plan.suite?.mode === 'commands'
       ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
-      : plan.steps?.isAlone
+      : (plan.comparison ?? plan.steps)?.isAlone
         ? [`the steps of ${workload.name}`]
         : [
             `${workload.name} on ${plural(workload.keys, 'key')}`,

@@ -83,7 +83,7 @@ function toDocument(
     return { valid, ...(modes.length > 1 && { modes }), results };
   }
   const { shard, toothless, results, simulated } = batches[0] as Batch;
-  if (runs === 1 && seeds === undefined) return results[0] ?? {};
+  if (runs === 1 && seeds === undefined && shard === undefined) return results[0] ?? {};
   const { seeds: _, ...totals } = simulated ?? { seeds: [] };
   return { shard, ...totals, valid, toothless, results };
 }

@@ -36,7 +36,10 @@ export function listModes({ mode }: PlanRequest): readonly string[] {
 
 /** Prepares every variant, so that a missing build or an unknown mode is reported before the first run starts. */
 export async function prepareVariants(options: VariantOptions): Promise<Variant[]> {
-  const { against, shard, seed = freshSeed() } = options;
+  const { against, shard } = options;
+
+  // All shards must agree on the seeds.
+  const seed = options.seed ?? (shard === undefined ? freshSeed() : 1);
   const modes = listModes(options.request);
   if (modes.length > 1 && shard !== undefined)
     throw new UserError(
@@ -44,15 +47,21 @@ export async function prepareVariants(options: VariantOptions): Promise<Variant[
       'Run and merge the shards of each mode separately.',
     );
   const allSeeds = parseSeeds(options.seeds, seed, options.runs);
-  const seeds = shard === undefined ? allSeeds : selectShardSeeds(allSeeds, shard);
+  const caseShard = allSeeds.length === 1 ? shard : undefined;
+
   const field = options.request.image === undefined ? 'bin' : 'image';
   const variants: Variant[] = [];
   for (const build of against === undefined ? [undefined] : [undefined, against])
     for (const mode of modes.length > 1 ? modes : [undefined]) {
       // A prepared request includes the survey of a Kubernetes cluster, which need not be repeated.
       const request = variants[0]?.setup.request ?? options.request;
-      const setup = await prepareTest({ ...request, ...given({ mode, [field]: build }) });
-      makePlan(setup.request, seeds[0] as number, setup.context);
+      const setup = await prepareTest({
+        ...request,
+        ...given({ mode, [field]: build, caseShard }),
+      });
+      const { comparison } = makePlan(setup.request, allSeeds[0] as number, setup.context);
+      const seeds =
+        shard === undefined || comparison?.shard ? allSeeds : selectShardSeeds(allSeeds, shard);
       const label = [mode, build && `against ${build}`].filter(Boolean).join(' ');
       variants.push({ label, setup, seeds, allSeeds });
     }

@@ -66,9 +66,9 @@ export function mergeShards(
   const { batchShards, otherBatches } = splitByBatch(found);
   const { parts, duplicates } = deduplicate(batchShards);
   const missing = findMissing(parts);
-  const end = findLastShard(parts);
+  const { allowMissingFaults, dividesPairs } = sharedInfo(parts);
+  const end = dividesPairs ? parts.length - 1 : findLastShard(parts);
   const countedShards = parts.slice(0, end + 1);
-  const { allowMissingFaults } = sharedInfo(parts);
   const requireFaults = !allowMissingFaults && missing.length === 0;
   const simulated = mergeSimulated(countedShards, requireFaults);
   const runs = countedShards.flatMap(({ document }) =>
@@ -85,7 +85,7 @@ export function mergeShards(
     results: simulated?.seeds ?? runs,
     simulated,
     also: laterSeeds.filter((seed) => seed.valid === false),
-    lines: infos.flatMap(({ lines }) => lines),
+    lines: infos.flatMap(({ lines, text }) => (dividesPairs ? `${text}\n` : lines)),
     text: infos.at(-1)?.text ?? '',
     shards: parts,
     missing,

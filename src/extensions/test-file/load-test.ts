@@ -14,6 +14,7 @@ import { requireName } from '../../runner/setup/module-members.ts';
 import { getOrigin, requireDuration } from './define-test.ts';
 import { validateProcesses } from './processes/instances.ts';
 import type { Test } from './test.ts';
+import { validateAtomic } from './validate-atomic.ts';
 
 const TEST_OPTIONS = { ...PLAN_OPTIONS, ...RUN_OPTIONS };
 
@@ -38,6 +39,7 @@ const MEMBERS: Members = {
   prepare: 'function?',
   inputs: 'functions?',
   observe: 'function?',
+  atomic: 'value?',
   always: 'functions?',
   eventually: 'functions?',
   sometimes: 'functions?',
@@ -125,6 +127,7 @@ function validateParts(test: Test, source: string): void {
   for (const name of ['settle', 'timeout'] as const)
     if (test[name] !== undefined) requireDuration(test[name], `${source}: "${name}"`);
   if (test.processes !== undefined) validateProcesses(test.processes, source);
+  validateAtomic(test, source);
   const assertions = ASSERTION_KINDS.flatMap((kind) => Object.keys(test[kind] ?? {}));
   requireUnique('assertion', assertions, source);
   const faults = (test.faults ?? []).flatMap((fault, i) =>

@@ -6,7 +6,7 @@ import type { RunControls } from '../../runner/run/run-extension.ts';
 import { describeRequestFailure } from './call-errors.ts';
 import type { TestClients } from './test-clients.ts';
 import { TestObserver } from './test-observer.ts';
-import { hasAssertions } from './test-workload.ts';
+import { hasAssertions, hasOwnAssertions } from './test-workload.ts';
 
 export class TestMonitor {
   /** Performs the final observations. It is absent if the test has only checkers. */
@@ -38,7 +38,10 @@ export class TestMonitor {
 
   take(event: HistoryEvent, invocation: HistoryEvent = event): void {
     if (event === invocation) this.#invocations.set(event.key as number, event);
-    this.#observer?.take(event, invocation);
+    // The comparison with serial runs observes its own keys.
+    const isCompared = this.#run.plan.comparison !== undefined && this.#deferred !== undefined;
+    if (!isCompared || hasOwnAssertions(this.#clients.test))
+      this.#observer?.take(event, invocation);
   }
 
   /**

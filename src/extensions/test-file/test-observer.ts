@@ -14,6 +14,7 @@ import { ObservationQueue } from './observation-queue.ts';
 import { decideSettlement } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
+import { hasOwnAssertions } from './test-workload.ts';
 
 interface KeyState {
   readonly key: number;
@@ -203,6 +204,9 @@ export class TestObserver {
   async #settle(): Promise<Settlement> {
     const { settle, observe } = this.#clients.test;
     const declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
+    const isOnlyCompared =
+      this.#run.plan.comparison !== undefined && !hasOwnAssertions(this.#clients.test);
+    const needsSettling = observe !== undefined && !isOnlyCompared;
     const fromNs = this.#quietSinceNs ?? this.#run.nowNs();
     const states = [...this.#keys.values()].filter((state) => this.#isAtRest(state));
     for (let gapNs = RETRY_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
@@ -215,7 +219,7 @@ export class TestObserver {
       };
       const isEndingEarly = this.#isViolated || this.#run.isEndingEarly() || missed.length > 0;
       const waited = isEndingEarly ? 'hurried' : decideSettlement(round, declaredMs);
-      const outcome = observe === undefined ? 'settled' : waited;
+      const outcome = needsSettling ? waited : 'settled';
       if (outcome !== undefined) return this.#describe(outcome, waitedMs, missed);
       const leftNs = fromNs + (declaredMs ?? 0) * MS - this.#run.nowNs();
       await this.#sleep(leftNs > 0 ? Math.min(gapNs, leftNs + MS) : gapNs);

@@ -34,6 +34,12 @@ export function hasOwnAssertions(test: Test): boolean {
   return ASSERTION_KINDS.some((kind) => Object.keys(test[kind] ?? {}).length > 0);
 }
 
+/** Returns whether the test can be violated without a comparison with serial runs. */
+export function hasOwnChecks(test: Test): boolean {
+  const { always, eventually } = test;
+  return listChecks(test).length > 0 || Object.keys({ ...always, ...eventually }).length > 0;
+}
+
 function listChecks({ checks, generator, model }: Test): Workload['checks'] {
   const inner = typeof generator === 'object' ? generator.checks : undefined;
   return checks ?? inner ?? (model === undefined ? [] : ['linearizable']);

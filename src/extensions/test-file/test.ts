@@ -5,6 +5,7 @@ import type { Workload } from '../../runner/clients/workload.ts';
 import type { OptionInputs } from '../../runner/options/option.ts';
 import type { PLAN_OPTIONS, RUN_OPTIONS } from '../../runner/options/option-table.ts';
 import type { Target } from '../../cluster/target.ts';
+import type { Exemptions } from '../../checkers/serial/serial-events.ts';
 
 /** The responses of a user's service have whatever shape that service gives them. */
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -181,6 +182,11 @@ export interface Test<
   readonly observe?: (
     context: Context<Client, NoInfer<Setup>, NoInfer<Prepared>>,
   ) => Awaitable<State>;
+  /**
+   * Whether concurrent calls must end as in some serial order, and an interrupted call as if it had happened or had not. A test
+   * with `observe` and no assertions or checks gets this comparison by default, but a difference then makes it only unknown.
+   */
+  readonly atomic?: boolean | Exemptions;
   /** These must hold for every observation. */
   readonly always?: Assertions<NoInfer<State>>;
   /** These must hold for the last observation of each key. */

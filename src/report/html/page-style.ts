@@ -43,6 +43,7 @@ export const PAGE_STYLE = [
   '.sequence li{position:relative;box-sizing:border-box;margin-top:7px;padding:0 12px 2px;overflow-wrap:anywhere}.sequence span{background:var(--page)}.sequence .omitted{text-align:center;color:var(--soft)}',
   '.sequence .request{border-bottom:1.5px solid var(--line)}.sequence .reply{border-bottom:1.5px dashed var(--soft);color:var(--soft);text-align:right}.sequence .fault{border-left:3px solid var(--bad);color:var(--bad);font-weight:700}',
   '.sequence .right:after,.sequence .left:after{content:"";position:absolute;bottom:-5px;border:4.5px solid transparent}.sequence .right:after{right:-4px;border-left:9px solid var(--line)}.sequence .left:after{left:-4px;border-right:9px solid var(--soft)}',
+  '.matrix td,.matrix th{padding:3px 8px;border:1px solid var(--grid);white-space:nowrap}.matrix td{text-align:center}.matrix a{display:block}.on-demand:not(:target){display:none}',
   '.brush{fill:var(--line);opacity:.2}details summary{cursor:pointer;margin:6px 0}',
   '@media print{:root{color-scheme:light}nav,.tools,.detail{display:none!important}main{max-width:none;padding:0}figure,tr{break-inside:avoid}figure svg{min-width:0}.wide,.lines{overflow:visible;max-height:none}details:not([open])>*{display:block}}',
 ].join('\n');

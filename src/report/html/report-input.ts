@@ -11,7 +11,7 @@ import type { RunFile } from './run-links.ts';
 export interface ReportInput {
   /** The name of the run directory or the history file. */
   readonly name: string;
-  readonly history: Pick<History, 'header' | 'events' | 'nemesis'>;
+  readonly history: Pick<History, 'header' | 'events' | 'nemesis' | 'observer'>;
   /** Whether `history` holds only the operations cited by the verdict, because the full history is too large. */
   readonly evidenceOnly?: boolean;
   /** The lines of `events.jsonl`, excluding state samples. It is empty for a standalone history. */

@@ -25,6 +25,8 @@ import {
   propertiesTable,
 } from './tables.ts';
 import { describeRun, verdictSection, formatVerdictLine } from './verdict-section.ts';
+import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
+import { serialSection } from './serial-section.ts';
 
 /** Returns the HTML of the report. Its size is bounded regardless of the number of operations. */
 export function runPage(input: ReportInput): string {
@@ -35,12 +37,13 @@ export function runPage(input: ReportInput): string {
   const series = runSeries(history, samples);
   const operations = pairOperations(history);
   const { faults } = series;
+  const anomalies = verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC);
   const settings = isComplete ? resolveCheckSettings(input) : undefined;
   return page(
     `${formatVerdictLine(verdict)} · ${describeRun(input)}`,
     html`${verdictSection(input)}
-      ${anomaliesSection(verdict.anomalies, { operations, faults, timed, checkSettings: settings })}
-      ${propertiesTable(verdict.properties)}
+      ${anomaliesSection(anomalies, { operations, faults, timed, checkSettings: settings })}
+      ${serialSection(input)} ${propertiesTable(verdict.properties)}
       ${isComplete && timed && axisSection(series, operations, input)}
       ${input.logs !== undefined && logsSection(input.logs, input, series, operations)}
       ${faultsTable(results?.faults ?? [])} ${isComplete && operationsTable(operations, timed)}

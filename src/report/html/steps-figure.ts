@@ -18,7 +18,10 @@ const MAX_LABEL_LENGTH = 300;
 
 export function stepsFigure(anomaly: Anomaly): Html | undefined {
   const trace = findTrace(anomaly);
-  if (trace === undefined) return undefined;
+  return trace && traceFigure(trace);
+}
+
+export function traceFigure(trace: Trace): Html {
   const lanes = listLanes(trace);
   const locate = (lane: string): number => (100 * (lanes.indexOf(lane) + 0.5)) / lanes.length;
   const drawRow = (line: TraceLine | number): Html | Html[] => {

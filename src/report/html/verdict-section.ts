@@ -32,6 +32,7 @@ import { isAssertion } from '../assertion-text.ts';
 import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
 import { listNodes } from '../../nemesis/groups.ts';
 import { isUnmanaged } from '../../base/deployment-facts.ts';
+import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
 export function formatVerdictLine(verdict: VerdictDocument): string {
@@ -59,7 +60,7 @@ export function verdictSection(input: ReportInput): Html {
     ${links !== undefined && runLinks(links.there, links.here)}
     <p class="soft">${describeRun(input)}</p>
     <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
-    ${verdict.valid === 'unknown' && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
+    ${verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
     <p>${explainVerdict(verdict)}</p>
     <dl>
       ${lines.map(
@@ -125,6 +126,8 @@ const DATE_FORMAT = new Intl.DateTimeFormat('en-GB', {
 /** Explains the verdict for readers who do not know the terminology. */
 function explainVerdict(verdict: VerdictDocument): string {
   const { valid, weak, consistency, onlyProperties, ops, reason } = verdict;
+  if (reason === NOT_ATOMIC)
+    return 'These calls are not atomic. Only you know whether they should be, so this is neither a pass nor a failure.';
   if (valid === 'unknown')
     return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
   if (verdict.anomalies[0]?.type === 'invariant-violation')

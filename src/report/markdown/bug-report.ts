@@ -4,7 +4,7 @@ import { escapeBidi, printable } from '../../base/printable.ts';
 import { redact } from '../../base/secrets.ts';
 import { findTrace } from '../../checkers/steps/step-events.ts';
 import { withoutParameters } from '../../checkers/steps/trace-text.ts';
-import type { Anomaly, Invalid } from '../../checkers/verdict.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import { listSettings } from '../../search/diagnosis/recipe-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -15,10 +15,11 @@ import { recipeLines } from '../hunt/recipe-lines.ts';
 import { formatLines } from '../hunt/safe-lines.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { headline, verdictText } from '../verdict-text.ts';
+import type { Comparison } from '../../checkers/serial/comparison.ts';
 
 export interface BugReportInput {
   readonly plan: Plan;
-  /** The results of an invalid run. */
+  /** The results of an invalid run, or of one with differences from serial runs. */
   readonly results: Results;
   readonly history: History;
   readonly logs: LogExcerpt | undefined;
@@ -43,7 +44,8 @@ export function formatBugReport(raw: BugReportInput): string {
   };
   const { plan, results, history, recipe, logs } = input;
   const anomalies = results.anomalies.map(withoutData);
-  const verdict = { ...results, anomalies, operations: results.ops } as Invalid;
+  const comparison = results.comparison && withoutTraceData(results.comparison);
+  const verdict = { ...results, anomalies, comparison, operations: results.ops } as Verdict;
   const evidence = verdictText({
     verdict,
     history,
@@ -73,6 +75,13 @@ function withoutData(anomaly: Anomaly): Anomaly {
     : anomaly;
 }
 
+function withoutTraceData(comparison: Comparison): Comparison {
+  const differences = comparison.differences.map((each) =>
+    each.trace ? { ...each, trace: withoutParameters(each.trace) } : each,
+  );
+  return { ...comparison, differences };
+}
+
 /** A secret would no longer be recognized once it has been wrapped. */
 function maskStrings<T>(document: T): T {
   return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
@@ -80,9 +89,9 @@ function maskStrings<T>(document: T): T {
   ) as T;
 }
 
-function formatTitle({ plan, results: { anomalies }, recipe }: BugReportInput): string {
+function formatTitle({ plan, results: { anomalies, why }, recipe }: BugReportInput): string {
   const [first] = anomalies;
-  const failure = recipe?.shows[0] ?? (first && headline(first));
+  const failure = recipe?.shows[0] ?? (first ? headline(first) : why);
   return `${nameSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
 }
 

@@ -22,7 +22,7 @@ import { expectWritable, writeAtomically } from '../../history/write-atomically.
 import type { ReportDocument, ReportOptions } from '../html/read-report.ts';
 import { formatBugReport } from './bug-report.ts';
 
-/** Throws a `UserError` unless the argument is a recipe or an invalid run. */
+/** Throws a `UserError` unless the argument is a recipe, an invalid run or a run with differences from serial runs. */
 export async function writeBugReport(
   argument: string | undefined,
   { store, out }: ReportOptions,
@@ -30,7 +30,7 @@ export async function writeBugReport(
   rememberSecrets(process.env);
   const stored = await findRecipe(argument, store);
   const { directory, plan, results: all } = await readRun(stored?.report.dir ?? argument, store);
-  if (all?.valid !== false)
+  if (all === undefined || (all.valid !== false && !all.comparison?.differences.length))
     throw new UserError(
       `${directory.dir} has no invalid verdict, so there is no bug to report.`,
       'Give a recipe or an invalid run, or remove --markdown.',
@@ -46,7 +46,7 @@ export async function writeBugReport(
   const logs = await readLogExcerpt(directory, { plan, history, samples }, results);
   const text = formatBugReport({ plan, results, history, logs, recipe: stored?.report });
   await writeAtomically(file, [text]);
-  return { file, bytes: Buffer.byteLength(text), valid: false, history: directory.history };
+  return { file, bytes: Buffer.byteLength(text), valid: all.valid, history: directory.history };
 }
 
 /** Returns the earliest anomaly of each signature, because the later ones are often its consequences. */

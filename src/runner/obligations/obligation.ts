@@ -55,10 +55,17 @@ export function qualifyVerdict(verdict: Verdict, unmet: readonly Obligation[]): 
   const decisive = selectDecisive(verdict.valid, unmet);
   const [first] = decisive;
   if (first !== undefined) {
-    const { checker, operations, keys, checkMs, properties, onlyProperties } = verdict;
+    const { checker, operations, keys, checkMs, properties, onlyProperties, comparison } = verdict;
     const { reason, detail } = first;
     const consistency = verdict.valid === true ? verdict.consistency : undefined;
-    const optional = given({ checkMs, consistency, properties, onlyProperties, detail });
+    const optional = given({
+      checkMs,
+      consistency,
+      properties,
+      onlyProperties,
+      comparison,
+      detail,
+    });
     const why = explainUnmet(decisive.filter((each) => each.reason === reason));
     return { checker, operations, keys, ...optional, valid: 'unknown', reason, why };
   }

@@ -628,8 +628,7 @@ export const COMMAND_OPTIONS = {
     flag: 'shard',
     type: TEXT,
     group: 'SEED',
-    help: 'run only a part of --seeds, for example 2/6; hermes merge combines the --json outputs',
-    dependsOn: ['seeds'],
+    help: "run only a part of --seeds, or of a test's pairs of actions, for example 2/6; hermes merge combines the --json outputs",
   },
   trace: {
     flag: 'trace',

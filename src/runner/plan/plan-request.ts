@@ -17,6 +17,8 @@ export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
   readonly test?: string | undefined;
   /** Whether the load begins at once, as in the rounds of a hunt that follow its first. */
   readonly skipsOpening?: boolean | undefined;
+  /** The share of its cases that a run tries, if it enumerates them. */
+  readonly caseShard?: { readonly part: number; readonly of: number } | undefined;
 }
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {

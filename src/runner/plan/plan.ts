@@ -159,6 +159,18 @@ export interface Plan {
       readonly only?: readonly Trap[];
     };
   };
+  /** If set, the run begins by comparing the concurrent and interrupted calls of a test with serial runs. */
+  readonly comparison?: {
+    readonly budgetMs: number;
+    /** Whether no load follows. */
+    readonly isAlone: boolean;
+    /** Whether other calls precede the pairs, as in the later rounds of a hunt. */
+    readonly variesState?: true;
+    /** The share of the pairs that this run tries. */
+    readonly shard?: { readonly part: number; readonly of: number };
+    /** The schedules that have shown differences, whose calls are then the only ones. */
+    readonly schedules?: readonly StepSchedule[];
+  };
   readonly ops: number;
   readonly timeLimitMs: number;
   /** If set, the load ends shortly after the last fault has been healed. */

@@ -150,7 +150,16 @@ export interface Results
 /** The subset of the results that summaries need. */
 export type RunOutcome = Pick<
   Results,
-  'seed' | 'system' | 'workload' | 'durationMs' | 'valid' | 'reason' | 'why' | 'anomalies' | 'again'
+  | 'seed'
+  | 'system'
+  | 'workload'
+  | 'durationMs'
+  | 'valid'
+  | 'reason'
+  | 'why'
+  | 'anomalies'
+  | 'again'
+  | 'comparison'
 >;
 
 export interface ResultParts {

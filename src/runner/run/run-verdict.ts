@@ -75,9 +75,17 @@ function addRunEvents(
   run: RunEvents,
   options: RunVerdictOptions,
 ): Verdict {
-  const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } =
-    historyVerdict;
-  const optionalFields = given({ checkMs, consistency, properties, onlyProperties });
+  const {
+    checker,
+    operations,
+    keys,
+    checkMs,
+    consistency,
+    properties,
+    onlyProperties,
+    comparison,
+  } = historyVerdict;
+  const optionalFields = given({ checkMs, consistency, properties, onlyProperties, comparison });
   const common = { checker, operations, keys, ...optionalFields };
   if (run.gone !== undefined) return { ...common, valid: 'unknown', ...supervisorExited(run.gone) };
   const { panics = [] } = options;

@@ -23,6 +23,8 @@ export interface ShardInfo extends Shard {
   readonly seeds: string;
   /** The number of seeds in this shard. */
   readonly count: number;
+  /** Set if all shards run the same seed, and divide its pairs of actions. */
+  readonly dividesPairs?: true;
   /** The command that runs the whole batch in one process. */
   readonly again: string;
   /** A hash of the plan that does not depend on the location of users' files. */
@@ -71,8 +73,10 @@ export function shardInfo(
   const [first = 0] = all;
   const seeds = `${first}..${all.at(-1) ?? first}`;
   const { version, commit, ...plan } = makePlan(request, first, context);
+  const dividesPairs = plan.comparison?.shard !== undefined;
   const normalized = {
     ...plan,
+    comparison: plan.comparison && { ...plan.comparison, shard: undefined },
     // Fields that may differ between shards, such as the hosts, are omitted or normalized.
     runtime: getRuntimeKind(plan),
     hosts: plan.hosts !== undefined,
@@ -89,7 +93,8 @@ export function shardInfo(
   return {
     ...shard,
     seeds,
-    count: selectShardSeeds(all, shard).length,
+    count: dividesPairs ? 1 : selectShardSeeds(all, shard).length,
+    ...(dividesPairs && { dividesPairs }),
     again: formatRepeatCommand(request, seeds, settings),
     plan: createHash('sha256').update(JSON.stringify(normalized)).digest('hex').slice(0, 16),
     version,

@@ -12,6 +12,9 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
 import { explainNoProgress, listSuccesses } from '../trials/classify-trial.ts';
+import { toAnomaly } from '../../checkers/serial/check-serial.ts';
+import { formatEvidence } from '../../checkers/serial/difference-text.ts';
+import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 export interface FinishedRun {
   readonly plan: Plan;
@@ -75,7 +78,11 @@ export function classifyRun(
   const { plan, verdict, history, faults, leaderChanges } = run;
   if (verdict.valid === 'unknown' && verdict.checker === 'preflight')
     return { class: 'wasted', cause: verdict.why, why: verdict.why, isFinal: true };
-  if (verdict.valid === 'unknown' && !SUSPECT_REASONS.has(verdict.reason))
+  if (
+    verdict.valid === 'unknown' &&
+    verdict.reason !== NOT_ATOMIC &&
+    !SUSPECT_REASONS.has(verdict.reason)
+  )
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
   const noProgress = explainNoProgress(run);
   if (noProgress !== undefined) return { class: 'wasted', cause: NO_PROGRESS, why: noProgress };
@@ -85,7 +92,7 @@ export function classifyRun(
   const coverage = plan.steps?.isAlone ? findCoverage(history) : undefined;
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
-    failures: listFailures(verdict, plan).map((failure) =>
+    failures: [...listDifferences(verdict), ...listFailures(verdict, plan)].map((failure) =>
       known.some((each) => matchesSignature(each, failure.signature))
         ? { ...failure, status: 'known' }
         : failure,
@@ -150,13 +157,23 @@ export function withoutShared(
   };
 }
 
+function listDifferences({ comparison }: Verdict): RunFailure[] {
+  const status = comparison?.atomic === undefined ? 'suspect' : 'new';
+  return (comparison?.differences ?? []).map((difference) => {
+    const anomaly = toAnomaly(difference);
+    const steps = formatEvidence(difference).map((line) => `  ${line}`);
+    return { signature: getSignature(anomaly), why: anomaly.why, status, steps };
+  });
+}
+
 function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   if (verdict.valid === true) return [];
-  if (verdict.valid === 'unknown') return [toSuspicion(verdict, plan)];
+  if (verdict.valid === 'unknown')
+    return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
   // One bug in a transactional system causes cycles of many types, so only the first one names it.
   const anomalies =
     verdict.consistency === undefined
-      ? verdict.anomalies
+      ? verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC)
       : verdict.anomalies.filter(({ type }, i) => i === 0 || CRASHES.has(type));
   const bySignature = Map.groupBy(anomalies, getSignature);
   return [...bySignature].map(([signature, [first]]): RunFailure => {

@@ -3,6 +3,7 @@ import { plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
 import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
+import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
 
@@ -45,6 +46,10 @@ function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally):
 function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   const counted = countUseful(runs);
   const { minRuns = MIN_RUNS } = coverage;
+  if (
+    groups.some(({ status, signature }) => status === 'suspect' && signature.startsWith(NOT_ATOMIC))
+  )
+    return 'Some results match no serial order. Add "atomic: true" to the test if they are bugs, or accept them with "atomic: { except }".';
   if (runs.wasted > counted) {
     const cause = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a)[0]?.[0] ?? '';
     if (counted + runs.wasted === 1) return `The only run tested nothing: ${asSentence(cause)}`;

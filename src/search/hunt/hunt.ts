@@ -67,7 +67,8 @@ const MAX_DEFAULT_JOBS = 16;
 
 /** Returns the result so far if the hunt is stopped. Throws a `UserError` if the flags allow no run. */
 export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntResult> {
-  const { request, store, shard, known, seed = freshSeed() } = options;
+  const { store, shard, known, seed = freshSeed() } = options;
+  const request = { ...options.request, ...given({ caseShard: shard }) };
   checkStoreWritable(store);
   const setup = await prepareTest(request);
   const { space: whole, skipped } = await surveySystem(setup, options.budgetMs);

@@ -72,7 +72,7 @@ export async function performRound(
     // A guest enforces its own time limit.
     if (plan.exact !== undefined) return await record(task, setup, worker, stop);
     const suiteMs = SUITE_WAITS * (plan.suite?.timeoutMs ?? 0);
-    const stepsMs = plan.steps?.budgetMs ?? 0;
+    const stepsMs = (plan.steps?.budgetMs ?? 0) + (plan.comparison?.budgetMs ?? 0);
     timeout = abortAfter(
       plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs + stepsMs,
     );
@@ -173,7 +173,7 @@ function cutNewFailures(
   { knobs, settings: { logPatterns } }: RunTask,
 ): CutRun[] {
   if (run.class !== 'failed' || plan.sim !== undefined || plan.exact !== undefined) return [];
-  if (plan.steps?.isAlone === true) return [];
+  if (plan.steps?.isAlone === true || results.comparison?.differences.length) return [];
   const isNew = (signature: string): boolean =>
     run.failures.some((failure) => failure.status === 'new' && failure.signature === signature);
   const { target } = context.subject;

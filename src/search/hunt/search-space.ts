@@ -129,7 +129,7 @@ function surveyTest(
     ...(findSuiteMode(request) === 'commands' && { suiteFaults: faults }),
     test: {
       hasFaults: faults.length > 0,
-      hasSteps: plan.steps !== undefined,
+      hasSteps: plan.steps !== undefined || plan.comparison !== undefined,
       ...given({ budgetMs }),
     },
   };

@@ -36,6 +36,8 @@ export interface AttemptContext {
   readonly stallMs: number;
   /** Whether a 5xx response to an undisturbed call is part of the application's behaviour. */
   readonly toleratesErrors?: boolean;
+  /** Whether a call is over once it has returned, because the caller waits for its background work itself. */
+  readonly ignoresLateWork?: boolean;
   /** What has been learned about the background work of the actions, by `nameLateWork`. */
   readonly lateWork: Map<string, LateWork>;
   takeKey(): number;
@@ -253,6 +255,7 @@ export class Attempt {
   }
 
   #getLateWork(call: Call): LateWork | undefined {
+    if (this.#context.ignoresLateWork === true) return { gapMs: 0, lastPoint: undefined };
     return this.#context.lateWork.get(nameLateWork(call));
   }
 
@@ -285,12 +288,12 @@ export class Attempt {
 
 type Untimed<Line> = Line extends unknown ? Omit<Line, 'timeNs'> : never;
 
-function describeOutcome({ f }: Op, outcome: Outcome, failure: string | undefined): string {
+export function describeOutcome({ f }: Op, outcome: Outcome, failure: string | undefined): string {
   if (outcome.type !== 'ok')
     return `${outcome.type === 'fail' ? 'failed' : 'indeterminate'}: ${failure ?? outcome.error}`;
   return `ok${formatValue((f === 'read' ? outcome.value : outcome.result) ?? null)}`;
 }
 
-function formatValue(value: unknown): string {
+export function formatValue(value: unknown): string {
   return value === null ? '' : ` ${JSON.stringify(value)}`;
 }

@@ -32,7 +32,7 @@ export interface Call {
 }
 
 /** An error such as a deadlock is a response, but a timeout or a lost connection is not. */
-export function hasResponse({ outcome }: Call): boolean {
+export function hasResponse({ outcome }: Pick<Call, 'outcome'>): boolean {
   if (outcome?.type === 'ok') return true;
   return (
     outcome !== undefined &&

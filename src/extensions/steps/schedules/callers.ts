@@ -14,11 +14,18 @@ export class Callers {
   readonly #run: RunControls;
   readonly #clients: TestClients;
   readonly #connections = new Map<number, Promise<Client>>();
-  readonly #processes = [0, 1].map((slot) => FIRST_SCHEDULE_PROCESS + slot);
+  readonly #processes: number[];
   readonly #failures = new Map<number, string>();
   #nextId: number;
+  #isSwapped = false;
 
-  constructor(run: RunControls, clients: TestClients, firstId: number) {
+  constructor(
+    run: RunControls,
+    clients: TestClients,
+    firstId: number,
+    firstProcess = FIRST_SCHEDULE_PROCESS,
+  ) {
+    this.#processes = [firstProcess, firstProcess + 1];
     this.#run = run;
     this.#clients = clients;
     this.#nextId = firstId;
@@ -30,7 +37,13 @@ export class Callers {
 
   getNode(slot: number): NodeInfo {
     const { nodes } = this.#clients;
-    return nodes[slot % nodes.length] as NodeInfo;
+    return nodes[(this.#isSwapped ? 1 - slot : slot) % nodes.length] as NodeInfo;
+  }
+
+  /** Sets whether each client uses the instance of the other. No call may be in flight. */
+  swapNodes(isSwapped: boolean): void {
+    if (isSwapped !== this.#isSwapped && this.#clients.nodes.length > 1) this.close();
+    this.#isSwapped = isSwapped;
   }
 
   /** Connects the clients and prepares a key, so that the steps of neither count as a call's. Returns whether that worked. */

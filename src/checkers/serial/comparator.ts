@@ -1,0 +1,90 @@
+/** Collects executions, and decides which of their differences are confirmed. A run and the check of its history both use it. */
+import { type Deviation, listOrders, type Match, matchOrders } from './match-orders.ts';
+import {
+  type Execution,
+  getSubject,
+  nameSubject,
+  type ScheduledExecution,
+} from './serial-events.ts';
+import { describeInstability, SerialModel } from './serial-model.ts';
+
+export interface Result<Kind extends Match = Match> {
+  readonly execution: ScheduledExecution;
+  readonly match: Kind;
+}
+
+export interface Suspect extends Result<Deviation> {
+  readonly replays: { readonly runs: number; readonly failures: number };
+  readonly isConfirmed: boolean;
+}
+
+/** The number of replays that must show a difference again. */
+export const MIN_RECURRENCES = 2;
+
+export class Comparator {
+  readonly model: SerialModel;
+  /** The latest observation of each key that had a schedule, because the application may repair a state. */
+  readonly #executions = new Map<number, ScheduledExecution>();
+
+  constructor(ignore?: readonly string[]) {
+    this.model = new SerialModel(ignore);
+  }
+
+  add(execution: Execution): void {
+    const { key, schedule, state } = execution;
+    if (schedule === undefined) this.model.add(execution);
+    else if (state !== undefined || !this.#executions.has(key))
+      this.#executions.set(key, { ...execution, schedule });
+  }
+
+  /** Returns the results of the schedules, without their replays. */
+  listResults(keys: Iterable<number> = this.#executions.keys()): Result[] {
+    let unstable: ReadonlySet<string> | undefined;
+    const isUnstable = (path: string): boolean =>
+      (unstable ??= this.model.listUnstablePaths()).has(path);
+    return [...keys].flatMap((key): Result | [] => {
+      const execution = this.#executions.get(key);
+      if (execution === undefined || execution.replayOf !== undefined) return [];
+      const match = matchOrders(execution, this.model);
+      if (match.kind !== 'state' || !match.paths.every(isUnstable)) return { execution, match };
+      // The serial runs of this pair may have agreed by chance, since those of another pair do not.
+      const why = describeInstability(match.paths[0] as string);
+      return { execution, match: { kind: 'unjudged', why } };
+    });
+  }
+
+  /** Groups the results that match no serial order by their signatures. Each group is one difference. */
+  groupSuspects(results: readonly Result[]): Map<string, Suspect[]> {
+    const suspects = results.flatMap(({ execution, match }) =>
+      'paths' in match ? this.#assess(execution, match) : [],
+    );
+    return Map.groupBy(suspects, nameDifference);
+  }
+
+  #assess(execution: ScheduledExecution, match: Deviation): Suspect {
+    const replays = [...this.#executions.values()].filter(
+      ({ replayOf }) => replayOf === execution.key,
+    );
+    const recurrences = replays.filter((replay) => isAlike(match, matchOrders(replay, this.model)));
+    // Keys are numbered in the order of their use. A serial run after the replays shows that the application has not drifted.
+    const lastKey = recurrences[MIN_RECURRENCES - 1]?.key ?? Infinity;
+    const isConfirmed = listOrders(execution).every(({ calls }) =>
+      this.model.listRuns(calls).some(({ key }) => key > lastKey),
+    );
+    return {
+      execution,
+      match,
+      replays: { runs: replays.length, failures: recurrences.length },
+      isConfirmed,
+    };
+  }
+}
+
+function nameDifference({ execution, match }: Result): string {
+  return `${nameSubject(getSubject(execution.schedule))} (${match.kind})`;
+}
+
+function isAlike(original: Deviation, replay: Match): boolean {
+  if (replay.kind !== original.kind) return false;
+  return replay.kind === 'outcome' || replay.paths.some((path) => original.paths.includes(path));
+}

@@ -1,0 +1,111 @@
+/** Searches for a serial order that explains the state and the outcomes of one execution. */
+import { truncate } from '../../base/truncate.ts';
+import { diffStates, type Mismatch } from './diff-states.ts';
+import { toLetter } from './normalizer.ts';
+import type { CompletedCall, Execution, ScheduledExecution } from './serial-events.ts';
+import type { SerialModel } from './serial-model.ts';
+
+/** With `state`, no order leaves this state. With `outcome`, one does, but other calls succeed in it. */
+export type DifferenceKind = 'state' | 'outcome';
+
+export type Match =
+  | { readonly kind: 'serial' }
+  | { readonly kind: 'unjudged'; readonly why: string }
+  | Deviation;
+
+export interface Deviation {
+  readonly kind: DifferenceKind;
+  /** The paths at which the state differs from that of the nearest order. */
+  readonly paths: readonly string[];
+  /** Sentences that rule out each order. */
+  readonly explanation: readonly string[];
+}
+
+export interface Order {
+  readonly name: string;
+  readonly calls: readonly CompletedCall[];
+}
+
+interface Candidate extends Order, Readonly<Record<DifferenceKind, readonly Mismatch[]>> {}
+
+const MAX_MISMATCHES = 3;
+const MAX_ERROR_LENGTH = 60;
+
+/** Lists the orders that could explain an execution. A call that did not succeed may have been aborted without any effect. */
+export function listOrders({
+  calls,
+  schedule,
+}: Pick<ScheduledExecution, 'calls' | 'schedule'>): Order[] {
+  const before = calls.slice(0, schedule.before.length);
+  const disturbed = calls.slice(before.length);
+  const others =
+    disturbed.length > 1 ? [disturbed.toReversed(), ...disturbed.map((call) => [call])] : [];
+  const nameOrder = (order: readonly CompletedCall[]): string => {
+    const letters = order.map((call) => toLetter(calls.indexOf(call))).join(', ');
+    if (order.length > 1) return `in the order ${letters}`;
+    if (disturbed.length === 1) return order.length > 0 ? 'after a whole call' : 'without the call';
+    return order.length > 0 ? `after ${letters} alone` : 'without either call';
+  };
+  return [disturbed, ...others, []]
+    .filter((order) => disturbed.every((call) => order.includes(call) || call.outcome !== 'ok'))
+    .map((order) => ({ name: nameOrder(order), calls: [...before, ...order] }));
+}
+
+export function matchOrders(execution: ScheduledExecution, model: SerialModel): Match {
+  if (execution.state === undefined) return { kind: 'unjudged', why: 'observe kept failing' };
+  const orders = listOrders(execution);
+  const why = orders.map(({ calls }) => model.findProblem(calls)).find(Boolean);
+  if (why !== undefined) return { kind: 'unjudged', why };
+  const candidates = orders
+    .map((order) => compare(execution, order, model))
+    .toSorted((a, b) => a.state.length - b.state.length || a.outcome.length - b.outcome.length);
+  const nearest = candidates[0] as Candidate;
+  const paths = [...new Set(nearest.state.map(({ path }) => path))];
+  if (paths.length > 0) return { kind: 'state', paths, explanation: explainState(candidates) };
+  if (nearest.outcome.length === 0) return { kind: 'serial' };
+  const explanation = nearest.outcome.map(
+    (mismatch) => `${formatMismatch(mismatch)} ${nearest.name}, which leaves this state`,
+  );
+  return { kind: 'outcome', paths, explanation };
+}
+
+function compare(execution: Execution, order: Order, model: SerialModel): Candidate {
+  const { normalizer } = model;
+  const run = model.listRuns(order.calls)[0] as Execution;
+  const positions = order.calls.map((call) => execution.calls.indexOf(call));
+  const outcome = order.calls.flatMap((call, i) => {
+    const serial = run.calls[i] as CompletedCall;
+    // An indeterminate call may have had its whole effect.
+    if (call.outcome === 'info' || (call.outcome === 'ok') === (serial.outcome === 'ok')) return [];
+    const path = `${toLetter(positions[i] as number)} (${call.action})`;
+    return { path, actual: describeOutcome(call), expected: describeOutcome(serial) };
+  });
+  const state = diffStates(normalizer.normalize(execution), normalizer.normalize(run, positions));
+  return { ...order, state, outcome };
+}
+
+/** A mismatch that all orders share is the shortest proof. Otherwise, each order needs its own. */
+function explainState(candidates: readonly Candidate[]): string[] {
+  const texts = candidates.map(({ state }) => [...new Set(state.map(formatMismatch))]);
+  const shared = texts.reduce((a, b) => a.filter((text) => b.includes(text)));
+  if (shared.length > 0 && candidates.length > 1)
+    return shared.slice(0, MAX_MISMATCHES).map((text) => `${text} ${nameAll(candidates)}`);
+  return candidates.flatMap(({ name }, i) =>
+    (texts[i] ?? []).slice(0, i === 0 ? MAX_MISMATCHES : 1).map((text) => `${text} ${name}`),
+  );
+}
+
+function nameAll([first, second, third]: readonly Order[]): string {
+  if (third !== undefined) return 'in every serial order';
+  return first?.calls.length === second?.calls.length
+    ? 'in both serial orders'
+    : 'with or without the call';
+}
+
+function formatMismatch({ path, actual, expected }: Mismatch): string {
+  return `${path} ${actual}, but ${expected}`;
+}
+
+function describeOutcome({ outcome, error = '' }: CompletedCall): string {
+  return outcome === 'ok' ? 'succeeds' : `fails with ${truncate(error, MAX_ERROR_LENGTH)}`;
+}

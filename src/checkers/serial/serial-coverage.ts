@@ -1,0 +1,135 @@
+/** Determines what a comparison has covered, and which of its obligations are unmet. */
+import { joinList, plural } from '../../base/format.ts';
+import type { Result } from './comparator.ts';
+import type { Comparison, Difference, SubjectResult } from './comparison.ts';
+import {
+  type ComparisonEnd,
+  type Execution,
+  getSubject,
+  nameSubject,
+  type Subject,
+} from './serial-events.ts';
+import type { SerialModel } from './serial-model.ts';
+
+/** What the serial runs show about the effects of the actions. */
+export interface Effects {
+  /** The actions that have changed the normalized state. */
+  readonly visible: ReadonlySet<string>;
+  /** The other actions that have written, and those whose writes no relay could have seen. */
+  readonly blind: readonly string[];
+  readonly possiblyBlind: readonly string[];
+}
+
+const MAX_NAMES = 4;
+
+export function findEffects(model: SerialModel): Effects {
+  const getAction = ({ calls }: Execution): string => calls.at(-1)?.action as string;
+  const runs = model.listRepresentatives().filter(({ calls }) => calls.length > 0);
+  const byChange = Map.groupBy(runs, (run) => model.changesState(run));
+  const visible = new Set(byChange.get(true)?.map(getAction));
+  const invisible = (byChange.get(false) ?? []).filter(
+    (run) => !visible.has(getAction(run)) && run.calls.at(-1)?.outcome === 'ok',
+  );
+  const select = (matches: (own: Execution[]) => boolean): string[] =>
+    [...Map.groupBy(invisible, getAction)].flatMap(([action, own]) => (matches(own) ? action : []));
+  return {
+    visible,
+    blind: select((own) => own.some(({ hasWritten }) => hasWritten)),
+    possiblyBlind: select((own) => own.every(({ hasWritten }) => hasWritten === undefined)),
+  };
+}
+
+/** Returns whether a result could have shown a race. */
+export function isSignificant({ execution, match }: Result, { visible }: Effects): boolean {
+  const calls = execution.calls.slice(execution.schedule.before.length);
+  return (
+    match.kind !== 'unjudged' &&
+    calls.length > 1 &&
+    execution.isSequential !== true &&
+    calls.every(({ action }) => visible.has(action)) &&
+    calls.some(({ outcome }) => outcome === 'ok')
+  );
+}
+
+export function summarizeSubjects(
+  owed: readonly Subject[],
+  results: readonly Result[],
+  differences: readonly Difference[],
+): SubjectResult[] {
+  const tried = results.map(({ execution }) => getSubject(execution.schedule));
+  const byName = Map.groupBy(results, (_, i) => nameSubject(tried[i] as Subject));
+  const subjects = new Map([...owed, ...tried].map((each) => [nameSubject(each), each.toSorted()]));
+  return Array.from(subjects, ([name, actions]) => {
+    const own = byName.get(name) ?? [];
+    const judged = own.filter(({ match }) => match.kind !== 'unjudged').length;
+    const difference = differences.find(({ subject }) => subject === name);
+    const status = difference ? { status: difference.kind, key: difference.key } : findStatus(own);
+    return { name, actions, judged, ...status };
+  });
+}
+
+function findStatus(results: readonly Result[]): Pick<SubjectResult, 'status' | 'why' | 'key'> {
+  const key = results[0]?.execution.key;
+  if (key === undefined) return { status: 'untried' };
+  for (const { execution, match } of results)
+    if ('explanation' in match)
+      return { status: 'unconfirmed', why: match.explanation.join('; '), key: execution.key };
+  for (const { match } of results)
+    if (match.kind === 'unjudged') return { status: 'unjudged', why: match.why, key };
+  return results.every(({ execution }) => execution.isSequential)
+    ? { status: 'unjudged', why: 'the calls never overlapped', key }
+    : { status: 'serial', key };
+}
+
+export function listUnmet(
+  subjects: readonly SubjectResult[],
+  { blind, possiblyBlind }: Effects,
+  end: ComparisonEnd | undefined,
+): Comparison['unmet'] {
+  const {
+    unconfirmed = [],
+    unjudged = [],
+    untried = [],
+  } = Object.groupBy(subjects, ({ status }) => status);
+  const omitted = (end?.omitted ?? [])
+    .map(nameSubject)
+    .filter((subject) => !untried.some(({ name }) => name === subject));
+  const moreTime = 'if the time ran out, raise --time-limit or use --shard';
+  return [
+    ...unconfirmed.map(({ name, why }) => ({
+      problem: `a difference of ${name} was not confirmed: ${why}`,
+      remedy: 'run the test again',
+    })),
+    ...Array.from(
+      Map.groupBy(unjudged, ({ why = '' }) => why),
+      ([why, group]) => ({
+        problem: `${abbreviate(group.map(({ name }) => name))} could not be judged, because ${why}`,
+        remedy: why.startsWith('equal')
+          ? 'leave random values out of observe, or raise "settle" for background work'
+          : 'the calls must be asynchronous, and get a response within "timeout"',
+      }),
+    ),
+    untried.length > 0 && {
+      problem: `the run did not try ${abbreviate(untried.map(({ name }) => name))}`,
+      remedy: moreTime,
+    },
+    omitted.length > 0 && {
+      problem: `the run did not complete ${plural(omitted.length, 'schedule')} of ${abbreviate([...new Set(omitted)])}`,
+      remedy: moreTime,
+    },
+    end === undefined && { problem: 'the comparison was stopped', remedy: 'let the run finish' },
+    blind.length > 0 && {
+      problem: `observe is blind to the writes of ${joinList(blind)}`,
+      remedy: 'return the data that they change',
+    },
+    possiblyBlind.length > 0 && {
+      problem: `observe shows no effect of ${joinList(possiblyBlind)}`,
+      remedy: 'return the data that each action changes, and exempt one that only reads',
+    },
+  ].filter((each) => each !== false);
+}
+
+function abbreviate(names: readonly string[]): string {
+  const rest = names.length - MAX_NAMES;
+  return joinList(rest > 1 ? [...names.slice(0, MAX_NAMES), `${rest} more`] : names);
+}

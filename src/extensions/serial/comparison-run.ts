@@ -1,0 +1,194 @@
+/** Opens one run with the comparison, and ends the run afterwards if a difference has been confirmed. */
+import { given } from '../../base/given.ts';
+import { random } from '../../base/random.ts';
+import { Comparator } from '../../checkers/serial/comparator.ts';
+import type { Difference } from '../../checkers/serial/comparison.ts';
+import { formatBriefly, formatEvidence } from '../../checkers/serial/difference-text.ts';
+import {
+  type ComparisonEnd,
+  type ComparisonScope,
+  type Exemptions,
+  getSubject,
+  isExempt,
+  nameSubject,
+} from '../../checkers/serial/serial-events.ts';
+import { FIRST_SCHEDULE_PROCESS } from '../../checkers/steps/step-events.ts';
+import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { Progress } from '../../runner/run/run-record.ts';
+import { Callers } from '../steps/schedules/callers.ts';
+import { type Exploration, StepsRun } from '../steps/steps-run.ts';
+import { requireDuration } from '../test-file/define-test.ts';
+import { TestRun } from '../test-file/test-run.ts';
+import { drawInput, hasOwnChecks, listUsedActions } from '../test-file/test-workload.ts';
+import { Confirmer } from './confirmer.ts';
+import { Executor } from './executor.ts';
+import type { Task } from './list-tasks.ts';
+import { PairExplorer } from './pair-explorer.ts';
+import type { ComparisonPlan } from './plan-comparison.ts';
+import { listActions, listRounds, type Round } from './rounds.ts';
+import { SerialRuns } from './serial-runs.ts';
+import { SettlingQueue } from './settling-queue.ts';
+import { StateReader } from './state-reader.ts';
+
+const DEFAULT_SETTLE = '5s';
+/** The ids and the processes of the calls must differ from those of the schedules for assertions. */
+const ID_OFFSET = 750_000;
+const FIRST_PROCESS = 2 * FIRST_SCHEDULE_PROCESS;
+
+export class ComparisonRun implements RunExtension {
+  readonly #plan: ComparisonPlan;
+  readonly #test: TestRun;
+  readonly #steps: StepsRun | undefined;
+  #run!: RunControls;
+  /** It exists while the comparison is in progress. */
+  #explorer: PairExplorer | undefined;
+  #reportedNs: number | undefined;
+  #isStopped = false;
+  #isFinished = false;
+
+  constructor(plan: ComparisonPlan, others: readonly RunExtension[]) {
+    this.#plan = plan;
+    this.#test = others.find((each) => each instanceof TestRun) as TestRun;
+    this.#steps = others.find((each) => each instanceof StepsRun);
+  }
+
+  start(run: RunControls): void {
+    this.#run = run;
+  }
+
+  async open(): Promise<void> {
+    const { monitor, clients } = this.#test;
+    if (monitor === undefined) return;
+    const resume = monitor.suspend();
+    const { confirmed, exploration } = await this.#compare(this.#recordScope());
+    if (this.#isFinished) return;
+    resume(undefined);
+    // Assertions need more schedules than the comparison, such as further calls after a fault.
+    const continues =
+      confirmed === 0 && !this.#isStopped && !this.#plan.schedules && hasOwnChecks(clients.test);
+    if (continues && this.#steps !== undefined) return this.#steps.open();
+    this.#steps?.adopt(exploration);
+    if (confirmed > 0 || this.#plan.isAlone) this.#run.stop();
+  }
+
+  describeOpening(): Progress['opening'] {
+    if (this.#explorer === undefined) return this.#steps?.describeOpening();
+    const { tasks, activity } = this.#explorer;
+    return { name: 'schedules', ...tasks.progress, ...given({ activity }) };
+  }
+
+  stopLoad(): void {
+    this.#isStopped = true;
+  }
+
+  finish(): void {
+    this.#isStopped = this.#isFinished = true;
+  }
+
+  async close(): Promise<string[]> {
+    this.finish();
+    return [];
+  }
+
+  get #atomic(): Exemptions | undefined {
+    const { atomic } = this.#test.clients.test;
+    return atomic === true ? {} : atomic || undefined;
+  }
+
+  #recordScope(): Round[] {
+    const { plan, recorder } = this.#run;
+    const { test } = this.#test.clients;
+    const obstacle = plan.clients.preflight
+      ? undefined
+      : "the test's keys may depend on each other";
+    const actions = obstacle === undefined ? listUsedActions(test, plan) : [];
+    const source = random(plan.seed).split('comparison');
+    const options = {
+      ...this.#plan,
+      actions,
+      exemptions: this.#atomic,
+      random: source,
+      drawInput: (action: string) => drawInput(test, action, source),
+    };
+    const rounds = obstacle === undefined ? listRounds(options) : [];
+    const all = rounds.flatMap((round) => round.pairs.map(listActions));
+    const pairs = [...new Map(all.map((pair) => [nameSubject(pair), pair])).values()];
+    const scope: ComparisonScope = { actions, pairs, ...given({ atomic: this.#atomic, obstacle }) };
+    recorder.observe('comparison', scope);
+    return rounds;
+  }
+
+  async #compare(
+    rounds: readonly Round[],
+  ): Promise<{ confirmed: number; exploration: Exploration }> {
+    const run = this.#run;
+    const test = this.#test;
+    const isStopped = (): boolean => this.#isStopped;
+    const settleMs = requireDuration(test.clients.test.settle ?? DEFAULT_SETTLE, 'settle');
+    const callers = new Callers(run, test.clients, test.preflightId - ID_OFFSET, FIRST_PROCESS);
+    const reader = new StateReader(test, run.plan.clients.timeoutMs);
+    const relay = this.#steps?.shareRelay(callers);
+    const comparator = new Comparator(this.#atomic?.ignore);
+    const executor = new Executor({ run, test, callers, relay, isStopped });
+    const queue = new SettlingQueue({
+      recorder: run.recorder,
+      reader,
+      comparator,
+      settleMs,
+      isStopped,
+    });
+    const parts = {
+      executor,
+      queue,
+      serialRuns: new SerialRuns(executor, queue, isStopped),
+      isStopped,
+    };
+    const confirmer = new Confirmer({
+      ...parts,
+      comparator,
+      onDifference: (each) => this.#announce(each),
+    });
+    const explorer = new PairExplorer({
+      ...parts,
+      rounds,
+      confirmer,
+      budgetMs: this.#plan.budgetMs,
+      allows: (task) => this.#allows(task),
+    });
+    this.#explorer = explorer;
+    try {
+      await explorer.run();
+      await relay?.services.conclude(isStopped);
+    } finally {
+      this.#explorer = undefined;
+      callers.close();
+      reader.close();
+    }
+    const end: ComparisonEnd = { omitted: explorer.omitted };
+    if (!isStopped()) run.recorder.observe('comparison-end', end);
+    const { coverage, reach } = explorer.tasks;
+    const lastKey = isStopped() && !run.isEndingEarly() ? executor.lastKey : undefined;
+    return {
+      confirmed: confirmer.confirmed,
+      exploration: { coverage, reach, lastKey, reportedNs: this.#reportedNs },
+    };
+  }
+
+  #allows({ schedule, route }: Task): boolean {
+    if (isExempt(getSubject(schedule), this.#atomic)) return false;
+    return route === undefined || this.#steps?.allows(schedule.kind, route) === true;
+  }
+
+  #announce(difference: Difference): void {
+    const sign = this.#atomic === undefined ? '?' : '✘';
+    this.#reportedNs ??= this.#run.nowNs();
+    this.#run.announce(
+      difference.kind === 'outcome'
+        ? [`${sign} ${formatBriefly(difference)}`]
+        : [
+            `${sign} ${difference.subject} matches no serial order`,
+            ...formatEvidence(difference).map((line) => `  ${line}`),
+          ],
+    );
+  }
+}

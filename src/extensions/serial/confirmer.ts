@@ -1,0 +1,141 @@
+/** Tests each suspected difference with replays and fresh serial runs, and announces it as soon as it is confirmed. */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import {
+  type Comparator,
+  MIN_RECURRENCES,
+  type Result,
+  type Suspect,
+} from '../../checkers/serial/comparator.ts';
+import type { Difference } from '../../checkers/serial/comparison.ts';
+import { listDifferences } from '../../checkers/serial/list-differences.ts';
+import { listOrders } from '../../checkers/serial/match-orders.ts';
+import {
+  getSubject,
+  nameSubject,
+  NO_POINT,
+  type ScheduledExecution,
+} from '../../checkers/serial/serial-events.ts';
+import type { Executor } from './executor.ts';
+import type { SerialRuns } from './serial-runs.ts';
+import type { SettlingQueue } from './settling-queue.ts';
+
+export interface ConfirmerOptions {
+  readonly comparator: Comparator;
+  readonly executor: Executor;
+  readonly serialRuns: SerialRuns;
+  readonly queue: SettlingQueue;
+  isStopped(): boolean;
+  onDifference(difference: Difference): void;
+}
+
+/** The progress with one difference. */
+interface Confirmation {
+  /** The key that each batch so far has replayed. */
+  readonly replayed: number[];
+  /** The latest batch is complete once this key has been observed. */
+  lastKey?: number | undefined;
+  isAnnounced?: true;
+}
+
+interface Batch {
+  readonly confirmation: Confirmation;
+  readonly group: readonly Suspect[];
+  readonly execution: Pick<ScheduledExecution, 'key' | 'calls' | 'schedule' | 'statement'>;
+  readonly size: number;
+}
+
+/** The number of replays in each batch. Calls that are only started together get 100 attempts in all. */
+const HELD_BATCHES = [MIN_RECURRENCES, MIN_RECURRENCES, MIN_RECURRENCES];
+const SIMULTANEOUS_BATCHES = [10, 30, 60];
+
+export class Confirmer {
+  readonly #options: ConfirmerOptions;
+  readonly #confirmations = new Map<string, Confirmation>();
+  readonly #tracedSubjects = new Set<string>();
+  #groups = new Map<string, Suspect[]>();
+
+  constructor(options: ConfirmerOptions) {
+    this.#options = options;
+  }
+
+  get confirmed(): number {
+    return [...this.#groups.values()].filter(isConfirmed).length;
+  }
+
+  /** Judges the suspects again, together with the keys that have just been observed. The default is all keys. */
+  review(observed?: readonly number[]): void {
+    const { comparator, queue, onDifference } = this.#options;
+    const suspects = [...this.#groups.values()].flat().map(({ execution }) => execution.key);
+    const results = comparator.listResults(observed && new Set([...suspects, ...observed]));
+    for (const result of results) this.#recordTrace(result);
+    this.#groups = comparator.groupSuspects(results);
+    for (const [name, group] of this.#groups) {
+      const confirmation = this.#getConfirmation(name);
+      if (confirmation.isAnnounced || queue.isPending(confirmation.lastKey)) continue;
+      for (const difference of listDifferences([group], (key) => queue.recordTrace(key))) {
+        confirmation.isAnnounced = true;
+        onDifference(difference);
+      }
+    }
+  }
+
+  /** Performs the next batch of each difference that needs one. */
+  async advance(): Promise<void> {
+    const { executor, queue, isStopped } = this.#options;
+    const batches = [...this.#groups].flatMap(
+      ([name, group]) => this.#planBatch(name, group) ?? [],
+    );
+    for (const { confirmation, execution, size } of batches) {
+      confirmation.replayed.push(execution.key);
+      for (let i = 0; i < size && !isStopped(); i++) {
+        const replay = await executor.runSchedule(execution, execution.key);
+        if (replay !== undefined) queue.add(replay);
+      }
+    }
+    // The serial runs come last, so that no fault can damage their background work.
+    await executor.confirmRecovery();
+    for (const batch of batches) await this.#runControls(batch);
+  }
+
+  /** Each order gets as many runs as the schedule, so that a rare random result is more likely to occur in a serial run. */
+  async #runControls({ confirmation, group, execution, size }: Batch): Promise<void> {
+    const { serialRuns, queue } = this.#options;
+    // The application may only have been slow, so the suspects get a second settling time.
+    for (const suspect of group) queue.observeLater(suspect.execution.key);
+    for (const { calls } of listOrders(execution)) {
+      serialRuns.revisit(calls);
+      confirmation.lastKey = await serialRuns.repeat(calls, size);
+    }
+  }
+
+  #planBatch(name: string, group: readonly Suspect[]): Batch | undefined {
+    const { queue } = this.#options;
+    const confirmation = this.#getConfirmation(name);
+    const { replayed, lastKey } = confirmation;
+    if (isConfirmed(group) || queue.isPending(lastKey)) return undefined;
+    const suspect =
+      group.find(({ replays }) => replays.failures > 0) ??
+      group.find(({ execution }) => !replayed.includes(execution.key)) ??
+      (group[0] as Suspect);
+    const execution = queue.getExecution(suspect.execution.key) as Batch['execution'];
+    const sizes = execution.schedule.point === NO_POINT ? SIMULTANEOUS_BATCHES : HELD_BATCHES;
+    const size = sizes[replayed.length];
+    return size === undefined ? undefined : { confirmation, group, execution, size };
+  }
+
+  /** A trace may have a hundred statements, so a subject gets only one besides those of its suspects. */
+  #recordTrace({ execution: { key, schedule }, match }: Result): void {
+    const subject = nameSubject(getSubject(schedule));
+    if ('paths' in match || !this.#tracedSubjects.has(subject))
+      this.#options.queue.recordTrace(key);
+    this.#tracedSubjects.add(subject);
+  }
+
+  #getConfirmation(name: string): Confirmation {
+    return getOrCreate(this.#confirmations, name, () => ({ replayed: [] }));
+  }
+}
+
+function isConfirmed(group: readonly Suspect[]): boolean {
+  return group.some((suspect) => suspect.isConfirmed);
+}

@@ -1,0 +1,85 @@
+/** Summarizes the steps of a call as its transactions, and as the tables and keys that it uses. It is pure. */
+import type { Route } from '../steps/relay/link.ts';
+import type { AttributedStep } from '../steps/schedules/call.ts';
+import type { Request } from '../steps/wire/decoder.ts';
+
+export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled'> {}
+
+/** A write outside a transaction is a transaction of its own. */
+export interface Transaction {
+  /** Its writes and locking reads, without their parameters. */
+  readonly statements: string[];
+  readonly start: HoldPoint;
+  /** It is absent if the transaction made nothing durable. */
+  commit?: HoldPoint;
+}
+
+export interface Footprint {
+  readonly transactions: readonly Transaction[];
+  /** The tables and keys. It is empty if the relay saw no step. */
+  readonly used: ReadonlySet<string>;
+}
+
+const LOCKING_READ = /\bfor (?:no key )?update\b/i;
+const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
+
+export function getFootprint(steps: readonly AttributedStep[]): Footprint {
+  const transactions: Transaction[] = [];
+  const open = new Map<unknown, Transaction>();
+  for (const { step, point, isPolled } of steps) {
+    const { link, request, requests, isDurable } = step;
+    const here = { ...link.route, point, isPolled };
+    const statements = requests.filter(isUpdate).map(({ shape }) => shape);
+    if (!open.has(link) && statements.length === 0 && !isDurable) continue;
+    const transaction = open.get(link) ?? { statements: [], start: here };
+    if (!open.has(link)) transactions.push(transaction);
+    transaction.statements.push(...statements);
+    if (isDurable) transaction.commit = here;
+    if (isDurable || request.kind === 'commit' || request.kind === 'rollback') open.delete(link);
+    else open.set(link, transaction);
+  }
+  const shapes = steps.flatMap(({ step }) => step.requests.map(({ shape }) => shape));
+  return { transactions, used: new Set(shapes.flatMap(listTables)) };
+}
+
+function isUpdate({ kind, shape }: Request): boolean {
+  return kind === 'write' || LOCKING_READ.test(shape);
+}
+
+/** In other protocols than SQL, the key, collection or path follows the command. */
+function listTables(shape: string): string[] {
+  const tables = Array.from(shape.matchAll(TABLE), ([, name = '']) => name.replaceAll(/["`]/g, ''));
+  return tables.length > 0 ? tables : [shape.split(' ')[1] ?? ''];
+}
+
+/** Returns the tables that one call writes and the other uses. */
+export function listConflicts(a: Footprint, b: Footprint): string[] {
+  const listWritten = ({ transactions }: Footprint, { used }: Footprint): string[] =>
+    transactions
+      .flatMap(({ statements }) => statements.map((shape) => listTables(shape)[0] as string))
+      .filter((table) => used.has(table));
+  return [...new Set([...listWritten(a, b), ...listWritten(b, a)])];
+}
+
+/** Fewer actions than this often share their real work. */
+const MIN_ACTIONS = 4;
+
+/** Returns the transactions that every action performs besides its own, such as the renewal of a session. */
+export function findBookkeeping(ofActions: readonly Footprint[]): string[] {
+  if (ofActions.length < MIN_ACTIONS) return [];
+  const names = ofActions.map(({ transactions }) => transactions.map(nameTransaction));
+  const shared = names.reduce((a, b) => a.filter((name) => b.includes(name)));
+  const withOwnWork = names.filter((own) => own.some((name) => !shared.includes(name)));
+  return withOwnWork.length > names.length / 2 ? shared : [];
+}
+
+export function withoutBookkeeping(footprint: Footprint, names: readonly string[]): Footprint {
+  const transactions = footprint.transactions.filter(
+    (each) => !names.includes(nameTransaction(each)),
+  );
+  return { ...footprint, transactions };
+}
+
+function nameTransaction({ statements }: Transaction): string {
+  return statements.join('; ');
+}

@@ -1,0 +1,155 @@
+/** Runs the races and then the faults of all rounds, until none is left or the time is up. */
+import { plural } from '../../base/format.ts';
+import { isInterruption, type Subject } from '../../checkers/serial/serial-events.ts';
+import type { PlannedCall, ScheduleKind } from '../../checkers/steps/step-events.ts';
+import type { Confirmer } from './confirmer.ts';
+import type { Executor } from './executor.ts';
+import { listFaults, listRaces, type Task } from './list-tasks.ts';
+import { continueRound, listActions, type Round } from './rounds.ts';
+import type { SerialRuns } from './serial-runs.ts';
+import type { SettlingQueue } from './settling-queue.ts';
+import { TaskList } from './task-list.ts';
+
+export interface PairExplorerOptions {
+  readonly rounds: readonly Round[];
+  readonly executor: Executor;
+  readonly serialRuns: SerialRuns;
+  readonly queue: SettlingQueue;
+  readonly confirmer: Confirmer;
+  readonly budgetMs: number;
+  allows(task: Task): boolean;
+  isStopped(): boolean;
+}
+
+/** Races find far more than faults do, so they get this share of the time first. */
+const RACE_SHARE = 0.85;
+/** No batch of replays begins this long after the time is up. */
+const OVERTIME_MS = 30_000;
+
+export class PairExplorer {
+  readonly tasks = new TaskList();
+  readonly #options: PairExplorerOptions;
+  readonly #rounds: Round[];
+  readonly #startMs = performance.now();
+  #round: Round | undefined;
+  /** The actions that have succeeded at the start of some round, or for which such a round has been added. */
+  readonly #enabled = new Set<string>();
+  #isSettling = false;
+
+  constructor(options: PairExplorerOptions) {
+    this.#options = options;
+    this.#rounds = [...options.rounds];
+  }
+
+  get activity(): string | undefined {
+    const { confirmed } = this.#options.confirmer;
+    const parts = [
+      confirmed > 0 && plural(confirmed, 'difference'),
+      this.#isSettling && 'waiting for keys to settle',
+    ];
+    return parts.filter(Boolean).join(', ') || undefined;
+  }
+
+  get omitted(): Subject[] {
+    return [...this.tasks.omitted, ...this.#rounds.flatMap(({ pairs }) => pairs.map(listActions))];
+  }
+
+  async run(): Promise<void> {
+    for (const share of [RACE_SHARE, 1]) {
+      await this.#runRaces(share);
+      // A restart could repair or damage the keys of the other faults, so each kind is observed before the next.
+      await this.#runFaults('reset');
+      await this.#runFaults('kill');
+      await this.#runFaults('stall');
+    }
+  }
+
+  async #runRaces(share: number): Promise<void> {
+    while (this.#hasTime(share)) {
+      const [task] = this.tasks.list('race');
+      if (task !== undefined) await this.#perform(task);
+      else if (!(await this.#beginRound())) break;
+      await this.#observe();
+      await this.#options.confirmer.advance();
+    }
+    // These faults take seconds, so their keys are older than those of the serial runs when they are observed.
+    for (const { schedule } of this.tasks.list('kill', 'stall'))
+      this.#options.serialRuns.revisit([...schedule.before, schedule.first]);
+    await this.#settle(true);
+  }
+
+  async #runFaults(kind: ScheduleKind): Promise<void> {
+    while (this.#hasTime(1)) {
+      const [task] = this.tasks.list(kind);
+      if (task === undefined) break;
+      await this.#perform(task);
+      await this.#observe();
+    }
+    await this.#options.executor.confirmRecovery();
+    await this.#settle(false);
+  }
+
+  /** Returns false if no round is left. */
+  async #beginRound(): Promise<boolean> {
+    if (this.#round !== undefined) this.#rounds.unshift(...this.#listContinuations(this.#round));
+    const round = (this.#round = this.#rounds.shift());
+    if (round === undefined) return false;
+    const find = await this.#options.serialRuns.learn(round.before, [
+      ...round.pairs.flat(),
+      ...round.faulted,
+    ]);
+    for (const task of [...listRaces(round, find), ...listFaults(round, find)])
+      if (this.#options.allows(task)) this.tasks.add(task);
+    return true;
+  }
+
+  /** An action that succeeds only after another, as an update does after a creation, has to race from that state. */
+  #listContinuations(round: Round): Round[] {
+    const succeeds = (...calls: PlannedCall[]): boolean =>
+      this.#options.serialRuns.getLastOutcome([...round.before, ...calls]) === 'ok';
+    const calls = [...new Set(round.pairs.flat())];
+    for (const call of calls) if (succeeds(call)) this.#enabled.add(call.action);
+    return calls.flatMap((earlier) => {
+      const enabled = listActions(
+        calls.filter((call) => !this.#enabled.has(call.action) && succeeds(earlier, call)),
+      );
+      for (const action of enabled) this.#enabled.add(action);
+      return enabled.length > 0 ? continueRound(round, earlier, enabled) : [];
+    });
+  }
+
+  async #perform(task: Task): Promise<void> {
+    const { serialRuns, executor, queue } = this.#options;
+    const { before, first, second } = task.schedule;
+    if (!isInterruption(task.schedule)) {
+      await serialRuns.ensure([...before, first, second]);
+      await serialRuns.ensure([...before, second, first]);
+    }
+    const performed = await executor.runSchedule(task);
+    if (performed !== undefined) queue.add(performed);
+    this.tasks.conclude(task, performed !== undefined);
+  }
+
+  async #observe(): Promise<void> {
+    const { queue, confirmer, isStopped } = this.#options;
+    const keys = await queue.observeDue();
+    if (keys.length > 0 && !isStopped()) confirmer.review(queue.isEmpty ? undefined : keys);
+  }
+
+  /** Waits until every key has been observed and every suspect decided. The replay of a fault must wait for the other keys. */
+  async #settle(areRaces: boolean): Promise<void> {
+    const { queue, confirmer, isStopped } = this.#options;
+    this.#isSettling = true;
+    do {
+      await queue.wait();
+      await this.#observe();
+      if ((areRaces || queue.isEmpty) && this.#hasTime(1, OVERTIME_MS)) await confirmer.advance();
+    } while (!queue.isEmpty && !isStopped());
+    this.#isSettling = false;
+  }
+
+  #hasTime(share: number, extraMs = 0): boolean {
+    const { budgetMs, isStopped } = this.#options;
+    return !isStopped() && performance.now() - this.#startMs < share * budgetMs + extraMs;
+  }
+}

@@ -1,0 +1,91 @@
+/** Observes and records each key once its background work has had time to finish. Other keys are used in the meantime. */
+import { mapConcurrently } from '../../base/map-concurrently.ts';
+import { waitUntil } from '../../base/timers.ts';
+import type { Comparator } from '../../checkers/serial/comparator.ts';
+import type { Trace } from '../../checkers/steps/step-events.ts';
+import { redactObservation } from '../../history/redact-history.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
+import type { Performed } from './executor.ts';
+import type { StateReader } from './state-reader.ts';
+
+export interface SettlingOptions {
+  readonly recorder: RunControls['recorder'];
+  readonly reader: StateReader;
+  readonly comparator: Comparator;
+  readonly settleMs: number;
+  isStopped(): boolean;
+}
+
+const READERS = 4;
+const POLL_MS = 20;
+
+export class SettlingQueue {
+  readonly #options: SettlingOptions;
+  readonly #performed = new Map<number, Omit<Performed, 'steps'>>();
+  readonly #traced = new Set<number>();
+  #pending: { readonly key: number; readonly dueMs: number }[] = [];
+
+  constructor(options: SettlingOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#pending.length === 0;
+  }
+
+  isPending(key: number | undefined): boolean {
+    return this.#pending.some((each) => each.key === key);
+  }
+
+  add({ execution, lines }: Performed): void {
+    this.#performed.set(execution.key, { execution, lines });
+    this.observeLater(execution.key);
+  }
+
+  observeLater(key: number): void {
+    this.#pending.push({ key, dueMs: performance.now() + this.#options.settleMs });
+  }
+
+  /** Waits until the next key is due. */
+  async wait(): Promise<void> {
+    const isDue = (): boolean => performance.now() >= (this.#pending[0]?.dueMs ?? 0);
+    await waitUntil(isDue, { intervalMs: POLL_MS, isCancelled: this.#options.isStopped });
+  }
+
+  /** Returns the keys that it has observed. */
+  async observeDue(): Promise<number[]> {
+    const { reader, recorder, comparator, isStopped } = this.#options;
+    const nowMs = performance.now();
+    const keys = this.#pending.flatMap(({ key, dueMs }) => (dueMs <= nowMs ? key : []));
+    this.#pending = this.#pending.slice(keys.length);
+    const [first = 0, second = 0] = this.#performed.keys();
+    const executions = mapConcurrently(keys, READERS, (key) =>
+      reader.read(this.#get(key).execution, key === first ? second : first),
+    );
+    for await (const execution of executions) {
+      if (isStopped()) break;
+      recorder.observe('execution', execution, execution.key);
+      // The run must reach the same conclusions as a check of its stored history.
+      comparator.add(redactObservation(execution));
+    }
+    return keys;
+  }
+
+  /** Adds the trace of a key to the history, unless it is already there. Returns it with its secrets masked. */
+  recordTrace(key: number): Trace {
+    const { execution, lines } = this.#get(key);
+    const trace = { name: execution.name, lines };
+    if (!this.#traced.has(key)) this.#options.recorder.observe('trace', trace, key);
+    this.#traced.add(key);
+    return redactObservation(trace);
+  }
+
+  #get(key: number): Omit<Performed, 'steps'> {
+    return this.#performed.get(key) as Performed;
+  }
+
+  /** Returns an execution as it was performed, with the real inputs in place of masked ones. */
+  getExecution(key: number): Performed['execution'] {
+    return this.#get(key).execution;
+  }
+}
