@@ -32,11 +32,11 @@ export class Services {
   }
 
   /** Runs work during which an exit is no failure. Many services exit by design when they lose a connection. */
-  async disturb<T>(work: () => Promise<T>, cause: 'schedule' | 'trap' = 'schedule'): Promise<T> {
+  async disturb<T>(work: () => Promise<T>): Promise<T> {
     const { services, disturbances, recovery } = this.#test;
     await this.#measure(services.settle());
     recovery?.disturb();
-    const text = `a ${cause} that disturbed its connection`;
+    const text = 'a fault at a step';
     const disconnected = this.#plan.services?.application ?? [];
     const end = disturbances.begin({ text, targets: [], disconnected });
     return work().finally(end);

@@ -193,7 +193,9 @@ export class ServiceMonitor implements Injector {
   }
 
   #scheduleRestart(service: NodeName, cause: Disturbance, log: readonly string[]): void {
-    const error = log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s/.test(line));
+    const error = log.findLast(
+      (line) => /error|exception|panic/i.test(line) && !/^\s|at:$/.test(line),
+    );
     const text = `${service} exited during ${cause.text}, and was restarted`;
     if (!this.#notes.has(text))
       this.#options.emit({ type: 'note', text: `${text}${error ? ` (${redact(error)})` : ''}` });

@@ -1,5 +1,5 @@
 /** Records the calls of one attempt with their steps, and holds the step that its schedule aims at. */
-import type { Schedule } from '../../../checkers/steps/step-events.ts';
+import type { Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
 import type { Link, Step } from '../relay/link.ts';
 import type { Message } from '../message.ts';
 import type { Tracer } from '../tracer.ts';
@@ -19,6 +19,8 @@ export class CallTracker implements AttemptState {
   readonly #tracer: Tracer;
   readonly #owners = new Map<Step, Call>();
   readonly #transactions = new Map<Link, Call>();
+  /** Nothing in a BEGIN shows whose it is, so it is traced with the next step, and is left to the traps to disturb. */
+  readonly #begins = new Map<Link, TraceLine>();
   /** The requests that are being held, which enter the trace when they are forwarded. */
   readonly #unsent: Step[] = [];
   #target: (Pick<Schedule, 'point' | 'side'> & { readonly call: Call }) | undefined;
@@ -63,8 +65,11 @@ export class CallTracker implements AttemptState {
   /** Returns whether the message belongs to one of the calls. */
   claim(message: Message): boolean {
     const { step, side, timeMs } = message;
-    // Nothing in a BEGIN shows whose it is, so it is left to the traps.
-    if (this.isSuspended || step.request.kind === 'begin') return false;
+    if (this.isSuspended) return false;
+    if (step.request.kind === 'begin') {
+      this.#begins.set(step.link, this.#tracer.createLine(step));
+      return false;
+    }
     const call = this.#owners.get(step) ?? this.#findOwner(message);
     if (call === undefined) return false;
     if (!this.#owners.has(step)) this.#add(call, message);
@@ -112,6 +117,9 @@ export class CallTracker implements AttemptState {
       isLate: call.outcome !== undefined,
     });
     this.#owners.set(step, call);
+    const begin = link.inTransaction && this.#begins.get(link);
+    if (begin) this.#tracer.getTrace(this.key).push({ ...begin, call: call.letter });
+    this.#begins.delete(link);
     const target = this.#target;
     const canHold = side === 'request' || target?.side === 'reply';
     if (target?.call === call && target.point === point && canHold) {

@@ -163,7 +163,7 @@ export class TrapRunner {
     else {
       const inject = (): Promise<void> =>
         trip.trap.kind === 'kill' ? this.#kill(trip) : this.#reset(trip, armed);
-      await services.disturb(inject, 'trap').finally(detach);
+      await services.disturb(inject).finally(detach);
     }
     return trip !== undefined;
   }
