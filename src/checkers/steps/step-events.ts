@@ -111,7 +111,7 @@ export function rankTraces({ observer = [] }: History): Map<unknown, number> {
 }
 
 export function namesFault(trace: Trace | undefined): boolean {
-  return (trace?.schedule ?? trace?.traps) !== undefined;
+  return trace?.schedule !== undefined || trace?.traps !== undefined;
 }
 
 export function findTrace({

@@ -73,12 +73,13 @@ export class KeyStatuses {
         f === 'observe' ? (value as RecordedObservation).violated : [(value as FailedAssert).place];
       const violated = earlier.violated ?? names.find((name) => !this.#eventually.includes(name));
       const pending = names.find((name) => this.#eventually.includes(name));
+      const isGood = violated === undefined && pending === undefined;
       this.#statuses.set(key, {
         violated,
         violatedNs: violated === undefined ? undefined : (earlier.violatedNs ?? time),
         pending,
-        failedNs: (violated ?? pending) === undefined ? undefined : (earlier.failedNs ?? time),
-        goodNs: (violated ?? pending) === undefined ? time : earlier.goodNs,
+        failedNs: isGood ? undefined : (earlier.failedNs ?? time),
+        goodNs: isGood ? time : earlier.goodNs,
         changedNs: time,
       });
     }

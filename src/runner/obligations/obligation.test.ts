@@ -93,7 +93,7 @@ test('only an unmet premise overrides a violation', () => {
 
 test.each([
   [
-    { missedCrashes: [...'abcd'] },
+    { missedCrashes: ['a', 'b', 'c', 'd'] },
     /^the run left out 4 crashes between two writes \(--nemesis steps/,
   ],
   [{ unlearnedActions: ['pay'] }, /^the run left out the steps of pay/],
