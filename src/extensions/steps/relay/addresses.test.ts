@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { replaceEndpoints, type Variables } from './addresses.ts';
+import { findSoleDatabase, listMentions, replaceEndpoints, type Variables } from './addresses.ts';
 import { predictSockets } from './listeners.ts';
 import { extendPasswords } from './password-file.ts';
 
@@ -51,6 +51,14 @@ test.each([
   const db = { name: 'db', service: 'db', port: 7101, command, env: { DATA_DIR: '/data/db' } };
   const api = { name: 'api', service: 'api', port: 7102, command: '', env: {} };
   expect(predictSockets(path, api, [db])).toEqual(expected.map((each) => [each, 'db']));
+});
+
+test.each<[Variables, number | undefined]>([
+  [{ A: 'postgres://localhost:1', DB_PORT: '1', B: 'redis://localhost:2' }, 1],
+  [{ A: 'mysql://localhost:1', B: 'mysql://localhost:2' }, undefined],
+  [{ DB_PORT: '1', DB1_PORT: '1', DB2_PORT: '2' }, undefined],
+])('finds the only SQL database in %j', (env, port) => {
+  expect(findSoleDatabase(listMentions(env, [1, 2]), env)).toBe(port);
 });
 
 test('repeats the passwords of relayed endpoints before any later line can match', () => {

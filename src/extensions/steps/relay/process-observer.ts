@@ -42,6 +42,8 @@ export class ProcessObserver {
   readonly #markers: ReadonlyMap<NodeName, string>;
   readonly #processes = new Map<number, KnownProcess>();
   #previous: Owners = new Map();
+  /** The kernel takes milliseconds to list the sockets, so connections that arrive together share a list. */
+  #tcp: readonly TcpSocket[] = [];
   #unixSample: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -68,15 +70,17 @@ export class ProcessObserver {
 
   /** Returns the instance at the other end of an accepted connection, unless it has already closed it. */
   findClient({ localPort, remotePort, remoteFamily }: Socket): NodeName | undefined {
-    // Java connects to IPv4 addresses through IPv6 sockets. A table that changes while it is read may omit a row.
-    const tables = remoteFamily === 'IPv6' ? ['tcp6'] : ['tcp', 'tcp6'];
-    for (const table of [...tables, ...tables]) {
-      const socket = listTcpSockets([table]).find(
+    const owners = this.#listOwners();
+    const find = (): NodeName | undefined => {
+      const socket = this.#tcp.find(
         (each) => each.localPort === remotePort && each.remote.port === localPort,
       );
-      if (socket !== undefined) return this.#listOwners().get(socket.file);
-    }
-    return undefined;
+      return socket && owners.get(socket.file);
+    };
+    // Java connects to IPv4 addresses through IPv6 sockets. A table that changes while it is read may omit a row.
+    const tables = remoteFamily === 'IPv6' ? ['tcp6', 'tcp6'] : ['tcp', 'tcp6', 'tcp'];
+    for (const table of tables) if (find() === undefined) this.#tcp = listTcpSockets([table]);
+    return find();
   }
 
   hasOtherUser(instance: NodeName): boolean {

@@ -14,6 +14,7 @@ import type { Instance } from '../../test-file/processes/instances.ts';
 import { createProgram, getMarker } from '../../test-file/processes/program.ts';
 import {
   type Endpoint,
+  findSoleDatabase,
   formatEndpoint,
   listMentions,
   type Mention,
@@ -55,7 +56,7 @@ interface Process extends Member, Sources {
 }
 
 /** An application may connect only for the duration of a request, and the preflight sends few. */
-const SAMPLE_MS = { search: 2, run: 250 };
+const SAMPLE_MS = { search: 2, run: 1000 };
 const REQUIRED_TLS = /ssl[ _-]?mode=(?:require|verify)/i;
 const WITHDRAWN = 'the application did not work with its connections adjusted for the relay';
 
@@ -185,18 +186,18 @@ export class ProcessRelay implements Relay {
     const replacements = new Map<string, Replacement>();
     const replace = ({ endpoint }: Mention): string | undefined =>
       replacements.get(formatEndpoint(endpoint))?.[1];
-    for (const mention of [
-      ...listMentions(from.env, ownPorts),
-      ...from.candidates.filter(isFollowed),
-    ]) {
+    const merged = mergeSources(from);
+    const mentions = [...listMentions(from.env, ownPorts), ...from.candidates.filter(isFollowed)];
+    const database = findSoleDatabase(mentions, merged);
+    for (const mention of mentions) {
       const { endpoint } = mention;
       if ('path' in endpoint && adjustments.isWithdrawn) continue;
-      const replacement = replace(mention) ?? (await this.#listeners?.open(from, endpoint));
+      const replacement =
+        replace(mention) ?? (await this.#listeners?.open(from, endpoint, database));
       if (replacement === undefined) continue;
       replacements.set(formatEndpoint(endpoint), [endpoint, replacement]);
       from.relayed.push(mention);
     }
-    const merged = mergeSources(from);
     return {
       ...replaceEndpoints(merged, [], (each) => (isFollowed(each) ? replace(each) : undefined)),
       ...replaceEndpoints(from.env, ownPorts, replace),
@@ -251,7 +252,7 @@ export class ProcessRelay implements Relay {
     const peer = this.#processes.find((each) => each.port === port);
     if (peer && (peer.service === service || spared.includes(peer.name))) return undefined;
     // Every process gets the ports of the others, which does not show that it reads them.
-    const named = [...relayed, ...candidates].find(
+    const named = [...candidates, ...relayed].find(
       (each) => leadsTo(each.endpoint, endpoint) && !(peer && each.variable.endsWith('_PORT')),
     );
     const fallback = adjustments.isWithdrawn
