@@ -15,18 +15,18 @@ import {
 import { FIRST_SCHEDULE_PROCESS } from '../../checkers/steps/step-events.ts';
 import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
+import { RelayRun } from '../steps/relay-run.ts';
+import type { AttemptContext } from '../steps/schedules/attempt.ts';
 import { Callers } from '../steps/schedules/callers.ts';
 import { type Exploration, StepsRun } from '../steps/steps-run.ts';
 import { requireDuration } from '../test-file/define-test.ts';
 import { TestRun } from '../test-file/test-run.ts';
 import { drawInput, hasOwnChecks, listUsedActions } from '../test-file/test-workload.ts';
-import { Confirmer } from './confirmer.ts';
 import { Executor } from './executor.ts';
 import type { Task } from './list-tasks.ts';
 import { PairExplorer } from './pair-explorer.ts';
 import type { ComparisonPlan } from './plan-comparison.ts';
 import { listActions, listRounds, type Round } from './rounds.ts';
-import { SerialRuns } from './serial-runs.ts';
 import { SettlingQueue } from './settling-queue.ts';
 import { StateReader } from './state-reader.ts';
 
@@ -39,6 +39,7 @@ export class ComparisonRun implements RunExtension {
   readonly #plan: ComparisonPlan;
   readonly #test: TestRun;
   readonly #steps: StepsRun | undefined;
+  readonly #relay: RelayRun | undefined;
   #run!: RunControls;
   /** It exists while the comparison is in progress. */
   #explorer: PairExplorer | undefined;
@@ -49,6 +50,7 @@ export class ComparisonRun implements RunExtension {
   constructor(plan: ComparisonPlan, others: readonly RunExtension[]) {
     this.#plan = plan;
     this.#test = others.find((each) => each instanceof TestRun) as TestRun;
+    this.#relay = others.find((each) => each instanceof RelayRun);
     this.#steps = others.find((each) => each instanceof StepsRun);
   }
 
@@ -60,15 +62,16 @@ export class ComparisonRun implements RunExtension {
     const { monitor, clients } = this.#test;
     if (monitor === undefined) return;
     const resume = monitor.suspend();
-    const { confirmed, exploration } = await this.#compare(this.#recordScope());
+    const { hasDifferences, exploration } = await this.#compare(this.#recordScope());
     if (this.#isFinished) return;
     resume(undefined);
     // Assertions need more schedules than the comparison, such as further calls after a fault.
     const continues =
-      confirmed === 0 && !this.#isStopped && !this.#plan.schedules && hasOwnChecks(clients.test);
+      !hasDifferences && !this.#isStopped && !this.#plan.schedules && hasOwnChecks(clients.test);
     if (continues && this.#steps !== undefined) return this.#steps.open();
-    this.#steps?.adopt(exploration);
-    if (confirmed > 0 || this.#plan.isAlone) this.#run.stop();
+    const hasLoad = !hasDifferences && !this.#plan.isAlone;
+    this.#steps?.adopt(exploration, hasLoad);
+    if (!hasLoad) this.#run.stop();
   }
 
   describeOpening(): Progress['opening'] {
@@ -120,14 +123,14 @@ export class ComparisonRun implements RunExtension {
 
   async #compare(
     rounds: readonly Round[],
-  ): Promise<{ confirmed: number; exploration: Exploration }> {
+  ): Promise<{ hasDifferences: boolean; exploration: Exploration }> {
     const run = this.#run;
     const test = this.#test;
     const isStopped = (): boolean => this.#isStopped;
     const settleMs = requireDuration(test.clients.test.settle ?? DEFAULT_SETTLE, 'settle');
     const callers = new Callers(run, test.clients, test.preflightId - ID_OFFSET, FIRST_PROCESS);
     const reader = new StateReader(test, run.plan.clients.timeoutMs);
-    const relay = this.#steps?.shareRelay(callers);
+    const relay = this.#createContext(callers);
     const comparator = new Comparator(this.#atomic?.ignore);
     const executor = new Executor({ run, test, callers, relay, isStopped });
     const queue = new SettlingQueue({
@@ -137,23 +140,15 @@ export class ComparisonRun implements RunExtension {
       settleMs,
       isStopped,
     });
-    const parts = {
+    const explorer = new PairExplorer({
+      rounds,
       executor,
       queue,
-      serialRuns: new SerialRuns(executor, queue, isStopped),
-      isStopped,
-    };
-    const confirmer = new Confirmer({
-      ...parts,
       comparator,
-      onDifference: (each) => this.#announce(each),
-    });
-    const explorer = new PairExplorer({
-      ...parts,
-      rounds,
-      confirmer,
       budgetMs: this.#plan.budgetMs,
+      isStopped,
       allows: (task) => this.#allows(task),
+      onDifference: (difference) => this.#announce(difference),
     });
     this.#explorer = explorer;
     try {
@@ -169,14 +164,25 @@ export class ComparisonRun implements RunExtension {
     const { coverage, reach } = explorer.tasks;
     const lastKey = isStopped() && !run.isEndingEarly() ? executor.lastKey : undefined;
     return {
-      confirmed: confirmer.confirmed,
+      hasDifferences: explorer.hasDifferences,
       exploration: { coverage, reach, lastKey, reportedNs: this.#reportedNs },
+    };
+  }
+
+  /** Only a worker's late steps are worth a wait after each call. Other background work ends while the key settles. */
+  #createContext(callers: Callers): AttemptContext | undefined {
+    const relay = this.#relay;
+    if (relay === undefined || relay.obstacle !== undefined) return undefined;
+    return {
+      ...relay.createContext(callers),
+      toleratesErrors: true,
+      ignoresLateWork: !relay.hasWorkers,
     };
   }
 
   #allows({ schedule, route }: Task): boolean {
     if (isExempt(getSubject(schedule), this.#atomic)) return false;
-    return route === undefined || this.#steps?.allows(schedule.kind, route) === true;
+    return route === undefined || this.#relay?.allows(schedule.kind, route) === true;
   }
 
   #announce(difference: Difference): void {

@@ -17,6 +17,7 @@ import type { Callers } from '../steps/schedules/callers.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import { DirectAttempt, type DirectCall } from './direct-attempt.ts';
 import type { Task } from './list-tasks.ts';
+import { hasOwnChecks } from '../test-file/test-workload.ts';
 
 /** An execution whose state has yet to be observed. */
 export interface Performed {
@@ -63,13 +64,17 @@ export class Executor {
     calls: readonly PlannedCall[],
     isSwapped = false,
   ): Promise<Performed | undefined> {
-    const { relay, callers, isStopped } = this.#options;
+    const { relay, callers, test, isStopped } = this.#options;
     const first = calls.at(-1);
     callers.swapNodes(isSwapped);
     if (relay === undefined || first === undefined) return this.#runDirectly(calls);
     const attempt = await new Attempt(relay, isStopped).run({ before: calls.slice(0, -1), first });
     const execution = await this.#complete(attempt, calls, attempt.hasResponses);
-    return execution && { execution, lines: [], steps: attempt.first?.steps ?? [] };
+    const steps = attempt.first?.steps ?? [];
+    // The comparison accounts for the crashes within a call itself, so the census need only count those elsewhere.
+    if (!hasOwnChecks(test.clients.test))
+      for (const { step } of steps) relay.tracer.shapes.addFirstCommit(step);
+    return execution && { execution, lines: [], steps };
   }
 
   /** Also returns undefined if the schedule did not reach its step. */

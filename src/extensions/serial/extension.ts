@@ -23,7 +23,8 @@ export function withComparison(base: Extension, test: Test): Extension {
       // The shrinker replaces the load with fixed operations, and a replay may meet a test that has been edited.
       if (comparison === undefined || operations !== undefined || !test.observe) return others;
       // The replay of a violated assertion repeats only its schedule or its traps.
-      if (steps?.schedule !== undefined || steps?.traps?.only !== undefined) return others;
+      const isReplay = steps?.schedule !== undefined || steps?.traps?.only !== undefined;
+      if (isReplay && hasOwnChecks(test)) return others;
       const { ComparisonRun } = await import('./comparison-run.ts');
       return [new ComparisonRun(comparison, others), ...others];
     },

@@ -2,20 +2,18 @@
 import { plural } from '../../base/format.ts';
 import { isInterruption, type Subject } from '../../checkers/serial/serial-events.ts';
 import type { PlannedCall, ScheduleKind } from '../../checkers/steps/step-events.ts';
-import type { Confirmer } from './confirmer.ts';
+import { Confirmer, type ConfirmerOptions } from './confirmer.ts';
 import type { Executor } from './executor.ts';
 import { listFaults, listRaces, type Task } from './list-tasks.ts';
 import { continueRound, listActions, type Round } from './rounds.ts';
-import type { SerialRuns } from './serial-runs.ts';
+import { SerialRuns } from './serial-runs.ts';
 import type { SettlingQueue } from './settling-queue.ts';
 import { TaskList } from './task-list.ts';
 
-export interface PairExplorerOptions {
+export interface PairExplorerOptions extends Pick<ConfirmerOptions, 'comparator' | 'onDifference'> {
   readonly rounds: readonly Round[];
   readonly executor: Executor;
-  readonly serialRuns: SerialRuns;
   readonly queue: SettlingQueue;
-  readonly confirmer: Confirmer;
   readonly budgetMs: number;
   allows(task: Task): boolean;
   isStopped(): boolean;
@@ -23,13 +21,15 @@ export interface PairExplorerOptions {
 
 /** Races find far more than faults do, so they get this share of the time first. */
 const RACE_SHARE = 0.85;
-/** No batch of replays begins this long after the time is up. */
-const OVERTIME_MS = 30_000;
+/** The last confirmations may take this much longer than the budget. */
+const OVERTIME_MS = 60_000;
 
 export class PairExplorer {
   readonly tasks = new TaskList();
   readonly #options: PairExplorerOptions;
   readonly #rounds: Round[];
+  readonly #serialRuns: SerialRuns;
+  readonly #confirmer: Confirmer;
   readonly #startMs = performance.now();
   #round: Round | undefined;
   /** The actions that have succeeded at the start of some round, or for which such a round has been added. */
@@ -39,10 +39,17 @@ export class PairExplorer {
   constructor(options: PairExplorerOptions) {
     this.#options = options;
     this.#rounds = [...options.rounds];
+    const isStopped = (): boolean => !this.#hasTime(1, OVERTIME_MS);
+    this.#serialRuns = new SerialRuns(options.executor, options.queue, isStopped);
+    this.#confirmer = new Confirmer({ ...options, serialRuns: this.#serialRuns, isStopped });
+  }
+
+  get hasDifferences(): boolean {
+    return this.#confirmer.confirmed > 0;
   }
 
   get activity(): string | undefined {
-    const { confirmed } = this.#options.confirmer;
+    const { confirmed } = this.#confirmer;
     const parts = [
       confirmed > 0 && plural(confirmed, 'difference'),
       this.#isSettling && 'waiting for keys to settle',
@@ -70,11 +77,11 @@ export class PairExplorer {
       if (task !== undefined) await this.#perform(task);
       else if (!(await this.#beginRound())) break;
       await this.#observe();
-      await this.#options.confirmer.advance();
+      await this.#confirmer.advance();
     }
     // These faults take seconds, so their keys are older than those of the serial runs when they are observed.
     for (const { schedule } of this.tasks.list('kill', 'stall'))
-      this.#options.serialRuns.revisit([...schedule.before, schedule.first]);
+      this.#serialRuns.revisit([...schedule.before, schedule.first]);
     await this.#settle(true);
   }
 
@@ -94,7 +101,7 @@ export class PairExplorer {
     if (this.#round !== undefined) this.#rounds.unshift(...this.#listContinuations(this.#round));
     const round = (this.#round = this.#rounds.shift());
     if (round === undefined) return false;
-    const find = await this.#options.serialRuns.learn(round.before, [
+    const find = await this.#serialRuns.learn(round.before, [
       ...round.pairs.flat(),
       ...round.faulted,
     ]);
@@ -106,7 +113,7 @@ export class PairExplorer {
   /** An action that succeeds only after another, as an update does after a creation, has to race from that state. */
   #listContinuations(round: Round): Round[] {
     const succeeds = (...calls: PlannedCall[]): boolean =>
-      this.#options.serialRuns.getLastOutcome([...round.before, ...calls]) === 'ok';
+      this.#serialRuns.getLastOutcome([...round.before, ...calls]) === 'ok';
     const calls = [...new Set(round.pairs.flat())];
     for (const call of calls) if (succeeds(call)) this.#enabled.add(call.action);
     return calls.flatMap((earlier) => {
@@ -119,11 +126,11 @@ export class PairExplorer {
   }
 
   async #perform(task: Task): Promise<void> {
-    const { serialRuns, executor, queue } = this.#options;
+    const { executor, queue } = this.#options;
     const { before, first, second } = task.schedule;
     if (!isInterruption(task.schedule)) {
-      await serialRuns.ensure([...before, first, second]);
-      await serialRuns.ensure([...before, second, first]);
+      await this.#serialRuns.ensure([...before, first, second]);
+      await this.#serialRuns.ensure([...before, second, first]);
     }
     const performed = await executor.runSchedule(task);
     if (performed !== undefined) queue.add(performed);
@@ -131,25 +138,29 @@ export class PairExplorer {
   }
 
   async #observe(): Promise<void> {
-    const { queue, confirmer, isStopped } = this.#options;
+    const { queue, isStopped } = this.#options;
     const keys = await queue.observeDue();
-    if (keys.length > 0 && !isStopped()) confirmer.review(queue.isEmpty ? undefined : keys);
+    if (keys.length > 0 && !isStopped()) this.#confirmer.review(queue.isEmpty ? undefined : keys);
   }
 
   /** Waits until every key has been observed and every suspect decided. The replay of a fault must wait for the other keys. */
   async #settle(areRaces: boolean): Promise<void> {
-    const { queue, confirmer, isStopped } = this.#options;
+    const { queue, isStopped } = this.#options;
     this.#isSettling = true;
     do {
       await queue.wait();
       await this.#observe();
-      if ((areRaces || queue.isEmpty) && this.#hasTime(1, OVERTIME_MS)) await confirmer.advance();
+      if ((areRaces || queue.isEmpty) && this.#hasTime(1, OVERTIME_MS))
+        await this.#confirmer.advance();
     } while (!queue.isEmpty && !isStopped());
     this.#isSettling = false;
   }
 
+  /** The waits do not count, because a long settling time would otherwise leave none for the faults. */
   #hasTime(share: number, extraMs = 0): boolean {
-    const { budgetMs, isStopped } = this.#options;
-    return !isStopped() && performance.now() - this.#startMs < share * budgetMs + extraMs;
+    const { budgetMs, queue, isStopped } = this.#options;
+    return (
+      !isStopped() && performance.now() - this.#startMs - queue.idleMs < share * budgetMs + extraMs
+    );
   }
 }

@@ -20,6 +20,8 @@ const READERS = 4;
 const POLL_MS = 20;
 
 export class SettlingQueue {
+  /** The time for which `wait` has waited. */
+  idleMs = 0;
   readonly #options: SettlingOptions;
   readonly #performed = new Map<number, Omit<Performed, 'steps'>>();
   readonly #traced = new Set<number>();
@@ -49,7 +51,9 @@ export class SettlingQueue {
   /** Waits until the next key is due. */
   async wait(): Promise<void> {
     const isDue = (): boolean => performance.now() >= (this.#pending[0]?.dueMs ?? 0);
+    const startMs = performance.now();
     await waitUntil(isDue, { intervalMs: POLL_MS, isCancelled: this.#options.isStopped });
+    this.idleMs += performance.now() - startMs;
   }
 
   /** Returns the keys that it has observed. */

@@ -27,10 +27,12 @@ export function withSteps(base: TestExtension): Extension {
       const test = await base.attach(attachment);
       // The shrinker replaces the load with fixed operations.
       if (plan.steps === undefined || plan.operations !== undefined) return test;
+      const { RelayRun } = await import('./relay-run.ts');
       const { StepsRun } = await import('./steps-run.ts');
       const { selectRelay } = await import('./relay/select-relay.ts');
       const createRelay = selectRelay(base.system, attachment, adjustments);
-      return [new StepsRun(plan, plan.steps, test, options.run, createRelay), test];
+      const relay = new RelayRun(plan, plan.steps, test, options.run, createRelay);
+      return [relay, new StepsRun(plan, plan.steps, test, relay), test];
     },
     isSystematic: ({ steps }) => steps?.isAlone === true,
     amendVerdict: addTraces,

@@ -11,6 +11,8 @@ export interface Reach {
   readonly disturbed: readonly string[];
   /** The writes that follow another, and before which no crash has been tried. */
   readonly missedCrashes: readonly string[];
+  /** What to change if more time would not reach them. */
+  readonly crashRemedy?: string;
   /** The number of recurring writes that no fault has disturbed, although one was allowed to. */
   readonly undisturbedWrites?: number;
   readonly unlearnedActions: readonly string[];
@@ -61,6 +63,7 @@ export function listStepEvidence({
   seen,
   disturbed,
   missedCrashes: { length: crashes },
+  crashRemedy = MORE_TIME,
   undisturbedWrites = 0,
   unlearnedActions,
 }: Reach): Evidence[] {
@@ -79,7 +82,7 @@ export function listStepEvidence({
       name: SCHEDULES,
       isMet: gaps.length === 0,
       problem: `the run left out ${joinList(gaps)}`,
-      remedy: MORE_TIME,
+      remedy: crashes > 0 ? crashRemedy : MORE_TIME,
     },
   ];
 }

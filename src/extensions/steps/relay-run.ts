@@ -1,0 +1,174 @@
+/** Relays an application's connections during one run, and knows what the relay cannot reach or may not disturb. */
+import type { Duplex } from 'node:stream';
+import { joinList } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
+import type { PreparedCluster } from '../../cluster/runtime.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { TestRun } from '../test-file/test-run.ts';
+import type { Callers } from './schedules/callers.ts';
+import type { Permission } from './schedules/catalog.ts';
+import { oweRelay } from './relay/bypass.ts';
+import { Link, type Route } from './relay/link.ts';
+import type { Relay, RelayFactory } from './relay/relay.ts';
+import { Services } from './services.ts';
+import { Tracer } from './tracer.ts';
+import { REAL_CLOCK } from './clock.ts';
+import type { AttemptContext } from './schedules/attempt.ts';
+import { listStepObligations, nameGroup } from './step-obligations.ts';
+import type { Obligation } from '../../runner/obligations/obligation.ts';
+
+export type StepsPlan = NonNullable<Plan['steps']>;
+
+/** The steps that the application takes in this time, before any action, are polls and heartbeats. */
+const IDLE_MS = 1200;
+
+export class RelayRun implements RunExtension {
+  readonly tracer: Tracer;
+  readonly services: Services;
+  /** Why no schedule can run, if that is so. */
+  obstacle: string | undefined;
+  readonly #plan: Plan;
+  readonly #steps: StepsPlan;
+  readonly #test: TestRun;
+  readonly #relay: Relay;
+  /** The dependencies that a service has connected to. */
+  readonly #connected = new Set<string>();
+  #run: RunControls | undefined;
+
+  constructor(
+    plan: Plan,
+    steps: StepsPlan,
+    test: TestRun,
+    name: string,
+    createRelay: RelayFactory,
+  ) {
+    this.#plan = plan;
+    this.#steps = steps;
+    this.#test = test;
+    const { disturbances } = test;
+    this.tracer = new Tracer({
+      prefix: name,
+      clock: REAL_CLOCK,
+      isWorker: this.#isWorker,
+      isUndisturbed: (service) =>
+        this.#run !== undefined &&
+        !disturbances.isTarget(service) &&
+        !disturbances.explain(service),
+    });
+    this.services = new Services(test, this.tracer, plan, REAL_CLOCK);
+    const options = {
+      services: steps.services.race,
+      onConnection: (route: Route, client: Duplex, server: Duplex) => {
+        this.#connected.add(route.to);
+        test.disturbances.addConnection(route.from, route.to);
+        this.tracer.links.add(new Link(route, client, server, this.tracer));
+      },
+      onLost: (text: string) => this.#run?.emit({ type: 'gone', text, log: [] }),
+    };
+    this.#relay = createRelay(options);
+    if (plan.clients.preflight !== true) this.obstacle = "the test's keys may depend on each other";
+  }
+
+  wrapTarget(target: Target): Target {
+    return this.#relay.wrapTarget?.(target) ?? target;
+  }
+
+  async beforeStart(cluster: PreparedCluster): Promise<void> {
+    try {
+      const hasRoutes = await this.#relay.open(cluster);
+      const advice = this.#plan.services?.processes
+        ? 'no "env" names a dependency on this machine'
+        : 'the project has no dependency';
+      if (!hasRoutes) this.obstacle = advice;
+    } catch (error) {
+      this.obstacle = `the connections cannot be relayed (${(error as Error).message})`;
+    }
+  }
+
+  /** This precedes the test's preflight, whose calls would otherwise count as background work. */
+  async prepare(): Promise<void> {
+    this.tracer.phase = 'idle';
+    if (this.obstacle === undefined && (this.#steps.budgetMs > 0 || this.#plan.comparison))
+      await REAL_CLOCK.sleep(IDLE_MS);
+    this.tracer.phase = 'running';
+  }
+
+  async reviewStart(hasFailed: boolean): Promise<void> {
+    await this.#relay.reviewStart?.(hasFailed || this.#test.hasFailedStart);
+  }
+
+  start(run: RunControls): void {
+    for (const text of this.#relay.listNotes?.() ?? []) run.emit({ type: 'note', text });
+    this.#run = run;
+    this.tracer.nowNs = () => run.nowNs();
+  }
+
+  onOperation(event: HistoryEvent): void {
+    this.tracer.takeOperation(event);
+  }
+
+  listObligations(): Obligation[] {
+    const remedy = this.obstacle && `no schedule could run, because ${this.obstacle}`;
+    const owed = listStepObligations(this.#plan, [...this.#connected]).map((each) => ({
+      ...each,
+      ...given({ remedy }),
+    }));
+    const bypasses = this.#relay.listBypasses?.() ?? [];
+    return owed.length === 0 ? [] : [...bypasses.map(oweRelay), ...owed];
+  }
+
+  async close(): Promise<string[]> {
+    this.#relay.close();
+    return [];
+  }
+
+  get hasWorkers(): boolean {
+    return this.#steps.services.race.some(this.#isWorker);
+  }
+
+  createContext(callers: Callers): AttemptContext {
+    const run = this.#run as RunControls;
+    return {
+      clock: REAL_CLOCK,
+      tracer: this.tracer,
+      services: this.services,
+      callers,
+      stallMs: this.#steps.stallMs,
+      lateWork: new Map(),
+      takeKey: () => run.keys.takeFresh(),
+    };
+  }
+
+  /** Describes the connections whose steps no schedule can reach. */
+  listGaps(): string[] {
+    const encrypted = this.tracer.listEncrypted();
+    return [
+      this.obstacle && `all steps, because ${this.obstacle}`,
+      encrypted.length > 0 &&
+        `the connections to ${joinList(encrypted)} that use TLS (turn it off for the test, as with PGSSLMODE=disable)`,
+      ...(this.#relay.listBypasses?.() ?? []).map(({ problem, remedy }) =>
+        // A weak pass shows the remedy, but the steps alone may end as unknown.
+        this.#steps.isAlone ? `${problem} (${remedy})` : problem,
+      ),
+    ].filter((gap) => typeof gap === 'string');
+  }
+
+  /** Behind a proxy, the clients address none of the application's services, which then cannot be told apart. */
+  readonly #isWorker = (service: string): boolean => {
+    const { nodes } = this.#plan;
+    return (
+      !nodes.includes(service) && nodes.some((node) => this.#steps.services.race.includes(node))
+    );
+  };
+
+  /** A schedule aims at a step of any instance, so it is allowed only if every instance may get it. */
+  readonly allows: Permission = (kind, { from, to }) => {
+    const { services } = this.#steps;
+    const instances = services.race.filter((service) => nameGroup(service) === nameGroup(from));
+    const isSpared = kind === 'reset' && this.#plan.services?.spared.includes(to) === true;
+    return !isSpared && instances.every((service) => services[kind].includes(service));
+  };
+}
