@@ -132,7 +132,8 @@ export class Executor {
     const attempt = new Attempt(relay, this.#options.isStopped, schedule);
     this.lastKey = attempt.key;
     await attempt.run(schedule);
-    const lines = [...relay.tracer.getTrace(attempt.key)];
+    // The list keeps growing with the steps of background work until the key is observed.
+    const lines = relay.tracer.getTrace(attempt.key);
     if (kind !== 'race' && attempt.isReached) await this.#recover(schedule, attempt.key);
     if (attempt.hasResponses && !attempt.isReached) return undefined;
     const calls = [...before, first, ...(isInterruption(schedule) ? [] : [second])];

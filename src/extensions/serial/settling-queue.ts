@@ -78,7 +78,7 @@ export class SettlingQueue {
   /** Adds the trace of a key to the history, unless it is already there. Returns it with its secrets masked. */
   recordTrace(key: number): Trace {
     const { execution, lines } = this.#get(key);
-    const trace = { name: execution.name, lines };
+    const trace = { name: execution.name, lines: [...lines] };
     if (!this.#traced.has(key)) this.#options.recorder.observe('trace', trace, key);
     this.#traced.add(key);
     return redactObservation(trace);

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import { random } from '../../base/random.ts';
+import { getSubject, nameSubject } from '../../checkers/serial/serial-events.ts';
+import type { AttributedStep } from '../steps/schedules/call.ts';
+import { findBookkeeping, type Footprint, getFootprint } from './footprint.ts';
+import { listFaults, listRaces } from './list-tasks.ts';
+import { listActions, listRounds, type Round, type RoundOptions } from './rounds.ts';
+
+/** A statement that ends with a semicolon is durable. */
+function toFootprint(...statements: string[]): Footprint {
+  const link = { route: { from: 'api', to: 'db' } };
+  const steps = statements.map((text) => {
+    const shape = text.replace(';', '');
+    const kind = shape === 'COMMIT' ? 'commit' : shape.startsWith('SELECT') ? 'read' : 'write';
+    const request = { kind, shape };
+    return {
+      point: shape,
+      step: { link, request, requests: [request], isDurable: shape !== text },
+    };
+  });
+  return getFootprint(steps as unknown as AttributedStep[]);
+}
+
+function draw(actions: string[], options: Partial<RoundOptions> = {}): Round[] {
+  return listRounds({
+    actions,
+    exemptions: undefined,
+    random: random(1),
+    drawInput: () => null,
+    ...options,
+  });
+}
+
+function listPairs(rounds: Round[]): string[] {
+  return rounds.flatMap(({ pairs }) => pairs.map(listActions).map(nameSubject));
+}
+
+test('the pairs of which one writes what the other uses come first', () => {
+  const footprints: Record<string, Footprint> = {
+    a: toFootprint('SELECT * FROM users', 'UPDATE "flags" SET x;'),
+    b: toFootprint('SELECT * FROM users', 'INCR votes:?;'),
+    c: toFootprint('SELECT * FROM users JOIN flags', 'INSERT INTO tags;'),
+  };
+  const races = listRaces(draw(['a', 'b', 'c'])[0]!, ({ action }) => footprints[action]!);
+  const subjects = new Set(races.map(({ schedule }) => nameSubject(getSubject(schedule))));
+  expect([...subjects]).toEqual(['b + b', 'c + c', 'a + a', 'a + c', 'a + b', 'b + c']);
+});
+
+test('a call is held at both ends of each transaction, and is killed only between commits', () => {
+  const footprint = toFootprint('SELECT 1', 'UPDATE a', 'UPDATE b', 'COMMIT;', 'SET k;');
+  const round = draw(['a'])[0]!;
+  const tasks = [...listRaces(round, () => footprint), ...listFaults(round, () => footprint)];
+  expect(tasks.map(({ schedule: { kind, side, point } }) => `${kind} ${side} ${point}`)).toEqual([
+    'race request UPDATE a',
+    'race request COMMIT',
+    'race request SET k',
+    'reset reply COMMIT',
+    'reset reply SET k',
+    'reset request SET k',
+    'kill request SET k',
+    'stall request SET k',
+  ]);
+});
+
+test('a write that all actions share is bookkeeping only if they have other work', () => {
+  const tables = ['a', 'b', 'c', 'd'];
+  const renewing = tables.map((table) => toFootprint('UPDATE tokens;', `UPDATE ${table};`));
+  expect(findBookkeeping(renewing)).toEqual(['UPDATE tokens']);
+  expect(findBookkeeping(tables.map(() => toFootprint('UPDATE documents;')))).toEqual([]);
+});
+
+test('the shards partition the pairs', () => {
+  const actions = ['a', 'b', 'c', 'd'];
+  const shards = [1, 2, 3].flatMap((part) => listPairs(draw(actions, { shard: { part, of: 3 } })));
+  expect(shards.toSorted()).toEqual(listPairs(draw(actions)).toSorted());
+  expect(shards).toHaveLength(10);
+});
+
+test('an exemption removes an action, a pair in either order, or the faults of an action', () => {
+  const rounds = draw(['a', 'b', 'c'], { exemptions: { except: ['c', 'b + a', 'interrupted a'] } });
+  expect(listPairs(rounds)).toEqual(['a + a', 'b + b']);
+  expect(listActions(rounds[0]!.faulted)).toEqual(['b']);
+});
