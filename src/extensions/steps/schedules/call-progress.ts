@@ -61,7 +61,10 @@ export function listRelevantSteps({ steps }: Call): AttributedStep[] {
 }
 
 export function learnLateWork(call: Call, known: LateWork | undefined): LateWork {
-  const late = listRelevantSteps(call).filter(({ isLate }) => isLate);
+  const steps = listRelevantSteps(call);
+  // A worker that has finished before the call returned may be slower the next time.
+  const workers = steps.flatMap(({ isPolled, step }) => (isPolled ? step.link.route.from : []));
+  const late = steps.filter(({ isLate, step }) => isLate || workers.includes(step.link.route.from));
   if (known !== undefined && late.length === 0) return known;
   // The first call is often slow, so the expected pause falls by up to half with each further one.
   const gapMs = Math.max((known?.gapMs ?? 0) / 2, ...late.map((step) => step.gapMs + 1));
