@@ -358,6 +358,10 @@ no-serial-order
 An anomaly in which no serial order of some transactions both respects real time and explains their reads. It can occur even if every pair of those transactions is consistent. Strict serializability forbids it.
 ✘ invalid   no-serial-order: 3 transactions
 
+not-atomic
+Two concurrent calls ended as they do in no serial order, or an interrupted call took effect only in part. Only you know whether that is a bug, so the verdict is unknown until the test has the member atomic. With atomic: true it is invalid, and except and ignore accept a difference.
+atomic: { except: ['cancel + reject'] }
+
 not-proved, proved, commit order
 Transactions are proved to satisfy a consistency model when hermes finds a commit order that explains every read, or shows that no forbidden cycle can exist. If it finds neither a proof nor an anomaly, the verdict is valid (no anomaly found, not proved). With --require-proof, it is unknown instead.
 hermes check txns.edn --expect serializable --require-proof
@@ -369,10 +373,6 @@ hermes fuzz --time-scale 4 --keep-on-failure
 not-serializable, not-strong-session-serializable, not-snapshot-isolation, not-strong-session-snapshot-isolation, not-strong-snapshot-isolation, not-prefix, not-causal-biswas, not-causal-cerone, not-read-atomic-biswas, not-read-atomic, not-read-committed-biswas, not-monotonic-atomic-view
 An anomaly in which some transactions violate the named model, whatever the order of their writes. Reads of registers do not reveal that order, so the evidence lists a forbidden cycle for each possibility. The name is that of the weakest model that these transactions violate.
 ✘ invalid   not-read-atomic
-
-not-atomic
-Two concurrent calls ended as they do in no serial order, or an interrupted call took effect only in part. Only you know whether that is a bug, so the verdict is unknown until the test has the member atomic. With atomic: true it is invalid, and except and ignore accept a difference.
-atomic: { except: ['cancel + reject'] }
 
 not-settled
 A reason for an unknown verdict: the state that a test file observes was still changing when hermes stopped waiting. Raise settle, or lower the rate if the system has a backlog. Remove fields that always change from the result of observe.

@@ -57,9 +57,9 @@ export function describeValidProperties(
   if (committed !== undefined) return `no violation found in ${plural(committed, 'transaction')}`;
   if (properties.some(isAssertion))
     return `no assertion was violated in ${plural(operations, 'operation')} on ${plural(keys, 'key')}`;
-  const judged = properties.find(({ name }) => name === ATOMICITY)?.figures['judged'];
-  if (judged !== undefined && properties.length === 1)
-    return `no difference from serial runs was confirmed in ${plural(judged, 'result')}`;
+  const compared = properties.find(({ name }) => name === ATOMICITY)?.figures['compared'];
+  if (compared !== undefined && properties.length === 1)
+    return `no difference from serial runs was confirmed in ${plural(compared, 'result')}`;
   const names = properties.map(({ name }) => name).join(', ');
   return `${plural(operations, 'operation')} on ${plural(keys, 'key')} satisfy the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
 }

@@ -11,7 +11,7 @@ import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
 import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
-import { aligned, labelRows, type Line, wantsColor, withText } from './text.ts';
+import { aligned, labelled, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
 import { isLibrary, isUnmanaged } from '../base/deployment-facts.ts';
@@ -183,7 +183,15 @@ function outcomeTable(results: Results): string[] {
     OUTCOME_LABELS[outcome],
     ...entries.map(([, counts]) => count(counts[outcome])),
   ]);
-  return aligned([header, ...rows], [...header.keys()].slice(1));
+  const table = [header, ...rows];
+  const lines = aligned(table, [...header.keys()].slice(1));
+  if (!results.isTest || lines.every((line) => labelled(['', line]).length === 1)) return lines;
+  // A test may have too many actions for a column each.
+  const transposed = header.map((name, i) => [
+    i === 0 ? 'action' : name,
+    ...rows.map((row) => row[i] ?? ''),
+  ]);
+  return aligned(transposed, [...table.keys()].slice(1));
 }
 
 function latencyTable(results: Results): string[] {

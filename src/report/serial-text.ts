@@ -20,11 +20,11 @@ export function comparisonLines(comparison: Comparison | undefined, isPass: bool
 
 export function describeCompared({ subjects, serialRuns }: Comparison): string {
   const pairs = subjects.filter(({ actions }) => actions.length > 1);
-  const judged = pairs.filter(({ status }) => status !== 'unjudged' && status !== 'untried');
-  const interrupted = subjects.filter((each) => each.actions.length === 1 && each.judged > 0);
+  const compared = pairs.filter(({ status }) => status !== 'inconclusive' && status !== 'untried');
+  const interrupted = subjects.filter((each) => each.actions.length === 1 && each.compared > 0);
   const faults =
     interrupted.length > 0 ? ` and ${plural(interrupted.length, 'interrupted action')}` : '';
-  return `${count(judged.length)} of ${plural(pairs.length, 'pair')}${faults} with ${plural(serialRuns, 'serial run')}`;
+  return `${count(compared.length)} of ${plural(pairs.length, 'pair')}${faults} with ${plural(serialRuns, 'serial run')}`;
 }
 
 function describeMasked(paths: readonly string[]): string {

@@ -79,15 +79,15 @@ test('a difference is unknown until the test decides it, and the lines to paste 
 
 test('a seat that is sold twice is a difference of outcome', () => {
   const owner: Observe = ({ calls }) => calls[0]?.id ?? null;
-  const judge = (words: string) =>
+  const compare = (words: string) =>
     check(
       (builder) => builder.addSchedule(words, ({ calls }) => calls[1]!.id),
       { pairs: [] },
       owner,
       ['', 'a', 'a a!'],
     );
-  expect(judge('a a').comparison?.differences).toMatchObject([{ kind: 'outcome' }]);
-  expect(judge('a! a').valid).toBe(true);
+  expect(compare('a a').comparison?.differences).toMatchObject([{ kind: 'outcome' }]);
+  expect(compare('a! a').valid).toBe(true);
 });
 
 test.each([
@@ -119,7 +119,7 @@ test('a state that has been repaired by its second observation is no difference'
 });
 
 test.each(['a b', 'a'])(
-  'a random flag in the serial runs of "%s" leaves the pair unjudged',
+  'a random flag in the serial runs of "%s" leaves the pair inconclusive',
   (words) => {
     const observe =
       (flag: boolean): Observe =>
@@ -135,7 +135,7 @@ test.each(['a b', 'a'])(
     expect(verdict).toMatchObject({
       reason: 'nothing-to-check',
       comparison: {
-        subjects: [{ status: 'unjudged', why: 'equal serial runs differ at state.flag' }],
+        subjects: [{ status: 'inconclusive', why: 'equal serial runs differ at state.flag' }],
       },
     });
   },
@@ -194,7 +194,7 @@ test('masked secrets keep their equality', () => {
       for (const token of Object.values(prepared)) rememberCredentials({ token });
       return { n: calls.length, token: prepared[`prepared.${name}`]! };
     };
-  const judge = (name: string) =>
+  const compare = (name: string) =>
     check(
       (builder) => {
         builder.addSchedule('a b', holder(name));
@@ -203,6 +203,6 @@ test('masked secrets keep their equality', () => {
       {},
       holder('owner'),
     );
-  expect(judge('owner')).toMatchObject({ valid: true, comparison: { masked: [] } });
-  expect(judge('guest').comparison?.differences).toMatchObject([{ paths: ['state.token'] }]);
+  expect(compare('owner')).toMatchObject({ valid: true, comparison: { masked: [] } });
+  expect(compare('guest').comparison?.differences).toMatchObject([{ paths: ['state.token'] }]);
 });

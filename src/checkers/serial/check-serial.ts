@@ -46,9 +46,9 @@ export function checkSerial(history: History): Verdict | undefined {
   const couldFail = results.some((result) => isSignificant(result, effects));
   const decision =
     differences.length > 0 || couldFail ? decide(comparison, history) : rejectEmpty(scope.obstacle);
-  const judged = subjects.reduce((sum, each) => sum + each.judged, 0);
+  const compared = subjects.reduce((sum, each) => sum + each.compared, 0);
   const demands = 'concurrent and interrupted calls end as in some serial order';
-  const figures = { judged, differences: differences.length };
+  const figures = { compared, differences: differences.length };
   return {
     checker: `${ATOMICITY} ${plural(countKeys(executions), 'key')}`,
     operations: new Set(executions.flatMap(({ calls }) => calls.map(({ id }) => id))).size,
@@ -79,7 +79,7 @@ function decide({ differences, atomic, unmet }: Comparison, history: History): D
 function rejectEmpty(obstacle: string | undefined): Decision {
   const why =
     obstacle === undefined
-      ? 'No overlapping pair of calls that change the observed state was judged, so the comparison with serial runs could not have shown a race.'
+      ? 'No overlapping pair of calls that change the observed state was compared with serial runs, so no race could have been found.'
       : `Nothing was compared with serial runs, because ${obstacle}.`;
   return { valid: 'unknown', reason: 'nothing-to-check', why };
 }

@@ -49,7 +49,7 @@ export class Comparator {
       if (match.kind !== 'state' || !match.paths.every(isUnstable)) return { execution, match };
       // The serial runs of this pair may have agreed by chance, since those of another pair do not.
       const why = describeInstability(match.paths[0] as string);
-      return { execution, match: { kind: 'unjudged', why } };
+      return { execution, match: { kind: 'inconclusive', why } };
     });
   }
 

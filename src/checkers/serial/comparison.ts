@@ -23,10 +23,10 @@ export interface SubjectResult {
   /** For example, `cancel + reject` or `interrupted upload`. */
   readonly name: string;
   readonly actions: readonly string[];
-  readonly status: 'state' | 'outcome' | 'unconfirmed' | 'unjudged' | 'untried' | 'serial';
+  readonly status: 'state' | 'outcome' | 'unconfirmed' | 'inconclusive' | 'untried' | 'serial';
   /** The number of its results that were compared with serial runs. */
-  readonly judged: number;
-  /** The reason why it is unjudged, or the difference that is unconfirmed. */
+  readonly compared: number;
+  /** The reason why it is inconclusive, or the difference that is unconfirmed. */
   readonly why?: string;
   /** The key of an execution that shows the status. */
   readonly key?: number;

@@ -17,12 +17,15 @@ const MAX_VALUE_LENGTH = 80;
 /** Only this many elements are considered as the counterpart of another, because the search takes quadratic time. */
 const MAX_COUNTERPARTS = 10;
 
+/** A run compares the same states again after each observation. */
+const texts = new WeakMap<object, string>();
+
 export function diffStates(
   actual: Json | undefined,
   expected: Json | undefined,
   path = ROOT,
 ): Mismatch[] {
-  if (JSON.stringify(actual) === JSON.stringify(expected)) return [];
+  if (toText(actual) === toText(expected)) return [];
   if (Array.isArray(actual) && Array.isArray(expected)) return diffLists(actual, expected, path);
   if (!isObject(actual) || !isObject(expected))
     return [{ path, actual: `is ${formatValue(actual)}`, expected: formatValue(expected) }];
@@ -55,5 +58,14 @@ function subtract(list: readonly Json[], removed: readonly Json[]): Json[] {
 }
 
 function formatValue(value: Json | undefined): string {
-  return value === undefined ? 'absent' : truncate(JSON.stringify(value), MAX_VALUE_LENGTH);
+  const text = toText(value) ?? 'absent';
+  if (text.length <= MAX_VALUE_LENGTH || typeof value !== 'object')
+    return truncate(text, MAX_VALUE_LENGTH);
+  return Array.isArray(value) ? `a list of ${value.length}` : 'an object';
+}
+
+function toText(value: Json | undefined): string | undefined {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (!texts.has(value)) texts.set(value, JSON.stringify(value));
+  return texts.get(value);
 }

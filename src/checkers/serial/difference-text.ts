@@ -63,7 +63,9 @@ export function describeReplays({ replays: { failures, runs } }: Difference): st
 export function listDecisions({ atomic, differences }: Comparison): [string, string][] {
   const { except = [], ignore = [] } = atomic ?? {};
   const subjects = new Set([...except, ...differences.map(({ subject }) => subject)]);
-  const path = differences.flatMap(({ paths }) => paths).find(isIgnorable);
+  const fields = differences
+    .flatMap(({ paths }) => (paths.length === 1 ? paths : []))
+    .filter(isIgnorable);
   const decisions: ([string, string] | false)[] = [
     atomic === undefined && [
       'If these are bugs, make them fail the test with this member:',
@@ -73,9 +75,9 @@ export function listDecisions({ atomic, differences }: Comparison): [string, str
       'To accept some of them, keep only those in this list:',
       formatSetting({ except: [...subjects], ignore }),
     ],
-    path !== undefined && [
-      'If a field may differ, leave it out of the comparison:',
-      formatSetting({ except, ignore: [...ignore, path] }),
+    fields.length > 0 && [
+      'To accept any value of some fields, keep only those in this list:',
+      formatSetting({ except, ignore: [...new Set([...ignore, ...fields])] }),
     ],
   ];
   return decisions.filter((each) => each !== false);

@@ -10,7 +10,7 @@ export type DifferenceKind = 'state' | 'outcome';
 
 export type Match =
   | { readonly kind: 'serial' }
-  | { readonly kind: 'unjudged'; readonly why: string }
+  | { readonly kind: 'inconclusive'; readonly why: string }
   | Deviation;
 
 export interface Deviation {
@@ -52,10 +52,10 @@ export function listOrders({
 }
 
 export function matchOrders(execution: ScheduledExecution, model: SerialModel): Match {
-  if (execution.state === undefined) return { kind: 'unjudged', why: 'observe kept failing' };
+  if (execution.state === undefined) return { kind: 'inconclusive', why: 'observe kept failing' };
   const orders = listOrders(execution);
   const why = orders.map(({ calls }) => model.findProblem(calls)).find(Boolean);
-  if (why !== undefined) return { kind: 'unjudged', why };
+  if (why !== undefined) return { kind: 'inconclusive', why };
   const candidates = orders
     .map((order) => compare(execution, order, model))
     .toSorted((a, b) => a.state.length - b.state.length || a.outcome.length - b.outcome.length);

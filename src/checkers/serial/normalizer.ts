@@ -51,7 +51,7 @@ export class Normalizer {
     for (const example of this.#examples) this.#learnNoise(...example);
   }
 
-  /** `positions` gives each call the position, and so the letter, of its counterpart in the execution that is being judged. */
+  /** `positions` gives each call the position, and so the letter, of its counterpart in the execution that is being compared. */
   normalize(execution: Execution, positions = [...execution.calls.keys()]): Json {
     const states = getOrCreate(this.#cache, execution, () => new Map<string, Json>());
     return getOrCreate(states, positions.join(), () => this.#convert(execution, true, positions));

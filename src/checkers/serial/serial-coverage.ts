@@ -43,7 +43,7 @@ export function findEffects(model: SerialModel): Effects {
 export function isSignificant({ execution, match }: Result, { visible }: Effects): boolean {
   const calls = execution.calls.slice(execution.schedule.before.length);
   return (
-    match.kind !== 'unjudged' &&
+    match.kind !== 'inconclusive' &&
     calls.length > 1 &&
     execution.isSequential !== true &&
     calls.every(({ action }) => visible.has(action)) &&
@@ -61,10 +61,10 @@ export function summarizeSubjects(
   const subjects = new Map([...owed, ...tried].map((each) => [nameSubject(each), each.toSorted()]));
   return Array.from(subjects, ([name, actions]) => {
     const own = byName.get(name) ?? [];
-    const judged = own.filter(({ match }) => match.kind !== 'unjudged').length;
+    const compared = own.filter(({ match }) => match.kind !== 'inconclusive').length;
     const difference = differences.find(({ subject }) => subject === name);
     const status = difference ? { status: difference.kind, key: difference.key } : findStatus(own);
-    return { name, actions, judged, ...status };
+    return { name, actions, compared, ...status };
   });
 }
 
@@ -75,9 +75,9 @@ function findStatus(results: readonly Result[]): Pick<SubjectResult, 'status' | 
     if ('explanation' in match)
       return { status: 'unconfirmed', why: match.explanation.join('; '), key: execution.key };
   for (const { match } of results)
-    if (match.kind === 'unjudged') return { status: 'unjudged', why: match.why, key };
+    if (match.kind === 'inconclusive') return { status: 'inconclusive', why: match.why, key };
   return results.every(({ execution }) => execution.isSequential)
-    ? { status: 'unjudged', why: 'the calls never overlapped', key }
+    ? { status: 'inconclusive', why: 'the calls never overlapped', key }
     : { status: 'serial', key };
 }
 
@@ -88,7 +88,7 @@ export function listUnmet(
 ): Comparison['unmet'] {
   const {
     unconfirmed = [],
-    unjudged = [],
+    inconclusive = [],
     untried = [],
   } = Object.groupBy(subjects, ({ status }) => status);
   const omitted = (end?.omitted ?? [])
@@ -101,9 +101,9 @@ export function listUnmet(
       remedy: 'run the test again',
     })),
     ...Array.from(
-      Map.groupBy(unjudged, ({ why = '' }) => why),
+      Map.groupBy(inconclusive, ({ why = '' }) => why),
       ([why, group]) => ({
-        problem: `${abbreviate(group.map(({ name }) => name))} could not be judged, because ${why}`,
+        problem: `${abbreviate(group.map(({ name }) => name))} could not be compared, because ${why}`,
         remedy: why.startsWith('equal')
           ? 'leave random values out of observe, or raise "settle" for background work'
           : 'the calls must be asynchronous, and get a response within "timeout"',

@@ -24,7 +24,7 @@ export interface ComparisonScope {
   /** It is absent if the test does not say whether its actions must be atomic. */
   readonly atomic?: Exemptions;
   readonly actions: readonly string[];
-  /** The pairs that this run has to judge. */
+  /** The pairs that this run has to compare. */
   readonly pairs: readonly Subject[];
   /** Why nothing can be compared, as a clause. */
   readonly obstacle?: string;

@@ -62,7 +62,7 @@ export class Confirmer {
     return [...this.#groups.values()].filter(isConfirmed).length;
   }
 
-  /** Judges the suspects again, together with the keys that have just been observed. The default is all keys. */
+  /** Compares the suspects again, together with the keys that have just been observed. The default is all keys. */
   review(observed?: readonly number[]): void {
     const { comparator, queue, onDifference } = this.#options;
     const suspects = [...this.#groups.values()].flat().map(({ execution }) => execution.key);

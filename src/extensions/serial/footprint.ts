@@ -16,11 +16,12 @@ export interface Transaction {
 
 export interface Footprint {
   readonly transactions: readonly Transaction[];
-  /** The tables and keys. It is empty if the relay saw no step. */
+  /** The tables and keys, except those to which the call only appends, such as an audit log. */
   readonly used: ReadonlySet<string>;
 }
 
 const LOCKING_READ = /\bfor (?:no key )?update\b/i;
+const PLAIN_INSERT = /^insert into (?!.*\b(?:select|on conflict|on duplicate)\b)/is;
 const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
 
 export function getFootprint(steps: readonly AttributedStep[]): Footprint {
@@ -39,7 +40,10 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
     else open.set(link, transaction);
   }
   const shapes = steps.flatMap(({ step }) => step.requests.map(({ shape }) => shape));
-  return { transactions, used: new Set(shapes.flatMap(listTables)) };
+  return {
+    transactions,
+    used: new Set(shapes.filter((shape) => !PLAIN_INSERT.test(shape)).flatMap(listTables)),
+  };
 }
 
 function isUpdate({ kind, shape }: Request): boolean {

@@ -38,8 +38,8 @@ function listPairs(rounds: Round[]): string[] {
 test('the pairs of which one writes what the other uses come first', () => {
   const footprints: Record<string, Footprint> = {
     a: toFootprint('SELECT * FROM users', 'UPDATE "flags" SET x;'),
-    b: toFootprint('SELECT * FROM users', 'INCR votes:?;'),
-    c: toFootprint('SELECT * FROM users JOIN flags', 'INSERT INTO tags;'),
+    b: toFootprint('SELECT * FROM users', 'INCR votes:?;', 'INSERT INTO log;'),
+    c: toFootprint('SELECT * FROM users JOIN flags', 'DELETE FROM tags;', 'INSERT INTO log;'),
   };
   const races = listRaces(draw(['a', 'b', 'c'])[0]!, ({ action }) => footprints[action]!);
   const subjects = new Set(races.map(({ schedule }) => nameSubject(getSubject(schedule))));

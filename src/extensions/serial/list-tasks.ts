@@ -44,7 +44,7 @@ function listRacesOfPair(before: Round['before'], [a, b]: Pair, find: FindFootpr
   const scenarios: Scenario[] = [{ before, first: a, second: b }];
   if (nameSequence([a]) !== nameSequence([b])) scenarios.push({ before, first: b, second: a });
   // A trigger, a view or a cascade can hide a conflict, so the other pairs still get one schedule in each direction.
-  const limit = listConflicts(find(a), find(b)).length > 0 ? Infinity : 1;
+  const limit = a.action === b.action || listConflicts(find(a), find(b)).length > 0 ? Infinity : 1;
   const held = scenarios.map((scenario) =>
     find(scenario.first)
       .transactions.flatMap((transaction) =>

@@ -43,7 +43,7 @@ export class SerialRuns {
     return (call) => footprints.get(nameSequence([...before, call])) as Footprint;
   }
 
-  /** Runs the calls until there are enough runs to judge by. */
+  /** Runs the calls until there are enough runs to compare with. */
   async ensure(calls: Calls): Promise<void> {
     for (const run of await this.#perform(calls, MIN_SERIAL_RUNS)) this.#enqueue(run);
   }

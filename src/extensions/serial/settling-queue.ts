@@ -78,7 +78,9 @@ export class SettlingQueue {
   /** Adds the trace of a key to the history, unless it is already there. Returns it with its secrets masked. */
   recordTrace(key: number): Trace {
     const { execution, lines } = this.#get(key);
-    const trace = { name: execution.name, lines: [...lines] };
+    // The steps before the first call are those of `prepare`.
+    const start = lines.findIndex(({ type }) => type === 'call');
+    const trace = { name: execution.name, lines: lines.slice(start) };
     if (!this.#traced.has(key)) this.#options.recorder.observe('trace', trace, key);
     this.#traced.add(key);
     return redactObservation(trace);

@@ -24,7 +24,11 @@ const STATUSES: Readonly<
   state: { label: '✘ state', tone: 'bad', meaning: 'no serial order leaves this state' },
   outcome: { label: '✘ outcome', tone: 'doubt', meaning: 'only the outcomes of the calls differ' },
   unconfirmed: { label: '? unconfirmed', tone: 'doubt', meaning: 'a difference was not confirmed' },
-  unjudged: { label: '? unjudged', tone: 'doubt', meaning: 'a result could not be judged' },
+  inconclusive: {
+    label: '? inconclusive',
+    tone: 'doubt',
+    meaning: 'a result could not be compared',
+  },
   untried: { label: 'untried', tone: 'soft', meaning: 'no schedule was completed' },
   serial: { label: '✔', tone: 'good', meaning: 'every result matches a serial order' },
 };
@@ -107,14 +111,15 @@ function renderDifference(difference: Difference): Html {
 
 /** These are numerous, so the style shows only the one that the reader has selected. */
 function renderSubject(subject: SubjectResult, history: ReportInput['history']): Html | undefined {
-  const { key, name, status, why, judged } = subject;
+  const { key, name, status, why, compared } = subject;
   if (key === undefined) return undefined;
   const trace = findKeyTrace(history, key);
   return html`<div id="key-${key}" class="on-demand">
     <h3>${name}: ${STATUSES[status].meaning}</h3>
     ${why !== undefined && html`<pre>${why}</pre>`}
     <p class="soft">
-      ${plural(judged, 'result was', 'results were')} judged. <a href="#pairs">Back to the pairs</a>
+      ${plural(compared, 'result was', 'results were')} compared.
+      <a href="#pairs">Back to the pairs</a>
     </p>
     ${trace && traceFigure(trace)}
   </div>`;
