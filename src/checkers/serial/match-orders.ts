@@ -84,15 +84,17 @@ function compare(execution: Execution, order: Order, model: SerialModel): Candid
   return { ...order, state, outcome };
 }
 
-/** A mismatch that all orders share is the shortest proof. Otherwise, each order needs its own. */
+/** Describes the nearest order most fully. A mismatch that all orders share rules out the others too. */
 function explainState(candidates: readonly Candidate[]): string[] {
   const texts = candidates.map(({ state }) => [...new Set(state.map(formatMismatch))]);
-  const shared = texts.reduce((a, b) => a.filter((text) => b.includes(text)));
-  if (shared.length > 0 && candidates.length > 1)
-    return shared.slice(0, MAX_MISMATCHES).map((text) => `${text} ${nameAll(candidates)}`);
-  return candidates.flatMap(({ name }, i) =>
-    (texts[i] ?? []).slice(0, i === 0 ? MAX_MISMATCHES : 1).map((text) => `${text} ${name}`),
+  const shared =
+    texts.length > 1 ? texts.reduce((a, b) => a.filter((text) => b.includes(text))) : [];
+  const [nearest = [], ...others] = candidates.map(({ name }, i) =>
+    (texts[i] ?? []).filter((text) => !shared.includes(text)).map((text) => `${text} ${name}`),
   );
+  const main = [...shared.map((text) => `${text} ${nameAll(candidates)}`), ...nearest];
+  const rest = shared.length > 0 ? [] : others.flatMap((own) => own.slice(0, 1));
+  return [...main.slice(0, MAX_MISMATCHES), ...rest];
 }
 
 function nameAll([first, second, third]: readonly Order[]): string {

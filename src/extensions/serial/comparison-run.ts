@@ -69,7 +69,7 @@ export class ComparisonRun implements RunExtension {
     const continues =
       !hasDifferences && !this.#isStopped && !this.#plan.schedules && hasOwnChecks(clients.test);
     if (continues && this.#steps !== undefined) return this.#steps.open();
-    const hasLoad = !hasDifferences && !this.#plan.isAlone;
+    const hasLoad = !hasDifferences && !this.#plan.isAlone && !this.#isStopped;
     this.#steps?.adopt(exploration, hasLoad);
     if (!hasLoad) this.#run.stop();
   }
