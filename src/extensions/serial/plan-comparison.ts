@@ -9,6 +9,8 @@ import type { Test } from '../test-file/test.ts';
 export type ComparisonPlan = NonNullable<Plan['comparison']>;
 
 const DEFAULT_BUDGET_S = 300;
+/** The first serial runs could use up a shorter limit, so that no pair would be tried. */
+const MIN_BUDGET_S = 10;
 
 export function isCompared(test: Test, { checkers = [] }: PlanRequest): boolean {
   if (test.atomic !== undefined) return test.atomic !== false;
@@ -28,7 +30,7 @@ export function planComparison(plan: Plan, request: PlanRequest, test: Test): Pl
   const { nemesis, timeLimitS = DEFAULT_BUDGET_S, skipsOpening, caseShard } = request;
   const isAlone = nemesis?.join() === 'steps' && !meansDiskSteps(test, request);
   const comparison: ComparisonPlan = {
-    budgetMs: Math.round(timeLimitS * 1000),
+    budgetMs: Math.round(Math.max(MIN_BUDGET_S, timeLimitS) * 1000),
     isAlone,
     // The shards of a hunt draw different states in its later rounds, so they need not divide those.
     ...(skipsOpening ? { variesState: true } : given({ shard: caseShard })),
