@@ -108,6 +108,14 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
     expect(output).toContain('SEATS_URL from .env was rewritten');
   });
 
+  test('does not repeat a setup without a teardown to follow .env (nightly)', async () => {
+    const members = `setup: ({ http }) => http.post('/only-once'), ${PASS}`;
+    const files = { '.env': `SEATS_URL=${locate(`seller:${PASSWORD}`)}` };
+    const { code, output } = await run(members, {}, files);
+    expect(code, output).toBe(0);
+    expect(output).toContain('"setup" would have to run again');
+  });
+
   test('relays a socket directory with peer authentication (nightly)', async () => {
     const env = { PGHOST: server.dir, PGPORT: getPort(), PGUSER: username, PGDATABASE: 'shop' };
     expect((await run(BOOK, env)).output).toMatch(RACE);
@@ -115,7 +123,7 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
 
   test('gives all instances the same address, and names what bypasses it', async () => {
     const line = `SEATS_URL=${locate(`seller:${PASSWORD}`)}`;
-    const env = { PEER: `localhost:${getPort()}`, SQLITE: '$DATA_DIR/jobs' };
+    const env = { PEER: `postgres://localhost:${getPort()}`, SQLITE: '$DATA_DIR/jobs' };
     const { code, output } = await run(PASS, env, { '.env': line, '.env.test': `${line}_test` });
     expect(code, output).toBe(0);
     expect(output).toContain(

@@ -30,7 +30,7 @@ export function withSteps(base: TestExtension): Extension {
       const { RelayRun } = await import('./relay-run.ts');
       const { StepsRun } = await import('./steps-run.ts');
       const { selectRelay } = await import('./relay/select-relay.ts');
-      const createRelay = selectRelay(base.system, attachment, adjustments);
+      const createRelay = selectRelay(base, attachment, adjustments);
       const relay = new RelayRun(plan, plan.steps, test, options.run, createRelay);
       return [relay, new StepsRun(plan, plan.steps, test, relay), test];
     },

@@ -1,7 +1,12 @@
-import { expect, test } from 'vitest';
-import { findSoleDatabase, listMentions, replaceEndpoints, type Variables } from './addresses.ts';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { testDirectory } from '../../../history/directory.case.ts';
+import { omitAmbiguous, replaceEndpoints, type Variables } from './addresses.ts';
 import { predictSockets } from './listeners.ts';
-import { extendPasswords } from './password-file.ts';
+import { extendPasswords, PasswordFiles } from './password-file.ts';
+
+const HOME = testDirectory();
 
 function rewrite(env: Variables): Variables {
   return replaceEndpoints(env, [], ({ endpoint }) =>
@@ -53,12 +58,22 @@ test.each([
   expect(predictSockets(path, api, [db])).toEqual(expected.map((each) => [each, 'db']));
 });
 
-test.each<[Variables, number | undefined]>([
-  [{ A: 'postgres://localhost:1', DB_PORT: '1', B: 'redis://localhost:2' }, 1],
-  [{ A: 'mysql://localhost:1', B: 'mysql://localhost:2' }, undefined],
-  [{ DB_PORT: '1', DB1_PORT: '1', DB2_PORT: '2' }, undefined],
-])('finds the only SQL database in %j', (env, port) => {
-  expect(findSoleDatabase(listMentions(env, [1, 2]), env)).toBe(port);
+test('omits a URL whose port may come from PGPORT', () => {
+  const explicit = { A: 'postgres://a:b@localhost:1/shop', B: 'postgres://localhost/shop?port=1' };
+  const env = { ...explicit, C: 'postgresql://a:b@localhost/shop' };
+  expect(omitAmbiguous(env, { PGPORT: '5433' })).toEqual(explicit);
+  expect(omitAmbiguous(env, {})).toEqual(env);
+});
+
+test.runIf(process.platform === 'linux')('leaves no copy of the passwords in a directory', () => {
+  writeFileSync(join(HOME, '.pgpass'), 'localhost:1:*:a:x\nremote:2:*:a:y', { mode: 0o600 });
+  const files = new PasswordFiles();
+  onTestFinished(() => files.close());
+  const copy = (port: number): Variables =>
+    files.copy({ HOME }, HOME, [[{ host: 'localhost', port }, '3']], join(HOME, 'copy'));
+  expect(copy(2)).toEqual({});
+  expect(readFileSync(copy(1)['PGPASSFILE'] ?? '', 'utf8')).toContain('localhost:3:*:a:x');
+  expect(readdirSync(HOME)).toEqual(['.pgpass']);
 });
 
 test('repeats the passwords of relayed endpoints before any later line can match', () => {

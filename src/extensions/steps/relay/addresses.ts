@@ -24,8 +24,7 @@ const PATH = /(?<=^|[=(,'"\s]|:\/\/|@|(?:unix|localhost):)(?:\/(?!\/)[\w.+/-]+|%
 const SOCKET_NAME = /\.sock(?:et)?$|\.s\.PGSQL\.\d+$/;
 /** The text that precedes the path of a socket, beginning with the variable's name. */
 const SOCKET_CONTEXT = /(?:host|sock(?:et)?(?:_?(?:path|dir))?)\s*=\s*['"]?$|unix(?:\(|:|:\/\/)$/i;
-const SQL_SETTING =
-  /^(?:DB|DATABASE|PG|POSTGRES|MYSQL)\w*PORT=|=(?:jdbc:)?(?:postg|pgsql|mysql|mariadb)/i;
+const PORTLESS_POSTGRES = /^postg[\w+]*:\/\/(?:[^/]*@)?(?:[\w.]+|\[::1\])(?![^/?]|.*[?&]port=)/i;
 
 export function formatEndpoint(endpoint: Endpoint): string {
   return 'path' in endpoint ? `unix:${endpoint.path}` : `${endpoint.host}:${endpoint.port}`;
@@ -37,12 +36,11 @@ export function listMentions(env: Variables, ownPorts: readonly number[]): Menti
   return mentions;
 }
 
-/** Returns the port of a process's SQL database if it has only one, in which case it cannot shard by address. */
-export function findSoleDatabase(mentions: readonly Mention[], env: Variables): number | undefined {
-  const ports = mentions.flatMap(({ variable, endpoint }) =>
-    'port' in endpoint && SQL_SETTING.test(`${variable}=${env[variable]}`) ? endpoint.port : [],
+/** Omits the URLs whose port may come from `PGPORT`, because the default port could belong to another server. */
+export function omitAmbiguous(env: Variables, { PGPORT = '5432' }: Variables): Variables {
+  return Object.fromEntries(
+    Object.entries(env).filter(([, value]) => PGPORT === '5432' || !PORTLESS_POSTGRES.test(value)),
   );
-  return new Set(ports).size === 1 ? ports[0] : undefined;
 }
 
 /** Returns the variables that change. `replace` returns the new port or path, or undefined to keep the old one. */

@@ -1,7 +1,9 @@
+import { PassThrough } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Adjustments } from './adjustments.ts';
-import { classifyLogin, withoutTlsOffer } from './decline-tls.ts';
+import { classifyLogin, declineTls, withoutTlsOffer } from './decline-tls.ts';
 
 function mysql(sequence: number, body: string): Buffer {
   return Buffer.concat([Buffer.from([body.length, 0, 0, sequence]), Buffer.from(body, 'latin1')]);
@@ -77,4 +79,19 @@ test('repeats a failed start once, and only if it was adjusted', () => {
     false,
     false,
   ]);
+});
+
+test.each([
+  ['\x01\x04', 'rejected'],
+  ['\x01\x03', 'abandoned'],
+])('a login that ends after the MySQL response %j is %s', async (response, expected) => {
+  const client = new PassThrough();
+  const server = new PassThrough();
+  const login = new Promise((resolve) => declineTls(client, server, () => {}, resolve));
+  server.write(greet('\xff\xff'));
+  await setImmediate();
+  server.write(mysql(2, response));
+  await setImmediate();
+  client.destroy();
+  expect(await login).toBe(expected);
 });

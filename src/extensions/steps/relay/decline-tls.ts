@@ -12,6 +12,8 @@ const CLIENT_SSL = 1 << 11;
 const BYTES_BEFORE_CAPABILITIES = 14;
 /** These mean too many connections, no access to the database, and an unknown database. */
 const UNRELATED_MYSQL_ERRORS = [1040, 1044, 1049];
+/** With this payload, caching_sha2_password asks for the password itself, which many clients send only over TLS. */
+const FULL_AUTHENTICATION = Buffer.from([1, 4]);
 /** Both protocols begin at once, so a connection that is silent for this long has another one. */
 const SILENCE_MS = 1000;
 
@@ -119,8 +121,13 @@ function watchLogin(
     hasBegun = protocol === 'postgres' && chunk[0] === 0;
     if (protocol === 'mysql' && hasTlsCapability(chunk, 4)) conclude('abandoned');
   };
-  // pg_isready and requests for a cancellation never complete a login.
-  const takeEnd = (): void => conclude(hasBegun || !server.readable ? 'unrelated' : 'abandoned');
+  const takeEnd = (): void => {
+    // MySQL loses its cache of passwords when it restarts, so a login that has worked without TLS may stop working.
+    if (protocol === 'mysql' && received.subarray(-2).equals(FULL_AUTHENTICATION))
+      return conclude('rejected');
+    // pg_isready and requests for a cancellation never complete a login.
+    conclude(hasBegun || !server.readable ? 'unrelated' : 'abandoned');
+  };
   server.on('data', takeReply);
   client.once('data', takeRequest).on('end', takeEnd).on('close', takeEnd);
 }

@@ -14,7 +14,12 @@ function decide(files: Variables, inherited: Variables = {}, env: Variables = {}
   mkdirSync(join(directory, 'src/config'), { recursive: true });
   const all = { '.env': SHOP, 'src/app.js': "import 'dotenv/config';", ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text);
-  const sources = { env, inherited, dotenv: readDotenv('npm start', directory) };
+  const sources = {
+    command: 'npm start',
+    env,
+    inherited,
+    dotenv: readDotenv('npm start', directory),
+  };
   const project = inspectProject('npm start', directory);
   return listCandidates(sources).map(
     (each) => findObjection(each, sources, project) ?? each.variable,
@@ -40,8 +45,27 @@ test.each<[Variables, string]>([
     { 'src/app.js': '// No .env is read.\nconnect(process.env.DATABASE_URL ?? OTHER);' },
     'nothing shows',
   ],
+  [{ 'src/app.js': '', 'src/config/base.py': 'env_file=".env"' }, 'DATABASE_URL'],
+  [{ 'src/app.js': '', 'package.json': '"@prisma/client": "^6.1.0"' }, 'DATABASE_URL'],
+  [{ 'src/app.js': 'require("dotenv"); "postgres://me@localhost/shop"' }, 'DATABASE_URL'],
+  [{ 'src/config/.env': `${SHOP}_api` }, 'src/config/.env has'],
+  [{ 'src/config/db.js': "url ?? 'postgres://127.0.0.1/test'" }, 'db.js has another URL'],
+  [
+    {
+      'src/app.js': '',
+      'package.json': '"db:push": "dotenv prisma", "@prisma/client": "^7.0.0", "dotenv": "17"',
+      'prisma.config.ts': "import 'dotenv/config';",
+    },
+    'nothing shows',
+  ],
 ])('decides on the project %j', (files, expected) => {
   expect(decide(files)[0]).toContain(expected);
+});
+
+test('in production mode, follows only a port in .env', () => {
+  const env = { RAILS_ENV: 'production' };
+  expect(decide({}, {}, env)[0]).toContain('production mode');
+  expect(decide({ '.env': 'DB_HOST=localhost\nDB_PORT=1' }, {}, env)).toEqual(['DB_PORT']);
 });
 
 test('the environment overrides .env, and the test overrides both', () => {

@@ -1,5 +1,5 @@
 /** Decides whether a variable that the test's `env` does not set may be pointed at the relay. It is pure. */
-import type { EnvFile } from '../../test-file/processes/env-files.ts';
+import type { Project } from '../../test-file/processes/env-files.ts';
 import { type Endpoint, listMentions, type Mention, type Variables } from './addresses.ts';
 
 /** The sources of a process's variables, in descending precedence. */
@@ -9,13 +9,9 @@ export interface Sources {
   readonly dotenv: Variables;
 }
 
-export interface Project {
-  /** All definitions in its environment files, including those in `.env`. */
-  readonly files: readonly EnvFile[];
-  readonly loadsDotenv: boolean;
-}
-
 const TEMPLATE = /(?:^|[./_-])(?:example|sample|template|tmpl|tpl|dist|schema)(?:\.[^/]*)?$/i;
+/** Many applications load `.env` only in development. */
+const PRODUCTION = /\b(?:NODE|RAILS|RACK|APP)_ENV=['"]?(?:prod|staging)|\s-e +production\b/;
 
 export function mergeSources({ env, inherited, dotenv }: Sources): Variables {
   return { ...dotenv, ...inherited, ...env };
@@ -45,19 +41,19 @@ export function leadsTo(named: Endpoint, seen: Endpoint): boolean {
  */
 export function findObjection(
   { variable, endpoint }: Mention,
-  sources: Sources,
-  { files, loadsDotenv }: Project,
+  sources: Sources & { readonly command: string },
+  { files, urls, loadsDotenv }: Project,
 ): string | undefined {
   const merged = mergeSources(sources);
   const isInherited = variable in sources.inherited;
   // Clients that shard by address would disagree if only some of them got the relay's.
   if (listCandidates(sources).filter((each) => each.variable === variable).length > 1)
     return 'it has several addresses';
+  const isAlias = (each: Mention): boolean =>
+    leadsTo(each.endpoint, endpoint) || leadsTo(endpoint, each.endpoint);
   const conflict = files.find(({ path, variables }) => {
     if (TEMPLATE.test(path) || (isInherited && path === '.env')) return false;
-    const aliases = listMentions(variables, []).filter(
-      (each) => leadsTo(each.endpoint, endpoint) || leadsTo(endpoint, each.endpoint),
-    );
+    const aliases = listMentions(variables, []).filter(isAlias);
     const related = [
       ...aliases.map((each) => each.variable),
       ...Object.keys(variables).filter((name) => getPrefix(name) === getPrefix(variable)),
@@ -67,8 +63,25 @@ export function findObjection(
   });
   if (conflict !== undefined) return `${conflict.path} has a conflicting value`;
   if (isInherited) return undefined;
-  if (/[$\\`]/.test(merged[variable] ?? '')) return 'its value depends on how .env is expanded';
+  const value = merged[variable] ?? '';
+  if (/[$\\`]/.test(value)) return 'its value depends on how .env is expanded';
+  // A port alone cannot select another database on the server.
+  if (/^\d+$/.test(value) && loadsDotenv) return undefined;
+  // If the application skips `.env`, the variable would override the default that it has used.
+  const fallback = urls.find(
+    ({ url }) => getDatabase(url) !== getDatabase(value) && listMentions({ url }, []).some(isAlias),
+  );
+  if (fallback !== undefined) return `${fallback.path} has another URL for the same server`;
+  const settings = Object.entries({ ...sources.inherited, ...sources.env }).map((entry) =>
+    entry.join('='),
+  );
+  if ([sources.command, ...settings].some((each) => PRODUCTION.test(each)))
+    return 'the application may not load .env in production mode';
   return loadsDotenv ? undefined : 'nothing shows that the application loads .env';
+}
+
+function getDatabase(url: string): string | undefined {
+  return /\/\/[^/]*\/([^?]+)/.exec(url)?.[1];
 }
 
 /** Variables with the same prefix, such as `DB_PORT` and `DB_NAME`, describe one connection. */

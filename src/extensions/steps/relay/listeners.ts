@@ -41,14 +41,10 @@ export class Listeners {
   }
 
   /** Returns the port or path that replaces an endpoint, or undefined if that is no dependency. */
-  open(
-    from: Member,
-    endpoint: Endpoint,
-    soleDatabase: number | undefined,
-  ): Promise<string | undefined> {
+  open(from: Member, endpoint: Endpoint): Promise<string | undefined> {
     return 'path' in endpoint
       ? this.#openPath(from, endpoint.path)
-      : this.#openPort(from, endpoint, soleDatabase);
+      : this.#openPort(from, endpoint);
   }
 
   has(endpoint: Endpoint): boolean {
@@ -60,18 +56,12 @@ export class Listeners {
     for (const server of this.#servers) server.close();
   }
 
-  async #openPort(
-    from: Member,
-    address: Address,
-    soleDatabase: number | undefined,
-  ): Promise<string | undefined> {
+  async #openPort(from: Member, address: Address): Promise<string | undefined> {
     const peer = this.#members.find(({ port }) => port === address.port);
     // The process may be about to listen on a port that nothing listens on yet.
     if (peer ? peer.service === from.service : !(await accepts(address))) return undefined;
-    // Clients may hash the address, so they share a port. Only Linux then reveals the owner of a connection, and it takes
-    // milliseconds, which would slow down the many applications that connect to their database for each request.
-    const isShared = process.platform === 'linux' && address.port !== soleDatabase;
-    const key = `${formatEndpoint(address)} ${isShared ? '' : from.name}`;
+    // Clients may hash the address, so they share a port. Only Linux then reveals the owner of a connection.
+    const key = `${formatEndpoint(address)} ${process.platform === 'linux' ? '' : from.name}`;
     const { clients = [], port: shared } = this.#ports.get(key) ?? {};
     const to = peer?.name ?? `${LOCALHOST}:${address.port}`;
     const port = shared ?? (await listenOnLoopback(() => this.#createServer(clients, to, address)));

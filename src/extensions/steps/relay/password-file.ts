@@ -1,5 +1,5 @@
 /** Keeps PostgreSQL's password file working, whose lines match by host and port. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Endpoint, Variables } from './addresses.ts';
@@ -9,6 +9,7 @@ export type Replacement = readonly [Endpoint, string];
 
 /** libpq looks up its default socket directory as `localhost`. */
 const DEFAULT_DIRECTORY = /^(?:(?:\/var)?\/run\/postgresql|\/tmp)\/?$/;
+const LOCAL_HOST = /^(?:\*|localhost|127\.0\.0\.1|\\:\\:1)$/i;
 
 /** Repeats each line that applies to a relayed endpoint. The order is kept, because the first match counts. */
 export function extendPasswords(text: string, replacements: readonly Replacement[]): string {
@@ -17,7 +18,9 @@ export function extendPasswords(text: string, replacements: readonly Replacement
     (line, host: string, port: string, rest: string) => {
       const added = replacements.flatMap(([endpoint, relayed]) => {
         if ('port' in endpoint)
-          return endpoint.port === Number(port) ? `${host}:${relayed}:${rest}` : [];
+          return endpoint.port === Number(port) && LOCAL_HOST.test(host)
+            ? `${host}:${relayed}:${rest}`
+            : [];
         const isDefault = host === 'localhost' && DEFAULT_DIRECTORY.test(endpoint.path);
         return isDefault || host === endpoint.path ? `${relayed}:${port}:${rest}` : [];
       });
@@ -26,18 +29,35 @@ export function extendPasswords(text: string, replacements: readonly Replacement
   );
 }
 
-/** Writes the extended file to `copy` if the process needs it, and returns the variable that selects it. */
-export function copyPasswords(
-  { PGPASSFILE, HOME = homedir() }: Variables,
-  directory: string,
-  replacements: readonly Replacement[],
-  copy: string,
-): Variables {
-  const text = readPrivateFile(resolve(directory, PGPASSFILE ?? join(HOME, '.pgpass')));
-  const extended = extendPasswords(text, replacements);
-  if (extended === text) return {};
-  writeFileSync(copy, extended, { mode: 0o600 });
-  return { PGPASSFILE: copy };
+export class PasswordFiles {
+  readonly #descriptors = new Map<string, number>();
+
+  /** Creates the extended file at `path` if the process needs it, and returns the variable that selects it. */
+  copy(
+    { PGPASSFILE, HOME = homedir() }: Variables,
+    directory: string,
+    replacements: readonly Replacement[],
+    path: string,
+  ): Variables {
+    const text = readPrivateFile(resolve(directory, PGPASSFILE ?? join(HOME, '.pgpass')));
+    const extended = extendPasswords(text, replacements);
+    if (extended === text) return {};
+    const descriptor = openSync(path, 'w', 0o600);
+    this.#descriptors.set(path, descriptor);
+    // An unlinked file cannot outlive hermes, even after SIGKILL. Only Linux lets another process open it.
+    const isUnlinked = process.platform === 'linux';
+    if (isUnlinked) rmSync(path);
+    writeFileSync(descriptor, extended);
+    return { PGPASSFILE: isUnlinked ? `/proc/${process.pid}/fd/${descriptor}` : path };
+  }
+
+  close(): void {
+    for (const [path, descriptor] of this.#descriptors) {
+      closeSync(descriptor);
+      rmSync(path, { force: true });
+    }
+    this.#descriptors.clear();
+  }
 }
 
 /** Clients ignore a file that other users can access. */

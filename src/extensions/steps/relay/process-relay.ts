@@ -9,31 +9,24 @@ import { clusterDir } from '../../../cluster/state/state-directory.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
-import { inspectProject, readDotenv } from '../../test-file/processes/env-files.ts';
+import { inspectProject, type Project, readDotenv } from '../../test-file/processes/env-files.ts';
 import type { Instance } from '../../test-file/processes/instances.ts';
 import { createProgram, getMarker } from '../../test-file/processes/program.ts';
 import {
   type Endpoint,
-  findSoleDatabase,
   formatEndpoint,
   listMentions,
   type Mention,
+  omitAmbiguous,
   replaceEndpoints,
   type Variables,
 } from './addresses.ts';
 import type { Adjustments } from './adjustments.ts';
 import { describeConnection, describeSqlite, isLocal } from './bypass.ts';
 import { declineTls } from './decline-tls.ts';
-import {
-  findObjection,
-  leadsTo,
-  listCandidates,
-  mergeSources,
-  type Project,
-  type Sources,
-} from './follow.ts';
+import { findObjection, leadsTo, listCandidates, mergeSources, type Sources } from './follow.ts';
 import { Listeners, type Member } from './listeners.ts';
-import { copyPasswords, type Replacement } from './password-file.ts';
+import { PasswordFiles, type Replacement } from './password-file.ts';
 import { ProcessObserver } from './process-observer.ts';
 import type { Bypass, Relay, RelayOptions } from './relay.ts';
 
@@ -42,6 +35,8 @@ export interface ProcessOptions {
   readonly directory: string;
   readonly spared: readonly NodeName[];
   readonly adjustments: Adjustments;
+  /** Whether the test has a `setup` whose data no `teardown` removes. */
+  readonly leavesSetupData: boolean;
   /** It aborts when the start is abandoned, which `restart` causes. */
   readonly signal: AbortSignal;
   readonly restart: (reason: string) => void;
@@ -59,13 +54,16 @@ interface Process extends Member, Sources {
 const SAMPLE_MS = { search: 2, run: 1000 };
 const REQUIRED_TLS = /ssl[ _-]?mode=(?:require|verify)/i;
 const WITHDRAWN = 'the application did not work with its connections adjusted for the relay';
+const REPEATED_SETUP = '"setup" would have to run again, and the test has no "teardown"';
 
 export class ProcessRelay implements Relay {
   readonly #options: RelayOptions & ProcessOptions;
   readonly #projects = new Map<string, Project>();
+  readonly #passwords = new PasswordFiles();
   #processes: readonly Process[] = [];
   #listeners: Listeners | undefined;
   #observer: ProcessObserver | undefined;
+  #hasSetupData = false;
 
   constructor(options: RelayOptions & ProcessOptions) {
     this.#options = options;
@@ -82,6 +80,7 @@ export class ProcessRelay implements Relay {
       if (hasCandidates) await this.#follow();
       this.#options.signal.throwIfAborted();
       this.#observer?.sampleEvery(SAMPLE_MS[hasCandidates || !this.#hasRoutes ? 'search' : 'run']);
+      this.#hasSetupData = this.#options.leavesSetupData;
       await base.setup?.(nodes, signal);
     };
     return withSpec({ ...base, program, setup }, getSpec(base));
@@ -142,6 +141,7 @@ export class ProcessRelay implements Relay {
 
   close(): void {
     this.#listeners?.close();
+    this.#passwords.close();
     this.#observer?.stop();
   }
 
@@ -187,21 +187,20 @@ export class ProcessRelay implements Relay {
     const replace = ({ endpoint }: Mention): string | undefined =>
       replacements.get(formatEndpoint(endpoint))?.[1];
     const merged = mergeSources(from);
-    const mentions = [...listMentions(from.env, ownPorts), ...from.candidates.filter(isFollowed)];
-    const database = findSoleDatabase(mentions, merged);
+    const env = omitAmbiguous(from.env, merged);
+    const mentions = [...listMentions(env, ownPorts), ...from.candidates.filter(isFollowed)];
     for (const mention of mentions) {
       const { endpoint } = mention;
       if ('path' in endpoint && adjustments.isWithdrawn) continue;
-      const replacement =
-        replace(mention) ?? (await this.#listeners?.open(from, endpoint, database));
+      const replacement = replace(mention) ?? (await this.#listeners?.open(from, endpoint));
       if (replacement === undefined) continue;
       replacements.set(formatEndpoint(endpoint), [endpoint, replacement]);
       from.relayed.push(mention);
     }
     return {
       ...replaceEndpoints(merged, [], (each) => (isFollowed(each) ? replace(each) : undefined)),
-      ...replaceEndpoints(from.env, ownPorts, replace),
-      ...copyPasswords(
+      ...replaceEndpoints(env, ownPorts, replace),
+      ...this.#passwords.copy(
         merged,
         directory,
         [...replacements.values()],
@@ -236,7 +235,15 @@ export class ProcessRelay implements Relay {
 
   #findObjection(from: Process, mention: Mention): string | undefined {
     const inspect = (): Project => inspectProject(from.command, this.#options.directory);
-    return findObjection(mention, from, getOrCreate(this.#projects, from.service, inspect));
+    const objection = findObjection(
+      mention,
+      from,
+      getOrCreate(this.#projects, from.service, inspect),
+    );
+    // A process of the test starts again without its data, but any other server keeps it.
+    const { endpoint } = mention;
+    const isOwn = 'port' in endpoint && this.#processes.some(({ port }) => port === endpoint.port);
+    return objection ?? (this.#hasSetupData && !isOwn ? REPEATED_SETUP : undefined);
   }
 
   #listDirect(): [Process, Endpoint][] {

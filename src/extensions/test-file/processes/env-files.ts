@@ -7,11 +7,19 @@ const ENV_FILE = /^\.env|\.env$/;
 /** Node ends an unquoted value at any `#`, but shells and python-dotenv do not. Django's keys often contain one. */
 const VALUE_WITH_HASH = /^(?:export )?(\w+) ?= ?([^\s"'#]+#\S*)/gm;
 const SOURCE_FILE =
-  /^(?:(?:package|composer)\.json|Gemfile|Pipfile|go\.mod|pom\.xml|requirements.*)$|(?<!\.hermes)\.(?:[cm]?[jt]s|py|rb|ru|php|go|sh|toml|gradle)$/;
-const MAX_SOURCE_FILES = 500;
-/** The libraries, options and frameworks that load `.env`, or the file's own name. */
+  /^(?:(?:package|composer)\.json|Gemfile|pom\.xml)$|\.(?:[cm]?[jt]s|py|rb|ru|php|go|sh|gradle)$/;
+const SETTINGS_FILE = /\.(?:json|ya?ml|toml|ini|properties)$/;
+/** Dependencies, tests and tools may load `.env` although the application does not. */
+const UNRELATED =
+  /^(?:\.(?!env)|(?:node_modules|vendor|venv|site-packages|__\w+__|tests?|spec|e2e|migrations|histories)$|(?:seeds?|migrate|conftest)\b)|[._-](?:hermes|test|spec|lock)\.|^(?:prisma|drizzle|jest|vitest|playwright)\.config\./;
+const MAX_DEPTH = 4;
+const MAX_FILES = 2000;
+/** The libraries, options and frameworks that load `.env`, or the file's own name. Prisma stopped doing so in version 7. */
 const LOADER =
-  /dotenv|loadEnvFile|read_env|decouple\b|[\s'"=/]\.env(?![\w.-])|"(?:next|nuxt|@prisma\/client|@nestjs\/config|@adonisjs\/core|laravel\/framework)":|^(?:exec )?(?:bun|foreman|honcho|pipenv) /i;
+  /(?<!")dotenv|"dotenv(?![\w-]*":)|loadEnvFile|read_env|decouple\b|[\s'"=/]\.env(?![\w.-])|"(?:next|nuxt|@nestjs\/config|@adonisjs\/core|laravel\/framework)":|"@prisma\/client": *"\D?[2-6]\.|^(?:exec )?(?:bun|foreman|honcho|pipenv|flask) /i;
+/** The other scripts of a package, such as its migrations, say nothing about the application. */
+const TOOL_SCRIPT = /"(?:test|db|migrat|seed)[^"]*": *"(?:[^"\\]|\\.)*"/g;
+const URL_LITERAL = /\b[a-z][\w+]{1,24}:\/\/[^\s'"`]+/g;
 const COMMENT = /^\s*(?:#|\/\/|\/?\*).*/gm;
 
 type Variables = Record<string, string>;
@@ -19,6 +27,14 @@ type Variables = Record<string, string>;
 export interface EnvFile {
   readonly path: string;
   readonly variables: Variables;
+}
+
+export interface Project {
+  /** All definitions in its environment files, including those in `.env`. */
+  readonly files: readonly EnvFile[];
+  /** The URLs in its command, its sources and its settings. */
+  readonly urls: readonly { readonly path: string; readonly url: string }[];
+  readonly loadsDotenv: boolean;
 }
 
 export function readEnvFiles(command: string, directory: string): Variables[] {
@@ -30,21 +46,26 @@ export function readDotenv(command: string, directory: string): Variables {
   return parseEnv(readText(join(findWorkingDirectory(command, directory), '.env'))) as Variables;
 }
 
-/** Searches the command and the top two levels of its directory for a loader of `.env`, and for other environment files. */
-export function inspectProject(
-  command: string,
-  directory: string,
-): { files: EnvFile[]; loadsDotenv: boolean } {
+/** Searches the command and the top levels of its directory for a loader of `.env`, and for other definitions of addresses. */
+export function inspectProject(command: string, directory: string): Project {
   const root = findWorkingDirectory(command, directory);
-  const nearby = listFiles(root).flatMap(listFiles);
-  const sources = nearby.filter((path) => SOURCE_FILE.test(basename(path)));
-  const text = [command, ...sources.slice(0, MAX_SOURCE_FILES).map(readText)]
-    .join('\n')
-    .replaceAll(COMMENT, '');
+  const nearby = listProjectFiles(root);
+  const read = (pattern: RegExp): { path: string; code: string }[] =>
+    nearby
+      .filter((path) => pattern.test(basename(path)))
+      .map((path) => ({
+        path: relative(root, path),
+        code: readText(path).replaceAll(COMMENT, ''),
+      }));
+  const sources = [{ path: 'the command', code: command }, ...read(SOURCE_FILE)];
+  const text = sources.map(({ code }) => code).join('\n');
+  const urls = [...sources, ...read(SETTINGS_FILE)].flatMap(({ path, code }) =>
+    Array.from(code.matchAll(URL_LITERAL), ([url]) => ({ path, url })),
+  );
   const named = text.split(/[^\w./-]+/).filter(isEnvFile);
   const paths = new Set([
     ...listEnvFiles(command, directory),
-    ...nearby.filter(isEnvFile),
+    ...[...listFiles(root).flatMap(listFiles), ...nearby].filter(isEnvFile),
     ...named.map((path) => resolve(root, path)),
   ]);
   const files = [...paths].flatMap((path) => {
@@ -53,7 +74,17 @@ export function inspectProject(
     const readings = [content, content.split('\n').toReversed().join('\n')].flatMap(parseEnvFile);
     return readings.map((variables) => ({ path: relative(root, path), variables }));
   });
-  return { files, loadsDotenv: LOADER.test(text) };
+  return { files, urls, loadsDotenv: LOADER.test(text.replaceAll(TOOL_SCRIPT, '')) };
+}
+
+/** The search is breadth-first, so that the limit omits only the deepest files. */
+function listProjectFiles(root: string): string[] {
+  const found = new Set([root]);
+  for (let depth = 0; depth < MAX_DEPTH && found.size < MAX_FILES; depth++)
+    for (const path of [...found].flatMap(listFiles))
+      if (isEnvFile(path) || (found.size < MAX_FILES && !UNRELATED.test(basename(path))))
+        found.add(path);
+  return [...found];
 }
 
 function findWorkingDirectory(command: string, directory: string): string {
