@@ -36,6 +36,12 @@ const APPLICATION = `
       await redis.sadd(key, id);
       if (await redis.scard(key) > 4) await routes.crash(key, id);
     },
+    // The calls of the schedules have higher ids than those of the load.
+    async overwrite(key, id) {
+      if (id % 1e6 > 1e5) return redis.set(key, 1);
+      await redis.multi().setnx(key, 1).incr(key).exec();
+      await redis.decr(key);
+    },
     async lease(key) {
       await redis.incr(key);
       setInterval(() => redis.pexpire(key, 600000), 250);
@@ -233,6 +239,21 @@ test('a trap finds a crash on a path that only the load takes, and a replay repe
   expect(JSON.parse(read('replay-plan.json')).steps.traps.only.at(-1).kind).toBe('kill');
   const replayed = await run(directory, ['replay', stored]);
   expect([replayed.code, replayed.results().steps?.schedules]).toEqual([1, {}]);
+});
+
+test('a failure that a model finds shows its trap, which the replay includes (nightly)', async () => {
+  const directory = save(
+    'overwrite',
+    `model: 'cas-register', faults: ['kill'], spare: ['redis'], concurrency: 1, inputs: { write: () => 1 },
+    actions: {
+      write: ({ http, key, id }) => http.post('/overwrite/' + key + '/' + id),
+      read: async ({ http, key }) => (await http.get('/count/' + key)) || null,
+    }`,
+  );
+  const { code, summary, read } = await run(directory, ['fuzz']);
+  expect(code, summary).toBe(1);
+  expect(summary).toMatch(/api[12] is killed before this reaches redis: DECR KEY/);
+  expect(JSON.parse(read('replay-plan.json')).steps.traps).toBeDefined();
 });
 
 test('a violation in the random phase is shown with the steps on its key', async () => {

@@ -63,8 +63,12 @@ function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
     nemesis: ['steps'],
     steps: { ...steps, isAlone: true, ...redactValue(changes) },
   });
-  const { schedule, traps: only } = anomalies.map(findTrace).find(namesFault) ?? {};
+  const traces = anomalies.map(findTrace);
+  const { schedule, traps: only } = traces.find(namesFault) ?? {};
   if (schedule !== undefined) return planAlone({ schedule });
   if (traps && only) return planAlone({ budgetMs: 0, traps: { ...traps, only } });
-  return steps.isAlone ? undefined : { ...plan, steps: { ...steps, budgetMs: 0 } };
+  if (steps.isAlone) return undefined;
+  // If a key has met both a trap and a timed fault, either may be the cause.
+  const hasMetTrap = traces.some((trace) => trace?.lines.some(({ type }) => type === 'fault'));
+  return { ...plan, steps: { ...(hasMetTrap ? planned : steps), budgetMs: 0 } };
 }

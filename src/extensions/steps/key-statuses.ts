@@ -10,7 +10,9 @@ export interface KeyStatus {
   readonly violatedNs?: number | undefined;
   /** The first `eventually` assertion that is false now. */
   readonly pending?: string | undefined;
-  /** Since when either kind has been false. */
+  /** Whether an `eventually` assertion throws now, as it may on a state that background work has yet to create. */
+  readonly hasError?: boolean;
+  /** Since when an assertion has been false. */
   readonly failedNs?: number | undefined;
   /** When all assertions last held. */
   readonly goodNs?: number | undefined;
@@ -73,11 +75,13 @@ export class KeyStatuses {
         f === 'observe' ? (value as RecordedObservation).violated : [(value as FailedAssert).place];
       const violated = earlier.violated ?? names.find((name) => !this.#eventually.includes(name));
       const pending = names.find((name) => this.#eventually.includes(name));
+      const { errors = {} } = value as Partial<RecordedObservation>;
       const isGood = violated === undefined && pending === undefined;
       this.#statuses.set(key, {
         violated,
         violatedNs: violated === undefined ? undefined : (earlier.violatedNs ?? time),
         pending,
+        hasError: this.#eventually.some((name) => Object.hasOwn(errors, name)),
         failedNs: isGood ? undefined : (earlier.failedNs ?? time),
         goodNs: isGood ? time : earlier.goodNs,
         changedNs: time,

@@ -91,7 +91,8 @@ export class RelayRun implements RunExtension {
   /** This precedes the test's preflight, whose calls would otherwise count as background work. */
   async prepare(): Promise<void> {
     this.tracer.phase = 'idle';
-    if (this.obstacle === undefined && (this.#steps.budgetMs > 0 || this.#plan.comparison))
+    const { budgetMs, traps } = this.#steps;
+    if (this.obstacle === undefined && (budgetMs > 0 || traps || this.#plan.comparison))
       await REAL_CLOCK.sleep(IDLE_MS);
     this.tracer.phase = 'running';
   }

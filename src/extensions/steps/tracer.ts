@@ -71,7 +71,13 @@ export class Tracer implements LinkListener {
 
   /** Returns the keys of the history that a step or its transaction has mentioned. */
   listKeys(step: Step): readonly number[] {
-    return this.#keys.get(step) ?? [];
+    return this.#keys.get(step)?.filter(Number.isInteger) ?? [];
+  }
+
+  /** Returns whether a step concerns only keys that no assertion sees, such as those of a recovery probe. */
+  isOutsideHistory(step: Step): boolean {
+    const keys = this.#keys.get(step) ?? [];
+    return keys.length > 0 && keys.every(Number.isNaN);
   }
 
   /** Returns the latest steps of an instance, whichever key they concern. */
@@ -165,8 +171,8 @@ export class Tracer implements LinkListener {
   #followKeys({ step, keys }: Message): void {
     const { link } = step;
     const inherited = link.inTransaction ? (this.#transactions.get(link) ?? []) : [];
-    const own = keys.length > MAX_KEYS_PER_STEP ? [] : keys.filter(Number.isInteger);
-    const all = [...new Set([...inherited, ...this.listKeys(step), ...own])];
+    const own = keys.length > MAX_KEYS_PER_STEP ? [] : keys;
+    const all = [...new Set([...inherited, ...(this.#keys.get(step) ?? []), ...own])];
     this.#keys.set(step, all);
     this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
   }

@@ -50,6 +50,7 @@ export class ArmedTraps {
   }
 
   #findTrap(message: Message): Trap | undefined {
+    if (this.#tracer.isOutsideHistory(message.step)) return undefined;
     const { shapes } = this.#tracer;
     const { from } = message.step.link.route;
     return shapes

@@ -30,10 +30,13 @@ export function findFirings(
   return recent.length > 0 ? recent : selectRelated(earlier, key);
 }
 
+/** Returns the keys whose work a trap has most likely interrupted. */
+export function listDirectKeys({ mentioned, inFlight }: Firing): readonly number[] {
+  return mentioned.length > 0 ? mentioned : inFlight;
+}
+
 function selectRelated(firings: readonly Firing[], key: number): Firing[] {
-  const isDirect = ({ mentioned, inFlight }: Firing): boolean =>
-    (mentioned.length > 0 ? mentioned : inFlight).includes(key);
-  const direct = firings.filter(isDirect);
+  const direct = firings.filter((each) => listDirectKeys(each).includes(key));
   return direct.length > 0 ? direct : firings.filter(({ unsettled }) => unsettled.includes(key));
 }
 

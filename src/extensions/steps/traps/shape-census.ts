@@ -51,8 +51,8 @@ export class ShapeCensus {
   readonly #committed = new WeakSet<Step>();
   /** The latest request of each instance that returned nothing. */
   readonly #lastEmpty = new Map<string, string>();
-  /** The shape of the first write in each open transaction. */
-  readonly #openWrites = new WeakMap<Link, string>();
+  /** The first write in each open transaction. */
+  readonly #openWrites = new WeakMap<Link, Request>();
   /** The latest commit of each instance. */
   readonly #lastCommits = new Map<string, string>();
   readonly #faults = new Map<string, number>();
@@ -79,7 +79,12 @@ export class ShapeCensus {
       for (const { shape, kind } of isCounted ? listRequests(step) : [])
         count(this.#shapes, nameShape(step, shape), kind, message);
     }
-    if (step.isDurable && !this.#isEmptyPoll(message)) this.#takeCommit(message, isCounted);
+    const first = this.#openWrites.get(step.link);
+    if (step.isDurable) {
+      if (!this.#isEmptyPoll(message)) this.#takeCommit(message, isCounted);
+    } else if (first !== undefined && step.requests.includes(first) && this.#isEmptyPoll(message))
+      // A worker may poll inside a transaction, which then has nothing to commit.
+      this.#openWrites.delete(step.link);
   }
 
   /** A key whose preparation is interrupted is abandoned, so the commits that `work` causes need no crash. */
@@ -151,12 +156,13 @@ export class ShapeCensus {
   #followTransaction(step: Step): void {
     const { link, requests } = step;
     const earlier = link.inTransaction ? this.#openWrites.get(link) : undefined;
-    const write = earlier ?? requests.find(({ kind }) => kind === 'write')?.shape;
+    const write = earlier ?? requests.find(({ kind }) => kind === 'write');
     const commit = requests.find(({ kind }) => kind === 'commit')?.shape;
     if (write === undefined) return void this.#openWrites.delete(link);
     this.#openWrites.set(link, write);
-    if (commit !== undefined) this.#commitNames.set(step, nameShape(step, `${commit} of ${write}`));
-    else if (!link.inTransaction) this.#commitNames.set(step, nameShape(step, write));
+    if (commit !== undefined)
+      this.#commitNames.set(step, nameShape(step, `${commit} of ${write.shape}`));
+    else if (!link.inTransaction) this.#commitNames.set(step, nameShape(step, write.shape));
   }
 
   /** A script may write and still return nothing, so the request must also be sent while idle, or again unchanged. */

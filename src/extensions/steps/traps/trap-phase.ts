@@ -5,7 +5,7 @@ import type { Plan } from '../../../runner/plan/plan.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
 import type { Progress } from '../../../runner/run/run-record.ts';
 import type { Reach } from '../step-obligations.ts';
-import { describeFirings, findFirings } from './firings.ts';
+import { describeFirings, findFirings, listDirectKeys } from './firings.ts';
 import { nameTrap } from './shape-census.ts';
 import { KILL_PASS } from './trap-order.ts';
 import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
@@ -37,6 +37,11 @@ export class TrapPhase {
   /** When the load ended, if a key has since had the whole settling time in vain. */
   get quietSinceNs(): number | undefined {
     return this.#runner.gate.quietSinceNs;
+  }
+
+  /** The keys whose work a trap has interrupted. */
+  get keys(): number[] {
+    return this.#runner.firings.flatMap(listDirectKeys);
   }
 
   get progress(): NonNullable<Progress['opening']> {
@@ -111,7 +116,7 @@ export class TrapPhase {
       ({ time }) => time > last.timeNs && time < failedNs,
     );
     const isMentioned = firings.some(({ mentioned }) => mentioned.includes(key));
-    if (hasLaterFault) return isMentioned ? { lines: described.lines } : {};
+    if (hasLaterFault) return listDirectKeys(last).includes(key) ? { lines: described.lines } : {};
     return { ...described, isMentioned };
   }
 

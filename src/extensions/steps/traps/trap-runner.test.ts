@@ -7,11 +7,17 @@ import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
 
 const LIMITS = { budgetMs: 20_000, limitMs: 180_000, allowsOvertime: true };
 
-/** Calls an action on a new key every 30 ms. `pending` has the keys whose `eventually` assertion is false. */
+interface LoadOptions {
+  /** The keys whose `eventually` assertion is false. */
+  pending?: Set<number>;
+  kinds?: string[];
+}
+
+/** Calls an action on a new key every 30 ms. */
 function startLoad(
   sim: Simulation,
   action: (key: number) => Promise<unknown>,
-  { pending, kinds = ['reset', 'kill'] }: { pending?: Set<number>; kinds?: string[] } = {},
+  { pending, kinds = ['reset', 'kill'] }: LoadOptions = {},
 ) {
   let pauses = 0;
   const pause = () => {
@@ -163,4 +169,37 @@ test('a replay repeats only its trap, and reports one that no longer fires', asy
   };
   expect(await replay('api → db BEGIN')).toEqual([true, Array(21).fill('api → db BEGIN')]);
   expect(await replay('api → db LOCK')).toEqual([false, []]);
+});
+
+test('a replay reports a trap that no longer fires, even if another one does', async () => {
+  const sim = new Simulation();
+  const runner = startLoad(sim, () => sim.sendAll('api', 'UPDATE'));
+  const traps = ['api → db UPDATE', 'api → db LOCK'].map(
+    (point) => ({ kind: 'kill', side: 'request', point }) as const,
+  );
+  expect(await sim.run(runner.replay(traps))).toBe(false);
+});
+
+test.each([
+  ['the job of a recovery probe', 'key-p10000'],
+  ['a transaction that has claimed no job', undefined],
+])('a kill is not spent on %s', async (_, unchecked) => {
+  const sim = new Simulation();
+  const runner = startLoad(sim, async (key) => {
+    const link = sim.createLink('worker');
+    await sim.send(link, 'BEGIN');
+    await sim.send(link, 'CLAIM', () => (key % 5 === 0 ? `key-${key}` : unchecked));
+    await sim.send(link, 'COMMIT');
+  });
+  await sim.run(sim.sleep(100));
+  const point = 'worker → db COMMIT of CLAIM';
+  await sim.run(runner.replay([{ kind: 'kill', side: 'request', point }]));
+  expect(runner.firings.map(({ mentioned }) => mentioned.length)).toEqual([1, 1, 1]);
+});
+
+test('the first trap is not blamed for the keys of the earlier load', async () => {
+  const sim = new Simulation();
+  const runner = startLoad(sim, (key) => sim.sendAll('api', `UPDATE key-${key}`));
+  expect(await runTraps(sim, runner)).not.toEqual([]);
+  expect(findFirings(runner.firings, 0, {})).toEqual([]);
 });

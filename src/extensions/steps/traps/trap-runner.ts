@@ -80,6 +80,9 @@ export class TrapRunner {
   /** Sets the traps that are due, or only those that `isSelected` accepts. */
   async run(limits: TimeLimits, isSelected: (trap: Trap) => boolean = () => true): Promise<void> {
     const { clock, services } = this.#options;
+    if (!this.candidates.some(({ trap }) => isSelected(trap))) return;
+    // The first trap must not be blamed for what the load or a timed fault has done before it.
+    await this.#settle();
     const earlier = this.firings.length;
     const { budgetMs, limitMs = budgetMs } = limits;
     const whole = new Budget(limits, clock, services);
@@ -100,7 +103,7 @@ export class TrapRunner {
     if (this.firings.length > earlier) await this.#conclude();
   }
 
-  /** Repeats stored traps. Returns false if the code has changed so that none of them fires. */
+  /** Repeats stored traps. Returns false if the code has changed so that one of them no longer fires. */
   async replay(traps: readonly Trap[]): Promise<boolean> {
     for (const trap of traps) {
       const earlier = this.firings.length;
@@ -114,7 +117,8 @@ export class TrapRunner {
       await this.#confirmResets(earlier);
     }
     await this.#conclude();
-    return this.firings.length > 0;
+    const fired = new Set(this.firings.map(({ trap }) => nameTrap(trap)));
+    return this.#isOver() || traps.every((trap) => fired.has(nameTrap(trap)));
   }
 
   readonly #isOver = (): boolean =>
@@ -197,7 +201,7 @@ export class TrapRunner {
   #record({ step, ...trip }: Trip): void {
     const { tracer } = this.#options;
     const inFlight = tracer.keysInFlight;
-    const recent = this.gate.takeRecent();
+    const recent = this.gate.takeFiring();
     tracer.shapes.addFault(trip.trap, step);
     this.firings.push({ ...trip, inFlight, unsettled: [...inFlight, ...recent] });
   }
