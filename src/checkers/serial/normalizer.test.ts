@@ -79,3 +79,12 @@ test('an ignored path may differ or be absent', () => {
   const other = (): Json => ({ a: [{ tries: 2, n: 2 }], b: [{ tries: { x: 1 } }] });
   expect(compare(serial, other, ['state.*[].tries'])).toEqual(['state.a[].n']);
 });
+
+test('a generated name stays masked when its key is observed again', () => {
+  const normalizer = new Normalizer();
+  const first = createExecution(1, 'a', () => 'brave-otter');
+  const second = createExecution(2, 'a', () => 'calm-heron');
+  normalizer.learn(first, second);
+  normalizer.learn(first, { ...first });
+  expect(normalizer.normalize(first)).toEqual(normalizer.normalize(second));
+});

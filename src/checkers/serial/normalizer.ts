@@ -69,7 +69,8 @@ export class Normalizer {
       const { path, left, right } = values;
       const words = getOrCreate(this.#words, path, () => new Set<string>());
       const { size } = words;
-      for (const value of left)
+      // Two observations of one key also share its generated names.
+      for (const value of a.key === b.key ? [] : left)
         if (!/\d/.test(value) && right.includes(value)) words.add(withoutLetters(value));
       if (this.#noisy.has(path) ? words.size > size : varies(values)) this.#cache.clear();
       if (varies(values)) this.#noisy.add(path);
