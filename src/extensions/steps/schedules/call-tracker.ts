@@ -106,7 +106,7 @@ export class CallTracker implements AttemptState {
 
   #add(call: Call, { step, side, signature, timeMs }: Message): void {
     const { link } = step;
-    const point = `${signature} #${call.steps.filter((each) => each.signature === signature).length + 1}`;
+    const point = namePoint(call, step, signature);
     call.steps.push({
       step,
       signature,
@@ -135,4 +135,21 @@ export class CallTracker implements AttemptState {
     const { letter } = this.#owners.get(step) as Call;
     this.#tracer.getTrace(this.key).push({ ...this.#tracer.createLine(step), call: letter });
   }
+}
+
+/** Read-only commits are numbered separately, because those of background work would shift the numbers of the call's own. */
+function namePoint(call: Call, step: Step, signature: string): string {
+  const prefix = `${signature}${isReadOnlyCommit(call, step) ? ' (read-only)' : ''} #`;
+  return `${prefix}${call.steps.filter(({ point }) => point.startsWith(prefix)).length + 1}`;
+}
+
+/** The step's own `isDurable` is unknown until its reply, which is too late to hold it. */
+function isReadOnlyCommit({ steps }: Call, commit: Step): boolean {
+  if (commit.request.kind !== 'commit') return false;
+  const earlier = steps.map(({ step }) => step).filter(({ link }) => link === commit.link);
+  const end = earlier.findLastIndex(
+    ({ isDurable, request }) => isDurable || request.kind === 'rollback',
+  );
+  const requests = [...earlier.slice(end + 1), commit].flatMap((step) => step.requests);
+  return !requests.some(({ kind }) => kind === 'write');
 }
