@@ -55,6 +55,7 @@ test('a call is held at both ends of each transaction, and is killed only betwee
     'race request COMMIT',
     'race request SET k',
     'reset reply COMMIT',
+    'reset request COMMIT',
     'reset reply SET k',
     'reset request SET k',
     'kill request SET k',

@@ -61,14 +61,15 @@ function listRacesOfPair(before: Round['before'], [a, b]: Pair, find: FindFootpr
   });
 }
 
-/** Loses the reply to each commit, and interrupts or stalls each call between two commits. */
+/** Loses each commit and its reply, and kills or stalls each call between two commits. */
 export function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
   const byCall = faulted.map((call) => {
     const scenario = { before, first: call, second: call };
     const committed = find(call).transactions.filter(({ commit }) => commit !== undefined);
     return committed.flatMap((transaction, i) => {
       const commit = transaction.commit as HoldPoint;
-      const kinds = i > 0 ? (['reset', 'kill', 'stall'] as const) : [];
+      // Nothing is durable before the first commit, but the application may ignore its failure and report success.
+      const kinds: Schedule['kind'][] = i > 0 ? ['reset', 'kill', 'stall'] : ['reset'];
       return [
         createTask('reset', scenario, transaction, commit, 'reply'),
         ...kinds.map((kind) => createTask(kind, scenario, transaction, commit)),
