@@ -167,6 +167,57 @@ describe('fuzz()', () => {
     );
   });
 
+  test('races an action from the state in which it has an effect (nightly)', async () => {
+    const update = (context: { key: string }) => (count(context) > 0 ? racy(context) : sleep(1));
+    expect(listSubjects(await run({ actions: { create: safe, update } }))).toContain(
+      'update + update',
+    );
+  });
+
+  test('allows an abort that the action returns', async () => {
+    const optimistic = async (context: { key: string }) =>
+      (await sleep(3, count(context))) === count(context)
+        ? increment(context)
+        : { errors: [{ message: 'conflict' }] };
+    expect(await run({ actions: { optimistic } })).toMatchObject({ valid: true });
+  });
+
+  test('finds a seat that is sold twice by an action that returns its rejection', async () => {
+    const book = async (context: { key: string }) => {
+      const ok = await sleep(3, count(context) === 0);
+      counts.set(context.key, 1);
+      return { ok };
+    };
+    expect(listSubjects(await run({ actions: { book } }))).toEqual(['book + book']);
+  });
+
+  test('does not report a state that depends on the order of the ids', async () => {
+    const rows = new Map<string, { last: number; max: number }>();
+    const write =
+      (delayMs: number): Test['actions'][string] =>
+      async ({ key, id }) => {
+        await sleep(delayMs);
+        rows.set(key, { last: id, max: Math.max(id, rows.get(key)?.max ?? 0) });
+      };
+    const actions = { slow: write(5), fast: write(1) };
+    expect(listSubjects(await run({ actions, observe: ({ key }) => rows.get(key) }))).toEqual([]);
+  });
+
+  test('does not compare a test whose assertions are inline', async () => {
+    const observe = (context: { key: string }): void => {
+      expect(count(context)).toBeLessThan(99);
+    };
+    expect(await run({ actions: { safe }, observe })).not.toHaveProperty('comparison');
+  });
+
+  test('masks the credentials in the inputs', async () => {
+    let drawn = 0;
+    const inputs = { racy: () => ({ password: `hush-hush-${drawn++ === 3 ? 1 : 2}` }) };
+    const verdict = await run({ actions: { racy }, inputs } as Test);
+    expect(listSubjects(verdict)).toEqual(['racy + racy']);
+    expect(readFileSync(join(root, 'latest', 'history.jsonl'), 'utf8')).not.toContain('hush');
+  });
+
   test.each<[unknown, string]>([
     ['yes', 'must be a boolean or an object'],
     [{ exept: [] }, 'has no member "exept"'],

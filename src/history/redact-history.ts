@@ -4,7 +4,15 @@ import type { History } from './event.ts';
 
 const CLIENT_FIELDS = ['value', 'result', 'observed', 'error'];
 const CALL_FIELDS = ['input', 'error'];
-const OBSERVER_FIELDS = ['state', 'errors', 'message', 'lines', 'schedule', 'prepared'];
+const OBSERVER_FIELDS = [
+  'state',
+  'errors',
+  'message',
+  'lines',
+  'schedule',
+  'prepared',
+  'statement',
+];
 
 export function redactEvent<Event extends object>(event: Event): Event {
   const { process, value } = event as { readonly process?: unknown; readonly value: object };

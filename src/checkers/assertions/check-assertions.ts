@@ -133,7 +133,7 @@ function findMissingChecks(history: History): Doubt | undefined {
   if (hasOthers || count > 0 || findScope(history) !== undefined) return undefined;
   return {
     reason: 'nothing-to-check',
-    why: 'The test has no "always", "eventually" or "checks", and hermes cannot tell whether its actions assert anything.',
+    why: 'The test has no "always", "eventually", "checks" or "atomic: true", and hermes cannot tell whether its actions assert anything.',
   };
 }
 

@@ -206,3 +206,34 @@ test('masked secrets keep their equality', () => {
   expect(compare('owner')).toMatchObject({ valid: true, comparison: { masked: [] } });
   expect(compare('guest').comparison?.differences).toMatchObject([{ paths: ['state.token'] }]);
 });
+
+test('a secret in a statement is masked', () => {
+  rememberCredentials({ token: 'hushhush' });
+  const verdict = check((builder) =>
+    builder.addSchedule('a b', loseUpdate, 2, { statement: 'SET session:hushhush' }),
+  );
+  expect(verdict.comparison?.differences[0]?.statement).toMatch(/^SET session:\*{3}/);
+});
+
+test('an error of observe is a difference, but never a pass', () => {
+  const fail: Observe = ({ calls }) => (calls.length > 0 ? 'observe failed: HTTP 500' : null);
+  const race = (builder: HistoryBuilder) => builder.addSchedule('a b', fail);
+  expect(check(race)).toMatchObject({ reason: 'not-atomic' });
+  expect(check(race, {}, fail)).toMatchObject({ reason: 'nothing-to-check' });
+});
+
+test('an action that is always rejected makes a pass weak', () => {
+  const verdict = check((builder) => {
+    builder.addSchedule('a b', countCalls);
+    builder.addSerial(countCalls, ['c?']);
+  });
+  expect(verdict).toMatchObject({ weakReason: expect.stringContaining('c succeeded in no') });
+});
+
+test('the line to paste has only paths that a test may ignore', () => {
+  const observe =
+    (n: number): Observe =>
+    () => ({ 'tags[0]': n });
+  const { comparison } = check((builder) => builder.addSchedule('a b', observe(1)), {}, observe(2));
+  expect(listDecisions(comparison!).join()).not.toContain('ignore');
+});

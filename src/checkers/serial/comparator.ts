@@ -55,16 +55,18 @@ export class Comparator {
 
   /** Groups the results that match no serial order by their signatures. Each group is one difference. */
   groupSuspects(results: readonly Result[]): Map<string, Suspect[]> {
+    const replays = Map.groupBy(this.#executions.values(), ({ replayOf }) => replayOf);
     const suspects = results.flatMap(({ execution, match }) =>
-      'paths' in match ? this.#assess(execution, match) : [],
+      'paths' in match ? this.#assess(execution, match, replays.get(execution.key)) : [],
     );
     return Map.groupBy(suspects, nameDifference);
   }
 
-  #assess(execution: ScheduledExecution, match: Deviation): Suspect {
-    const replays = [...this.#executions.values()].filter(
-      ({ replayOf }) => replayOf === execution.key,
-    );
+  #assess(
+    execution: ScheduledExecution,
+    match: Deviation,
+    replays: readonly ScheduledExecution[] = [],
+  ): Suspect {
     const recurrences = replays.filter((replay) => isAlike(match, matchOrders(replay, this.model)));
     // Keys are numbered in the order of their use. A serial run after the replays shows that the application has not drifted.
     const lastKey = recurrences[MIN_RECURRENCES - 1]?.key ?? Infinity;

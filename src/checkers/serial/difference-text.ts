@@ -4,7 +4,7 @@ import { truncate } from '../../base/truncate.ts';
 import { formatTrace } from '../steps/trace-text.ts';
 import type { Comparison, Difference } from './comparison.ts';
 import { groupByStatement } from './list-differences.ts';
-import { ROOT } from './paths.ts';
+import { isIgnorable } from './paths.ts';
 import type { Exemptions } from './serial-events.ts';
 
 const MAX_STATEMENT_LENGTH = 90;
@@ -81,11 +81,6 @@ export function listDecisions({ atomic, differences }: Comparison): [string, str
     ],
   ];
   return decisions.filter((each) => each !== false);
-}
-
-/** Nothing would be left to compare without the whole state, or without all of its elements. */
-function isIgnorable(path: string): boolean {
-  return path.replaceAll('[]', '') !== ROOT;
 }
 
 function formatSetting(exemptions: Required<Exemptions>): string {

@@ -2,7 +2,12 @@
 import { truncate } from '../../base/truncate.ts';
 import { diffStates, type Mismatch } from './diff-states.ts';
 import { toLetter } from './normalizer.ts';
-import type { CompletedCall, Execution, ScheduledExecution } from './serial-events.ts';
+import {
+  type CompletedCall,
+  type Execution,
+  OBSERVE_FAILED,
+  type ScheduledExecution,
+} from './serial-events.ts';
 import type { SerialModel } from './serial-model.ts';
 
 /** With `state`, no order leaves this state. With `outcome`, one does, but other calls succeed in it. */
@@ -52,7 +57,8 @@ export function listOrders({
 }
 
 export function matchOrders(execution: ScheduledExecution, model: SerialModel): Match {
-  if (execution.state === undefined) return { kind: 'inconclusive', why: 'observe kept failing' };
+  if (execution.state === undefined)
+    return { kind: 'inconclusive', why: 'observe kept failing or was too slow' };
   const orders = listOrders(execution);
   const why = orders.map(({ calls }) => model.findProblem(calls)).find(Boolean);
   if (why !== undefined) return { kind: 'inconclusive', why };
@@ -62,11 +68,18 @@ export function matchOrders(execution: ScheduledExecution, model: SerialModel): 
   const nearest = candidates[0] as Candidate;
   const paths = [...new Set(nearest.state.map(({ path }) => path))];
   if (paths.length > 0) return { kind: 'state', paths, explanation: explainState(candidates) };
-  if (nearest.outcome.length === 0) return { kind: 'serial' };
+  if (nearest.outcome.length === 0) return acceptState(execution);
   const explanation = nearest.outcome.map(
     (mismatch) => `${formatMismatch(mismatch)} ${nearest.name}, which leaves this state`,
   );
   return { kind: 'outcome', paths, explanation };
+}
+
+/** Equal errors say nothing about the data behind them. */
+function acceptState({ state }: Execution): Match {
+  return typeof state === 'string' && state.startsWith(OBSERVE_FAILED)
+    ? { kind: 'inconclusive', why: 'observe also throws after their serial runs' }
+    : { kind: 'serial' };
 }
 
 function compare(execution: Execution, order: Order, model: SerialModel): Candidate {

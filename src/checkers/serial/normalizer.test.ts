@@ -88,3 +88,10 @@ test('a generated name stays masked when its key is observed again', () => {
   normalizer.learn(first, { ...first });
   expect(normalizer.normalize(first)).toEqual(normalizer.normalize(second));
 });
+
+test('an ignored path may lead through generated member names', () => {
+  const observe =
+    (n: number): Observe =>
+    ({ key }) => ({ [key]: { tries: n, n } });
+  expect(compare(observe(1), observe(2), ['state.*.tries'])).toEqual(['state[].value.n']);
+});

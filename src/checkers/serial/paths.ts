@@ -25,8 +25,15 @@ export function listMembers(value: Json): [name: string, member: Json][] {
   return isObject(value) ? (Object.entries(value) as [string, Json][]) : [];
 }
 
+/** Returns whether a test may ignore a path. Nothing would be left without the whole state, or without all of its elements. */
+export function isIgnorable(path: string): boolean {
+  return /^state(?:\[\])*(?:\.[^.]+)+$/.test(path) && !/\[[^\]]/.test(path);
+}
+
+/** An object with generated member names becomes a list of entries, so `.*` also matches `[].value`. */
 export function compilePath(pattern: string): RegExp {
-  return new RegExp(`^${pattern.split('*').map(escapeRegExp).join('[^.]*')}$`);
+  const parts = pattern.split('.*').map((part) => part.split('*').map(escapeRegExp).join('[^.]*'));
+  return new RegExp(`^${parts.join(String.raw`(?:\.[^.]*|\[\]\.value)`)}$`);
 }
 
 export function escapeRegExp(text: string): string {

@@ -18,6 +18,8 @@ export interface Effects {
   /** The other actions that have written, and those whose writes no relay could have seen. */
   readonly blind: readonly string[];
   readonly possiblyBlind: readonly string[];
+  /** The actions that have never succeeded. */
+  readonly rejected: readonly string[];
 }
 
 const MAX_NAMES = 4;
@@ -32,8 +34,15 @@ export function findEffects(model: SerialModel): Effects {
   );
   const select = (matches: (own: Execution[]) => boolean): string[] =>
     [...Map.groupBy(invisible, getAction)].flatMap(([action, own]) => (matches(own) ? action : []));
+  const byAction = Map.groupBy(
+    model.all.flatMap((run) => run.calls),
+    ({ action }) => action,
+  );
   return {
     visible,
+    rejected: [...byAction].flatMap(([action, own]) =>
+      own.some(({ outcome }) => outcome === 'ok') ? [] : action,
+    ),
     blind: select((own) => own.some(({ hasWritten }) => hasWritten)),
     possiblyBlind: select((own) => own.every(({ hasWritten }) => hasWritten === undefined)),
   };
@@ -83,7 +92,7 @@ function findStatus(results: readonly Result[]): Pick<SubjectResult, 'status' | 
 
 export function listUnmet(
   subjects: readonly SubjectResult[],
-  { blind, possiblyBlind }: Effects,
+  { blind, possiblyBlind, rejected }: Effects,
   end: ComparisonEnd | undefined,
 ): Comparison['unmet'] {
   const {
@@ -104,9 +113,7 @@ export function listUnmet(
       Map.groupBy(inconclusive, ({ why = '' }) => why),
       ([why, group]) => ({
         problem: `${abbreviate(group.map(({ name }) => name))} could not be compared, because ${why}`,
-        remedy: why.startsWith('equal')
-          ? 'leave random values out of observe, or raise "settle" for background work'
-          : 'the calls must be asynchronous, and get a response within "timeout"',
+        remedy: suggestRemedy(why),
       }),
     ),
     untried.length > 0 && {
@@ -118,6 +125,10 @@ export function listUnmet(
       remedy: moreTime,
     },
     end === undefined && { problem: 'the comparison was stopped', remedy: 'let the run finish' },
+    rejected.length > 0 && {
+      problem: `${joinList(rejected)} succeeded in no serial run`,
+      remedy: 'check the request; a result such as false or { error } counts as a rejection',
+    },
     blind.length > 0 && {
       problem: `observe is blind to the writes of ${joinList(blind)}`,
       remedy: 'return the data that they change',
@@ -127,6 +138,13 @@ export function listUnmet(
       remedy: 'return the data that each action changes, and exempt one that only reads',
     },
   ].filter((each) => each !== false);
+}
+
+function suggestRemedy(why: string): string {
+  if (why.startsWith('equal'))
+    return 'leave random values out of observe, or raise "settle" for background work';
+  if (why.startsWith('observe')) return 'observe must return promptly, with null for missing data';
+  return 'the calls must be asynchronous, and get a response within "timeout"';
 }
 
 function abbreviate(names: readonly string[]): string {

@@ -48,7 +48,7 @@ export interface Execution {
   /** The key as the test's functions received it. */
   readonly name: string;
   readonly calls: readonly CompletedCall[];
-  /** It is absent if the service was unavailable. */
+  /** It is absent if the service was unavailable, or the time was up. */
   readonly state?: Json;
   /** The identifiers from `prepare` that the state contains, by their paths. */
   readonly prepared: Readonly<Record<string, string>>;
@@ -65,6 +65,9 @@ export interface Execution {
   /** The key of the execution that this one repeats. */
   readonly replayOf?: number;
 }
+
+/** The start of the state of a key for which `observe` keeps throwing the same error. */
+export const OBSERVE_FAILED = 'observe failed: ';
 
 export type ScheduledExecution = Execution & { readonly schedule: Schedule };
 

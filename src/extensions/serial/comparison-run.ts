@@ -17,13 +17,15 @@ import type { RunControls, RunExtension } from '../../runner/run/run-extension.t
 import type { Progress } from '../../runner/run/run-record.ts';
 import { RelayRun } from '../steps/relay-run.ts';
 import type { AttemptContext } from '../steps/schedules/attempt.ts';
-import { Callers } from '../steps/schedules/callers.ts';
+import type { Callers } from '../steps/schedules/callers.ts';
 import { type Exploration, StepsRun } from '../steps/steps-run.ts';
 import { requireDuration } from '../test-file/define-test.ts';
+import { getSettleMs } from '../test-file/settling.ts';
 import { TestRun } from '../test-file/test-run.ts';
 import { drawInput, hasOwnChecks, listUsedActions } from '../test-file/test-workload.ts';
 import { Executor } from './executor.ts';
 import type { Task } from './list-tasks.ts';
+import { OrderedCallers } from './ordered-callers.ts';
 import { PairExplorer } from './pair-explorer.ts';
 import type { ComparisonPlan } from './plan-comparison.ts';
 import { listActions, listRounds, type Round } from './rounds.ts';
@@ -128,7 +130,12 @@ export class ComparisonRun implements RunExtension {
     const test = this.#test;
     const isStopped = (): boolean => this.#isStopped;
     const settleMs = requireDuration(test.clients.test.settle ?? DEFAULT_SETTLE, 'settle');
-    const callers = new Callers(run, test.clients, test.preflightId - ID_OFFSET, FIRST_PROCESS);
+    const callers = new OrderedCallers(
+      run,
+      test.clients,
+      test.preflightId - ID_OFFSET,
+      FIRST_PROCESS,
+    );
     const reader = new StateReader(test, run.plan.clients.timeoutMs);
     const relay = this.#createContext(callers);
     const comparator = new Comparator(this.#atomic?.ignore);
@@ -145,6 +152,8 @@ export class ComparisonRun implements RunExtension {
       executor,
       queue,
       comparator,
+      // A queue redelivers the job of a crashed worker only after a timeout, which is commonly 30 s.
+      repairMs: this.#relay?.hasWorkers ? getSettleMs(test.clients.test) : settleMs,
       budgetMs: this.#plan.budgetMs,
       isStopped,
       allows: (task) => this.#allows(task),

@@ -11,6 +11,7 @@ import { listDifferences } from '../../checkers/serial/list-differences.ts';
 import { listOrders } from '../../checkers/serial/match-orders.ts';
 import {
   getSubject,
+  isInterruption,
   nameSubject,
   NO_POINT,
   type ScheduledExecution,
@@ -24,6 +25,8 @@ export interface ConfirmerOptions {
   readonly executor: Executor;
   readonly serialRuns: SerialRuns;
   readonly queue: SettlingQueue;
+  /** The second settling time of an interrupted call. */
+  readonly repairMs: number;
   isStopped(): boolean;
   onDifference(difference: Difference): void;
 }
@@ -99,9 +102,10 @@ export class Confirmer {
 
   /** Each order gets as many runs as the schedule, so that a rare random result is more likely to occur in a serial run. */
   async #runControls({ confirmation, group, execution, size }: Batch): Promise<void> {
-    const { serialRuns, queue } = this.#options;
+    const { serialRuns, queue, repairMs } = this.#options;
+    const delayMs = isInterruption(execution.schedule) ? repairMs : undefined;
     // The application may only have been slow, so the suspects get a second settling time.
-    for (const suspect of group) queue.observeLater(suspect.execution.key);
+    for (const suspect of group) queue.observeLater(suspect.execution.key, delayMs);
     for (const { calls } of listOrders(execution)) {
       serialRuns.revisit(calls);
       confirmation.lastKey = await serialRuns.repeat(calls, size);

@@ -13,10 +13,11 @@ import type { PlannedCall, Schedule, TraceLine } from '../../checkers/steps/step
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { Attempt, type AttemptContext } from '../steps/schedules/attempt.ts';
 import { type AttributedStep, hasResponse } from '../steps/schedules/call.ts';
-import type { Callers } from '../steps/schedules/callers.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import { DirectAttempt, type DirectCall } from './direct-attempt.ts';
 import type { Task } from './list-tasks.ts';
+import type { OrderedCallers } from './ordered-callers.ts';
+import { describeRejection } from './returned-rejection.ts';
 import { hasOwnChecks } from '../test-file/test-workload.ts';
 
 /** An execution whose state has yet to be observed. */
@@ -30,7 +31,7 @@ export interface Performed {
 export interface ExecutorOptions {
   readonly run: RunControls;
   readonly test: TestRun;
-  readonly callers: Callers;
+  readonly callers: OrderedCallers;
   /** It is undefined if no connection is relayed. */
   readonly relay: AttemptContext | undefined;
   isStopped(): boolean;
@@ -58,15 +59,16 @@ export class Executor {
 
   /**
    * Returns undefined if the result says nothing about the application. `isSwapped` exchanges the instances that get the calls,
-   * which shows what depends on the instance.
+   * which shows what depends on the instance. Calls that come from a schedule keep the order of their ids.
    */
   async runSerially(
-    calls: readonly PlannedCall[],
+    calls: readonly (PlannedCall & { readonly id?: number })[],
     isSwapped = false,
   ): Promise<Performed | undefined> {
     const { relay, callers, test, isStopped } = this.#options;
     const first = calls.at(-1);
     callers.swapNodes(isSwapped);
+    callers.orderIdsLike(calls.flatMap(({ id }) => id ?? []));
     if (relay === undefined || first === undefined) return this.#runDirectly(calls);
     const attempt = await new Attempt(relay, isStopped).run({ before: calls.slice(0, -1), first });
     const execution = await this.#complete(attempt, calls, attempt.hasResponses);
@@ -83,6 +85,7 @@ export class Executor {
     replayOf?: number,
   ): Promise<Performed | undefined> {
     this.#options.callers.swapNodes(false);
+    this.#options.callers.orderIdsLike([]);
     const performed = await (schedule.point === NO_POINT
       ? this.#startTogether(schedule)
       : this.#disturb(schedule));
@@ -170,6 +173,8 @@ export class Executor {
 
 function toCompleted({ action, input }: PlannedCall, call: DirectCall): CompletedCall {
   const outcome = call.outcome as Outcome;
-  const error = outcome.type === 'ok' ? undefined : outcome.error;
-  return { action, input, id: call.id, outcome: outcome.type, ...given({ error }) };
+  const error = outcome.type === 'ok' ? describeRejection(outcome.result) : outcome.error;
+  // A returned rejection does not promise that the call had no effect.
+  const type = outcome.type === 'ok' && error !== undefined ? 'info' : outcome.type;
+  return { action, input, id: call.id, outcome: type, ...given({ error }) };
 }

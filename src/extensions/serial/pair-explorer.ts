@@ -2,15 +2,20 @@
 import { plural } from '../../base/format.ts';
 import { isInterruption, type Subject } from '../../checkers/serial/serial-events.ts';
 import type { PlannedCall, ScheduleKind } from '../../checkers/steps/step-events.ts';
+import { redactObservation } from '../../history/redact-history.ts';
 import { Confirmer, type ConfirmerOptions } from './confirmer.ts';
+import { Continuations } from './continuations.ts';
 import type { Executor } from './executor.ts';
 import { listFaults, listRaces, type Task } from './list-tasks.ts';
-import { continueRound, listActions, type Round } from './rounds.ts';
+import { listActions, type Round } from './rounds.ts';
 import { SerialRuns } from './serial-runs.ts';
 import type { SettlingQueue } from './settling-queue.ts';
 import { TaskList } from './task-list.ts';
 
-export interface PairExplorerOptions extends Pick<ConfirmerOptions, 'comparator' | 'onDifference'> {
+export interface PairExplorerOptions extends Pick<
+  ConfirmerOptions,
+  'comparator' | 'repairMs' | 'onDifference'
+> {
   readonly rounds: readonly Round[];
   readonly executor: Executor;
   readonly queue: SettlingQueue;
@@ -21,8 +26,10 @@ export interface PairExplorerOptions extends Pick<ConfirmerOptions, 'comparator'
 
 /** Races find far more than faults do, so they get this share of the time first. */
 const RACE_SHARE = 0.85;
-/** The last confirmations may take this much longer than the budget. */
+/** The last confirmations may take this much longer than the budget, and the last observations as long again. */
 const OVERTIME_MS = 60_000;
+/** A review of many suspects or large states is slow, so the schedules get this many times as long before the next one. */
+const WORK_PER_REVIEW = 4;
 
 export class PairExplorer {
   readonly tasks = new TaskList();
@@ -31,9 +38,12 @@ export class PairExplorer {
   readonly #serialRuns: SerialRuns;
   readonly #confirmer: Confirmer;
   readonly #startMs = performance.now();
-  #round: Round | undefined;
-  /** The actions that have succeeded at the start of some round, or for which such a round has been added. */
-  readonly #enabled = new Set<string>();
+  readonly #begun: Round[] = [];
+  readonly #bySuccess = new Continuations(
+    (calls) => this.#serialRuns.getLastOutcome(calls) === 'ok',
+  );
+  readonly #byEffect = new Continuations((calls) => this.#changesState(calls));
+  #nextReviewMs = 0;
   #isSettling = false;
 
   constructor(options: PairExplorerOptions) {
@@ -64,6 +74,7 @@ export class PairExplorer {
   async run(): Promise<void> {
     for (const share of [RACE_SHARE, 1]) {
       await this.#runRaces(share);
+      while (this.#hasTime(share) && this.#continueByEffect()) await this.#runRaces(share);
       // A restart could repair or damage the keys of the other faults, so each kind is observed before the next.
       await this.#runFaults('reset');
       await this.#runFaults('kill');
@@ -76,6 +87,7 @@ export class PairExplorer {
       const [task] = this.tasks.list('race');
       if (task !== undefined) await this.#perform(task);
       else if (!(await this.#beginRound())) break;
+      if (performance.now() < this.#nextReviewMs) continue;
       await this.#observe();
       await this.#confirmer.advance();
     }
@@ -98,9 +110,10 @@ export class PairExplorer {
 
   /** Returns false if no round is left. */
   async #beginRound(): Promise<boolean> {
-    if (this.#round !== undefined) this.#rounds.unshift(...this.#listContinuations(this.#round));
-    const round = (this.#round = this.#rounds.shift());
+    this.#rounds.unshift(...this.#bySuccess.list(this.#begun.slice(-1)));
+    const round = this.#rounds.shift();
     if (round === undefined) return false;
+    this.#begun.push(round);
     const find = await this.#serialRuns.learn(round.before, [
       ...round.pairs.flat(),
       ...round.faulted,
@@ -110,19 +123,17 @@ export class PairExplorer {
     return true;
   }
 
-  /** An action that succeeds only after another, as an update does after a creation, has to race from that state. */
-  #listContinuations(round: Round): Round[] {
-    const succeeds = (...calls: PlannedCall[]): boolean =>
-      this.#serialRuns.getLastOutcome([...round.before, ...calls]) === 'ok';
-    const calls = [...new Set(round.pairs.flat())];
-    for (const call of calls) if (succeeds(call)) this.#enabled.add(call.action);
-    return calls.flatMap((earlier) => {
-      const enabled = listActions(
-        calls.filter((call) => !this.#enabled.has(call.action) && succeeds(earlier, call)),
-      );
-      for (const action of enabled) this.#enabled.add(action);
-      return enabled.length > 0 ? continueRound(round, earlier, enabled) : [];
-    });
+  /** An action may also succeed without any effect, which shows only once its keys have settled. Returns whether one did. */
+  #continueByEffect(): boolean {
+    const rounds = this.#byEffect.list(this.#begun);
+    this.#rounds.push(...rounds);
+    return rounds.length > 0;
+  }
+
+  #changesState(calls: readonly PlannedCall[]): boolean | undefined {
+    const { model } = this.#options.comparator;
+    const [run] = model.listRuns(redactObservation({ calls }).calls);
+    return run && model.changesState(run);
   }
 
   async #perform(task: Task): Promise<void> {
@@ -139,8 +150,11 @@ export class PairExplorer {
 
   async #observe(): Promise<void> {
     const { queue, isStopped } = this.#options;
-    const keys = await queue.observeDue();
-    if (keys.length > 0 && !isStopped()) this.#confirmer.review(queue.isEmpty ? undefined : keys);
+    const keys = await queue.observeDue(() => this.#hasTime(1, 2 * OVERTIME_MS));
+    if (keys.length === 0 || isStopped()) return;
+    const startMs = performance.now();
+    this.#confirmer.review(queue.isEmpty ? undefined : keys);
+    this.#nextReviewMs = performance.now() + WORK_PER_REVIEW * (performance.now() - startMs);
   }
 
   /** Waits until every key has been observed and every suspect decided. The replay of a fault must wait for the other keys. */

@@ -10,7 +10,7 @@ import type { StateReader } from './state-reader.ts';
 
 export interface SettlingOptions {
   readonly recorder: RunControls['recorder'];
-  readonly reader: StateReader;
+  readonly reader: Pick<StateReader, 'read'>;
   readonly comparator: Comparator;
   readonly settleMs: number;
   isStopped(): boolean;
@@ -44,8 +44,10 @@ export class SettlingQueue {
     this.observeLater(execution.key);
   }
 
-  observeLater(key: number): void {
-    this.#pending.push({ key, dueMs: performance.now() + this.#options.settleMs });
+  /** Keys are observed in order, so that no serial run can confirm a suspect that is still settling. */
+  observeLater(key: number, delayMs = this.#options.settleMs): void {
+    const dueMs = Math.max(performance.now() + delayMs, this.#pending.at(-1)?.dueMs ?? 0);
+    this.#pending.push({ key, dueMs });
   }
 
   /** Waits until the next key is due. */
@@ -56,16 +58,18 @@ export class SettlingQueue {
     this.idleMs += performance.now() - startMs;
   }
 
-  /** Returns the keys that it has observed. */
-  async observeDue(): Promise<number[]> {
+  /** Returns the keys that it has recorded. Thousands may be due, so those for which no time is left get no state. */
+  async observeDue(hasTime: () => boolean): Promise<number[]> {
     const { reader, recorder, comparator, isStopped } = this.#options;
     const nowMs = performance.now();
     const keys = this.#pending.flatMap(({ key, dueMs }) => (dueMs <= nowMs ? key : []));
     this.#pending = this.#pending.slice(keys.length);
     const [first = 0, second = 0] = this.#performed.keys();
-    const executions = mapConcurrently(keys, READERS, (key) =>
-      reader.read(this.#get(key).execution, key === first ? second : first),
-    );
+    const executions = mapConcurrently(keys, READERS, async (key) => {
+      const { execution } = this.#get(key);
+      if (!hasTime()) return { ...execution, prepared: {}, epochMs: Date.now() };
+      return reader.read(execution, key === first ? second : first);
+    });
     for await (const execution of executions) {
       if (isStopped()) break;
       recorder.observe('execution', execution, execution.key);

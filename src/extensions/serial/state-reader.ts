@@ -4,7 +4,7 @@ import { given } from '../../base/given.ts';
 import type { Json } from '../../base/operation.ts';
 import { abortAfter, sleep } from '../../base/timers.ts';
 import { maskGenerated, TIME } from '../../checkers/serial/generated-values.ts';
-import type { Execution } from '../../checkers/serial/serial-events.ts';
+import { type Execution, OBSERVE_FAILED } from '../../checkers/serial/serial-events.ts';
 import { isConnectionError, isTimeoutError } from '../test-file/call-errors.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import type { UserClient } from '../test-file/user-client.ts';
@@ -57,7 +57,7 @@ export class StateReader {
           clients.reportAssert(error, 'observe', { f: 'observe', key, value: null });
         const text = describeError(error);
         if (user !== undefined && text === previous && !isTransient(error))
-          return `observe failed: ${text}`;
+          return OBSERVE_FAILED + text;
         previous = text;
       }
       await sleep(delayMs);

@@ -6,7 +6,7 @@ import type { RunControls } from '../../runner/run/run-extension.ts';
 import { describeRequestFailure } from './call-errors.ts';
 import type { TestClients } from './test-clients.ts';
 import { TestObserver } from './test-observer.ts';
-import { hasAssertions, hasOwnAssertions } from './test-workload.ts';
+import { hasAssertions, hasOwnAssertions, hasOwnChecks } from './test-workload.ts';
 
 export class TestMonitor {
   /** Performs the final observations. It is absent if the test has only checkers. */
@@ -40,7 +40,8 @@ export class TestMonitor {
     if (event === invocation) this.#invocations.set(event.key as number, event);
     // The comparison with serial runs observes its own keys.
     const isCompared = this.#run.plan.comparison !== undefined && this.#deferred !== undefined;
-    if (!isCompared || hasOwnAssertions(this.#clients.test))
+    const { test } = this.#clients;
+    if (!isCompared || hasOwnAssertions(test) || hasOwnChecks(test))
       this.#observer?.take(event, invocation);
   }
 

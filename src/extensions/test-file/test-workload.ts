@@ -21,6 +21,9 @@ interface State {
 }
 
 const GENERATOR_SAMPLES = 200;
+/** A compiler may wrap the name in parentheses. The `expect` in a chain of calls is supertest's, whose errors are ordinary. */
+const INLINE_ASSERTION =
+  /\b(?:assert(?:\.\w+)*|(?:strict|deep|deepStrict)Equal|(?<!\)\s*\.)expect)\)?\(/;
 
 type Position = Parameters<Workload['next']>[1];
 type Step = ReturnType<Workload['next']>;
@@ -36,8 +39,12 @@ export function hasOwnAssertions(test: Test): boolean {
 
 /** Returns whether the test can be violated without a comparison with serial runs. */
 export function hasOwnChecks(test: Test): boolean {
-  const { always, eventually } = test;
-  return listChecks(test).length > 0 || Object.keys({ ...always, ...eventually }).length > 0;
+  const { always, eventually, actions, observe } = test;
+  return (
+    listChecks(test).length > 0 ||
+    Object.keys({ ...always, ...eventually }).length > 0 ||
+    [observe, ...Object.values(actions)].some((code) => INLINE_ASSERTION.test(String(code)))
+  );
 }
 
 function listChecks({ checks, generator, model }: Test): Workload['checks'] {
@@ -122,6 +129,7 @@ export function listUsedActions(test: Test, { workload, clients, timeLimitMs }: 
 export function drawInput({ inputs }: Test, action: string, random: Random): Value {
   const subject = `the input of ${action}`;
   const input = attempt(subject, () => (inputs as Test['inputs'])?.[action]?.(random));
+  rememberCredentials(input);
   return toJson(input, subject) as Value;
 }
 

@@ -2,12 +2,12 @@
 import { isObject } from '../../base/json.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
+import { isIgnorable } from '../../checkers/serial/paths.ts';
 import { nameSubject } from '../../checkers/serial/serial-events.ts';
 import type { Test } from './test.ts';
 
 const EXAMPLE =
   "For example: atomic: { except: ['cancel + reject'], ignore: ['state.items[].position'] }.";
-const PATH = /^state(?:\[\])*(?:\.[^.]+)+$/;
 
 export function validateAtomic({ atomic, actions, observe }: Test, source: string): void {
   if (atomic === undefined || atomic === false) return;
@@ -26,7 +26,7 @@ export function validateAtomic({ atomic, actions, observe }: Test, source: strin
       `${source}: "${unknown}" in "atomic.except" is not an action, "ACTION + ACTION" or "interrupted ACTION".`,
       `${didYouMean(unknown, subjects)}The actions are: ${names.join(', ')}.`,
     );
-  const malformed = atomic.ignore?.find((path) => !PATH.test(path) || /\[[^\]]/.test(path));
+  const malformed = atomic.ignore?.find((path) => !isIgnorable(path));
   if (malformed !== undefined)
     throw new UserError(
       `${source}: "${malformed}" in "atomic.ignore" is not the path of a member of the state.`,
