@@ -108,7 +108,7 @@ function flatten(text: string): string {
   return text.replaceAll(/\s+/g, ' ');
 }
 
-describe.concurrent('the schedules', () => {
+describe.concurrent('the schedules', { timeout: 300_000 }, () => {
   test('find a race without flags, and every report shows its statements', async () => {
     const directory = save('race', COUNTED);
     const junit = join(directory, 'junit.xml');

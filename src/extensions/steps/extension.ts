@@ -52,7 +52,7 @@ export function withSteps(base: TestExtension): Extension {
 }
 
 /** Returns the plan that repeats only what a run failed in: one schedule, its traps, or the timed faults. */
-function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
+function planReplay(plan: Plan, { anomalies, faults }: Results): Plan | undefined {
   const { steps: planned, untilHealed: _, ...rest } = plan;
   if (planned === undefined) return undefined;
   const { traps, ...steps } = planned;
@@ -64,8 +64,10 @@ function planReplay(plan: Plan, { anomalies }: Results): Plan | undefined {
     steps: { ...steps, isAlone: true, ...redactValue(changes) },
   });
   const traces = anomalies.map(findTrace);
-  const { schedule, traps: only } = traces.find(namesFault) ?? {};
-  if (schedule !== undefined) return planAlone({ schedule });
+  const { schedule, replays, traps: only } = traces.find(namesFault) ?? {};
+  // A timed fault can damage the key of an earlier schedule too, so the whole plan is repeated unless replays rule that out.
+  const isCause = replays !== undefined || !faults.some(({ bitten }) => bitten);
+  if (schedule !== undefined) return isCause ? planAlone({ schedule }) : undefined;
   if (traps && only) return planAlone({ budgetMs: 0, traps: { ...traps, only } });
   if (steps.isAlone) return undefined;
   // If a key has met both a trap and a timed fault, either may be the cause.

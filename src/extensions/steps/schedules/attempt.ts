@@ -110,8 +110,7 @@ export class Attempt {
     const call = this.#begin(planned, slot);
     await this.#finish(call);
     if (this.schedule === undefined && hasResponse(call)) await this.#learnLateWork(call);
-    const commit = call.steps.find(({ step, isLate }) => step.isDurable && !isLate);
-    if (commit !== undefined) this.#context.tracer.shapes.addFirstCommit(commit.step);
+    this.#context.tracer.shapes.addCall(call.steps);
     call.isFinished = true;
     const isAcceptable = this.#context.toleratesErrors === true || call.outcome?.type !== 'info';
     this.hasResponses &&= isAcceptable && hasResponse(call);

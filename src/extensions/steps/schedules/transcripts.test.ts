@@ -39,10 +39,7 @@ class Replay {
     const detach = tracer.attach((message) => this.#tracker.claim(message));
     await this.#play(lines.slice(prepared + 1));
     detach();
-    for (const { steps } of calls) {
-      const commit = steps.find(({ step, isLate }) => step.isDurable && !isLate);
-      if (commit !== undefined) tracer.shapes.addFirstCommit(commit.step);
-    }
+    for (const { steps } of calls) tracer.shapes.addCall(steps);
     return calls;
   }
 

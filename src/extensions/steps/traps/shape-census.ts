@@ -24,6 +24,8 @@ interface Commit extends Shape {
   /** Whether it hands work to the service, as a pushed message or the reply to a pop does. */
   isDelivery?: boolean;
   followsWrite?: boolean;
+  /** Whether it has been sent twice in a row, as a debit and a credit with the same shape are. */
+  isRepeated?: boolean;
   hasReply?: boolean;
   last?: { readonly text: string; readonly key: number | undefined };
 }
@@ -48,7 +50,10 @@ export class ShapeCensus {
   readonly #shapes = new Map<string, Shape>();
   readonly #commits = new Map<string, Commit>();
   readonly #commitNames = new WeakMap<Step, string>();
-  readonly #committed = new WeakSet<Step>();
+  /** The steps that have made a change permanent, and whether each repeats its instance's previous commit. */
+  readonly #committed = new WeakMap<Step, boolean>();
+  /** The commits that have been attributed to a call, whose schedules can tell two of one shape apart. */
+  readonly #attributed = new Set<string | undefined>();
   /** The latest request of each instance that returned nothing. */
   readonly #lastEmpty = new Map<string, string>();
   /** The first write in each open transaction. */
@@ -103,7 +108,16 @@ export class ShapeCensus {
     this.#firstCommits.add(this.nameCommit(step));
   }
 
+  /** Takes the steps of an undisturbed call. */
+  addCall(steps: readonly { readonly step: Step; readonly isLate: boolean }[]): void {
+    const first = steps.find(({ step, isLate }) => step.isDurable && !isLate);
+    if (first !== undefined) this.addFirstCommit(first.step);
+    for (const { step } of steps) this.#attributed.add(this.nameCommit(step));
+  }
+
   addFault({ kind, side }: Pick<Schedule, 'kind' | 'side'>, step: Step): void {
+    // The next commit does not follow the previous one, whose work has been interrupted.
+    this.#lastCommits.delete(step.link.route.from);
     for (const point of this.listPoints(step)) {
       const name = nameTrap({ kind, side, point });
       this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
@@ -126,6 +140,14 @@ export class ShapeCensus {
   trips({ kind, side, point }: Trap, message: Message): boolean {
     const { step } = message;
     if (side !== message.side || !step.link.isEstablished) return false;
+    // A kill after the first of two equal writes falls between them.
+    if (
+      kind === 'kill' &&
+      side === 'reply' &&
+      this.#committed.get(step) &&
+      !this.#commits.get(point)?.isDelivery
+    )
+      return false;
     // Most polls return nothing, and the loss of such a reply loses nothing.
     if (side === 'reply') return this.#committed.has(step) && this.nameCommit(step) === point;
     return kind === 'kill'
@@ -146,10 +168,15 @@ export class ShapeCensus {
     const later = commits.filter(
       (each) => (each.isDelivery || each.followsWrite) && !this.#firstCommits.has(each.point),
     );
+    const repeated = later.filter(
+      (each) =>
+        each.isRepeated && each.hasReply && !each.isDelivery && !this.#attributed.has(each.point),
+    );
     return [
       ...requests.map((each) => create('reset', 'request', each)),
       ...commits.filter(({ hasReply }) => hasReply).map((each) => create('reset', 'reply', each)),
       ...later.map((each) => create('kill', each.isDelivery ? 'reply' : 'request', each)),
+      ...repeated.map((each) => create('kill', 'reply', each)),
     ];
   }
 
@@ -179,8 +206,9 @@ export class ShapeCensus {
     const { from } = step.link.route;
     const point = this.nameCommit(step);
     if (point === undefined) return;
-    this.#committed.add(step);
     const previous = this.#lastCommits.get(from) ?? point;
+    const isRepeated = this.#lastCommits.get(from) === point;
+    this.#committed.set(step, isRepeated);
     this.#lastCommits.set(from, point);
     this.#preparing?.add(point);
     const commit: Commit | undefined = isCounted
@@ -195,6 +223,7 @@ export class ShapeCensus {
     const isPop = kind === 'write' && (isBackground || hasNewKey);
     commit.hasReply = side === 'reply';
     commit.isDelivery ||= commit.isPushed || (commit.hasReply && isPop);
+    commit.isRepeated ||= isRepeated;
     commit.followsWrite ||= previous !== point;
     commit.last = { text, key };
   }

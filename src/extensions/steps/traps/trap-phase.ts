@@ -122,7 +122,10 @@ export class TrapPhase {
 
   /** Describes the trap after which the run was stopped, which explains a failure without a key, such as an outage. */
   describeLast(): Trace | undefined {
-    const last = this.#runner.firings.slice(-1);
-    return this.#wasStoppedInTurn ? { name: '', ...describeFirings(last, []) } : undefined;
+    const { firings, unrecovered = firings.slice(-1) } = this.#runner;
+    const lines = firings.at(-1)?.lines ?? [];
+    return this.#wasStoppedInTurn
+      ? { ...describeFirings(unrecovered, []), name: '', lines }
+      : undefined;
   }
 }

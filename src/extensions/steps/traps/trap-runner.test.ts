@@ -94,6 +94,21 @@ test('kills follow all resets, and precede only a write that follows another', a
   expect([sim.kills.length, sim.tracer.shapes.undisturbed]).toEqual([2, []]);
 });
 
+test('a kill falls between two writes of the same shape', async () => {
+  const sim = new Simulation();
+  let balance = 0;
+  const transfer = async (key: number) => {
+    const link = sim.createLink('worker');
+    await sim.send(link, `CLAIM key-${key}`);
+    for (const amount of [-1, 1])
+      await sim.send(link, `ADD key-${key} ${amount}`, () => String((balance += amount)));
+  };
+  expect(await runTraps(sim, startLoad(sim, transfer, { kinds: ['kill'] }))).toContain(
+    'kill reply worker → db ADD',
+  );
+  expect(balance).toBe(-1);
+});
+
 /** The worker starts after 10 s. If it `retries`, it puts a job back 300 ms after an error. */
 function startQueue(sim: Simulation, retries: boolean, kinds?: string[]) {
   const queue: number[] = [];

@@ -35,6 +35,8 @@ const POLL_MS = 5;
 export class TrapRunner {
   readonly firings: Firing[] = [];
   readonly gate: SettlingGate;
+  /** The firings from which the application has not recovered, if that is so. */
+  unrecovered: readonly Firing[] | undefined;
   activity: string | undefined;
   readonly #options: TrapRunnerOptions;
   /** For each service, the instance on which the resets are repeated, because each instance has its own pool. */
@@ -216,17 +218,19 @@ export class TrapRunner {
   async #confirmResets(earlierFirings: number): Promise<void> {
     if (this.firings.length === earlierFirings) return;
     await this.#settleBackgroundWork();
-    if (!this.#isOver()) await this.#confirmRecovery();
+    if (!this.#isOver()) await this.#confirmRecovery(this.firings.slice(earlierFirings));
   }
 
   /** This stops the run if the application does not recover. */
-  async #confirmRecovery(): Promise<void> {
+  async #confirmRecovery(causes = this.firings.slice(-1)): Promise<void> {
     const { run, services } = this.#options;
     const { trap } = this.firings.at(-1) as Firing;
     const times = this.firings.filter((each) => nameTrap(each.trap) === nameTrap(trap)).length;
     const resume = run.load.pause();
     this.activity = 'waiting for the recovery';
-    await services.confirmRecovery(describeTrap(trap, times));
+    const isOneTrap = causes.every((each) => nameTrap(each.trap) === nameTrap(trap));
+    const fault = isOneTrap ? describeTrap(trap, times) : `${causes.length} resets by traps`;
+    if (!(await services.confirmRecovery(fault))) this.unrecovered = causes;
     resume();
   }
 
