@@ -1,5 +1,6 @@
 /** Labels SQL statements and their rows, for PostgreSQL and MySQL. */
 import { plural } from '../../../base/format.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import { MASK } from '../../../base/secrets.ts';
 import { blankIds, CONTROL, joinRequests, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
 import { isSensitiveName, maskMembers } from './masking.ts';
@@ -54,12 +55,34 @@ const FUNCTION_CALL =
 /** PostgreSQL prints a row value, or an array of them, without the names of its columns. */
 const ROW_VALUE = /^'(?:\{+")?\([^]*,/;
 
+/** `isSecret` is set for the values and the placeholders. */
+interface Token {
+  readonly text: string;
+  readonly isSecret: (() => boolean) | undefined;
+}
+
+/** A statement without its parameters. It has no tokens if its values must not be shown. */
+type Analysis = Statement & { readonly tokens?: readonly Token[] };
+
+/** An application sends the same statements again and again, and the relay delays each while it is analyzed. */
+const analyses = new Map<string, Analysis>();
+const MAX_ANALYSES = 500;
+
 /** `parameters` are the formatted values of the placeholders. */
 export function labelStatement(
   source: string,
   dialect: Dialect,
   parameters: readonly string[] = [],
 ): Statement {
+  if (analyses.size >= MAX_ANALYSES) analyses.clear();
+  const { tokens, ...statement } = getOrCreate(analyses, `${dialect} ${source}`, () =>
+    analyze(source, dialect),
+  );
+  if (statement.kind === 'control') return CONTROL;
+  return tokens ? { ...statement, text: formatTokens(tokens, dialect, parameters) } : statement;
+}
+
+function analyze(source: string, dialect: Dialect): Analysis {
   const masker = new ValueMasker();
   const tokens = Array.from(source.slice(0, MAX_TEXT_LENGTH).matchAll(TOKENS[dialect]), (match) => {
     const { space, value, name } = match.groups as Record<string, string | undefined>;
@@ -79,8 +102,8 @@ export function labelStatement(
   // A long query may write only in the part that has not been examined.
   const kind = mayWrite(source.slice(MAX_TEXT_LENGTH)) ? 'write' : joined.kind;
   // The settings that accompany a BEGIN may hold the credentials of a user.
-  const text = isPrivate || kind === 'begin' ? shape : formatTokens(tokens, dialect, parameters);
-  return { text, shape, kind, isPrivate, sensitiveNames: masker.sensitiveNames };
+  const values = !isPrivate && kind !== 'begin' && { tokens };
+  return { text: shape, shape, kind, isPrivate, sensitiveNames: masker.sensitiveNames, ...values };
 }
 
 export function formatValue(text: string | null): string {
@@ -105,9 +128,8 @@ export function describeRows({ columns, first, count }: Rows, statement: Stateme
   return count === 1 ? row : `${row} and ${plural(count - 1, 'more row')}`;
 }
 
-/** `isSecret` is set for the values and the placeholders. */
 function formatTokens(
-  tokens: readonly { text: string; isSecret: (() => boolean) | undefined }[],
+  tokens: readonly Token[],
   dialect: Dialect,
   parameters: readonly string[],
 ): string {
