@@ -1,6 +1,6 @@
 /**
  * Defines how a history records the steps of an application. A *step* is one request of a service to a dependency, with its
- * reply, and a *schedule* disturbs one step of one call. A *trap* disturbs the next step of a given shape, whoever sends it.
+ * reply, and a *schedule* disturbs one step of one call. A *trap* disturbs the next step of a given shape, in any call.
  */
 import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';

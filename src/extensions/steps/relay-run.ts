@@ -157,7 +157,7 @@ export class RelayRun implements RunExtension {
     ].filter((gap) => typeof gap === 'string');
   }
 
-  /** Behind a proxy, the clients address none of the application's services, which then cannot be told apart. */
+  /** Behind a proxy, the clients address none of the application's services, which then cannot be distinguished. */
   readonly #isWorker = (service: string): boolean => {
     const { nodes } = this.#plan;
     return (

@@ -19,7 +19,7 @@ export interface Shape {
   lastSeenMs: number;
 }
 
-/** A request that makes a change permanent. Each `COMMIT` is told from the others by its transaction's first write. */
+/** A request that makes a change permanent. Each `COMMIT` is identified by its transaction's first write. */
 interface Commit extends Shape {
   /** Whether it hands work to the service, as a pushed message or the reply to a pop does. */
   isDelivery?: boolean;
