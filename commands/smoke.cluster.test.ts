@@ -10,8 +10,9 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 test('a run with the default faults is valid and prints a short summary', async () => {
   const args = ['fuzz', '--seed', '1', '--store', join(directory, 'runs')];
-  const { code, stdout } = await start(args, { HERMES_STATE: directory }, 'bin/run.js').ended;
-  expect(stdout).toMatch(/^✔ valid {3}[\d,]+ operations on 10 keys are linearizable\n/);
+  const { code, stdout, stderr } = await start(args, { HERMES_STATE: directory }, 'bin/run.js')
+    .ended;
+  expect(stdout, stderr).toMatch(/^✔ valid {3}[\d,]+ operations on 10 keys are linearizable\n/);
   expect(stdout).toMatch(/\n {2}tested +hermes, 5 nodes, rmw workload, 5 clients/);
   expect(stdout).toMatch(/\n {2}faults +[1-9]\d* of \d+ took effect: .*kill/);
   expect(stdout).toMatch(

@@ -62,7 +62,8 @@ export function makeStateRoot(): string[] {
   }
   const uid = process.getuid?.();
   // Under /tmp, another user may have created the parent directory first.
-  for (const directory of root.startsWith(FALLBACK_PREFIX) ? [root, dirname(root)] : [root]) {
+  const parent = dirname(root);
+  for (const directory of parent.startsWith(FALLBACK_PREFIX) ? [root, parent] : [root]) {
     if (uid === undefined || lstatSync(directory).uid === uid) continue;
     throw new UserError(
       `${directory} belongs to another user.`,
