@@ -256,6 +256,15 @@ test('a failure that a model finds shows its trap, which the replay includes (ni
   expect(JSON.parse(read('replay-plan.json')).steps.traps).toBeDefined();
 });
 
+test('traps follow a comparison with serial runs, even with a time limit (nightly)', async () => {
+  const directory = save('crash', `${PAIRED}, faults: ['disconnect']`);
+  const { code, summary, results } = await run(directory, ['fuzz', '--time-limit', '10'], {
+    FIXED: '1',
+  });
+  expect(code, summary).toBe(0);
+  expect(results().steps?.traps?.resets).toBeGreaterThan(0);
+});
+
 test('a violation in the random phase is shown with the steps on its key', async () => {
   const directory = save(
     'resend',

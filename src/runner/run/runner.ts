@@ -211,7 +211,7 @@ export class Runner {
     await extension.open?.();
     if (this.#isStopping) return;
     const { clock, plan } = this.#options;
-    const { disturbLoad } = extension;
+    const disturbLoad = this.#findDisturbance();
     const loadNs = clock.nowNs();
     if (disturbLoad === undefined) clients.start();
     else await clients.startEarly(disturbLoad);
@@ -222,9 +222,14 @@ export class Runner {
 
   /** Ends a run whose length is that of its faults. */
   #endLoad(): void {
-    const disturbLoad = this.#extensions.find((each) => each.disturbLoad)?.disturbLoad;
+    const disturbLoad = this.#findDisturbance();
     if (disturbLoad === undefined || this.#isStopping) this.#stopWork();
     else this.#awaitExtension(disturbLoad().then(() => this.#stopWork()));
+  }
+
+  /** The extension that disturbs the load need not be the one that opens the run. */
+  #findDisturbance(): RunExtension['disturbLoad'] {
+    return this.#extensions.find((each) => each.disturbLoad)?.disturbLoad;
   }
 
   #awaitExtension(work: Promise<void>): void {
