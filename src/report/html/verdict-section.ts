@@ -178,7 +178,10 @@ function runFacts(results: Results): Line[] {
       `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${interruptionNote}`,
     ],
     ['updates', describeUpdates(results)],
-    ...labelRows('steps', results.steps === undefined ? [] : describeCoverage(results.steps)),
+    ...labelRows(
+      'steps',
+      results.steps === undefined ? [] : describeCoverage(results.steps, results.valid !== false),
+    ),
     ...listStepLines(results.diskSteps, true),
     ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
