@@ -59,6 +59,10 @@ export class Tracer implements LinkListener {
     this.#mention = new RegExp(`${options.prefix.replaceAll(/\W/g, '\\W')}-(p?\\d+)`, 'g');
   }
 
+  get isPassive(): boolean {
+    return this.#claimant === undefined;
+  }
+
   get keysInFlight(): number[] {
     return [...this.#inFlight.keys()];
   }

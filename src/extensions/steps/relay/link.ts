@@ -32,6 +32,8 @@ export interface Step {
 
 /** The methods are called before the chunk is forwarded, and so can hold it or break the link. */
 export interface LinkListener {
+  /** While this is true, they do neither, so each chunk is forwarded first and decoded while its receiver works. */
+  readonly isPassive?: boolean;
   onRequest(step: Step, chunk: Buffer): void;
   onReply(step: Step, chunk: Buffer): void;
   onClose(link: Link): void;
@@ -58,8 +60,8 @@ export class Link {
     this.#client = client;
     this.#server = server;
     this.#listener = listener;
-    this.requests = new Direction(client, server, (chunk) => this.#takeRequests(chunk));
-    this.replies = new Direction(server, client, (chunk) => this.#takeReplies(chunk));
+    this.requests = new Direction(client, server, listener, (chunk) => this.#takeRequests(chunk));
+    this.replies = new Direction(server, client, listener, (chunk) => this.#takeReplies(chunk));
     client.once('close', () => listener.onClose(this));
   }
 
@@ -140,13 +142,20 @@ class Direction {
   #heldBytes = 0;
   #state: 'open' | 'ended' | 'closed' = 'open';
 
-  constructor(source: Duplex, sink: Duplex, inspect: (chunk: Buffer) => void) {
+  constructor(
+    source: Duplex,
+    sink: Duplex,
+    listener: LinkListener,
+    inspect: (chunk: Buffer) => void,
+  ) {
     this.#source = source;
     this.#sink = sink;
     source.on('error', () => {});
     source.on('data', (chunk: Buffer) => {
-      inspect(chunk);
+      const { isPassive = false } = listener;
+      if (!isPassive) inspect(chunk);
       this.#forward(chunk);
+      if (isPassive) inspect(chunk);
     });
     source.once('end', () => this.#finish('ended')).once('close', () => this.#finish('closed'));
     // A sink that has closed never drains, and a peer that is blocked in a write would not notice the close.
