@@ -91,6 +91,11 @@ describe.concurrent('the command', () => {
       expect(text).toMatch(/state\.n is .*1.*, but .*2.* in both serial orders/);
     expect(read('report.md')).not.toContain('HSET KEY');
     expect(read('history.jsonl')).not.toContain('hush');
+    // The first race precedes the serial runs of the single calls.
+    const executions = read('history.jsonl')
+      .split('\n')
+      .filter((line) => line.includes('"f":"execution"'));
+    expect(JSON.parse(executions[2]!).value.schedule).toMatchObject({ kind: 'race' });
     const links = [...read('report.html').matchAll(/href="#(key-\d+)"/g)];
     expect(links).toHaveLength(5);
     for (const [, id] of links) expect(read('report.html')).toContain(`id="${id}"`);

@@ -7,6 +7,7 @@ import { type Execution, nameSequence } from './serial-events.ts';
 
 /** A single run cannot show which parts of its state vary. */
 export const MIN_SERIAL_RUNS = 2;
+export const TOO_FEW_RUNS = 'too few serial runs were completed';
 
 export class SerialModel {
   readonly normalizer: Normalizer;
@@ -36,7 +37,7 @@ export class SerialModel {
   /** Returns why the serial runs of these calls are no specification, if that is so. */
   findProblem(calls: readonly PlannedCall[]): string | undefined {
     const runs = this.listRuns(calls);
-    if (countKeys(runs) < MIN_SERIAL_RUNS) return 'too few serial runs were completed';
+    if (countKeys(runs) < MIN_SERIAL_RUNS) return TOO_FEW_RUNS;
     if (!runs.every((run) => haveSameOutcomes(run, runs[0] as Execution)))
       return 'equal serial runs have different outcomes';
     const [path] = this.#listDisagreements(runs);

@@ -28,6 +28,7 @@ import type { Task } from './list-tasks.ts';
 import { OrderedCallers } from './ordered-callers.ts';
 import { PairExplorer } from './pair-explorer.ts';
 import type { ComparisonPlan } from './plan-comparison.ts';
+import { PreflightFootprints } from './preflight-footprints.ts';
 import { listActions, listRounds, type Round } from './rounds.ts';
 import { SettlingQueue } from './settling-queue.ts';
 import { StateReader } from './state-reader.ts';
@@ -42,6 +43,7 @@ export class ComparisonRun implements RunExtension {
   readonly #test: TestRun;
   readonly #steps: StepsRun | undefined;
   readonly #relay: RelayRun | undefined;
+  readonly #preflight: PreflightFootprints | undefined;
   #run!: RunControls;
   /** It exists while the comparison is in progress. */
   #explorer: PairExplorer | undefined;
@@ -54,6 +56,10 @@ export class ComparisonRun implements RunExtension {
     this.#test = others.find((each) => each instanceof TestRun) as TestRun;
     this.#relay = others.find((each) => each instanceof RelayRun);
     this.#steps = others.find((each) => each instanceof StepsRun);
+    // The late steps of a worker must be learned from single calls before any race.
+    if (this.#relay?.hasWorkers === false)
+      this.#preflight = new PreflightFootprints(this.#relay.tracer);
+    this.#test.preflightWatcher = this.#preflight;
   }
 
   start(run: RunControls): void {
@@ -149,6 +155,7 @@ export class ComparisonRun implements RunExtension {
     });
     const explorer = new PairExplorer({
       rounds,
+      preflight: this.#preflight?.byAction ?? new Map(),
       executor,
       queue,
       comparator,
@@ -158,6 +165,10 @@ export class ComparisonRun implements RunExtension {
       isStopped,
       allows: (task) => this.#allows(task),
       onDifference: (difference) => this.#announce(difference),
+      onRetraction: (subject) =>
+        run.announce([
+          `the report on ${subject} is retracted, because later serial runs do not support it`,
+        ]),
     });
     this.#explorer = explorer;
     try {

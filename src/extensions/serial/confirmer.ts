@@ -16,6 +16,7 @@ import {
   NO_POINT,
   type ScheduledExecution,
 } from '../../checkers/serial/serial-events.ts';
+import { TOO_FEW_RUNS } from '../../checkers/serial/serial-model.ts';
 import type { Executor } from './executor.ts';
 import type { SerialRuns } from './serial-runs.ts';
 import type { SettlingQueue } from './settling-queue.ts';
@@ -29,6 +30,8 @@ export interface ConfirmerOptions {
   readonly repairMs: number;
   isStopped(): boolean;
   onDifference(difference: Difference): void;
+  /** Receives the subject of an announced difference that no longer holds. */
+  onRetraction(subject: string): void;
 }
 
 /** The progress with one difference. */
@@ -37,7 +40,8 @@ interface Confirmation {
   readonly replayed: number[];
   /** The latest batch is complete once this key has been observed. */
   lastKey?: number | undefined;
-  isAnnounced?: true;
+  /** The subject, once the difference has been announced. */
+  announced?: string | undefined;
 }
 
 interface Batch {
@@ -56,6 +60,8 @@ export class Confirmer {
   readonly #confirmations = new Map<string, Confirmation>();
   readonly #tracedSubjects = new Set<string>();
   #groups = new Map<string, Suspect[]>();
+  /** The keys that have been observed before the serial runs that they need. */
+  #premature: number[] = [];
 
   constructor(options: ConfirmerOptions) {
     this.#options = options;
@@ -65,18 +71,29 @@ export class Confirmer {
     return [...this.#groups.values()].filter(isConfirmed).length;
   }
 
-  /** Compares the suspects again, together with the keys that have just been observed. The default is all keys. */
+  /** Compares the undecided suspects again, together with the keys that have just been observed. The default is all keys. */
   review(observed?: readonly number[]): void {
     const { comparator, queue, onDifference } = this.#options;
-    const suspects = [...this.#groups.values()].flat().map(({ execution }) => execution.key);
-    const results = comparator.listResults(observed && new Set([...suspects, ...observed]));
+    const { decided = [], undecided = [] } = Object.groupBy(this.#groups, ([name, group]) =>
+      observed && isConfirmed(group) && this.#getConfirmation(name).announced
+        ? 'decided'
+        : 'undecided',
+    );
+    const suspects = undecided.flatMap(([, group]) => group.map(({ execution }) => execution.key));
+    const results = comparator.listResults(
+      observed && new Set([...suspects, ...this.#premature, ...observed]),
+    );
+    this.#premature = results.flatMap(({ execution, match }) =>
+      'why' in match && match.why === TOO_FEW_RUNS ? execution.key : [],
+    );
     for (const result of results) this.#recordTrace(result);
-    this.#groups = comparator.groupSuspects(results);
+    this.#groups = new Map([...comparator.groupSuspects(results), ...decided]);
+    this.#retractRefuted();
     for (const [name, group] of this.#groups) {
       const confirmation = this.#getConfirmation(name);
-      if (confirmation.isAnnounced || queue.isPending(confirmation.lastKey)) continue;
+      if (confirmation.announced || queue.isPending(confirmation.lastKey)) continue;
       for (const difference of listDifferences([group], (key) => queue.recordTrace(key))) {
-        confirmation.isAnnounced = true;
+        confirmation.announced = difference.subject;
         onDifference(difference);
       }
     }
@@ -98,6 +115,15 @@ export class Confirmer {
     // The serial runs come last, so that no fault can damage their background work.
     await executor.confirmRecovery();
     for (const batch of batches) await this.#runControls(batch);
+  }
+
+  #retractRefuted(): void {
+    for (const [name, confirmation] of this.#confirmations) {
+      if (confirmation.announced === undefined || isConfirmed(this.#groups.get(name) ?? []))
+        continue;
+      this.#options.onRetraction(confirmation.announced);
+      confirmation.announced = undefined;
+    }
   }
 
   /** Each order gets as many runs as the schedule, so that a rare random result is more likely to occur in a serial run. */

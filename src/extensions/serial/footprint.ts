@@ -18,6 +18,8 @@ export interface Footprint {
   readonly transactions: readonly Transaction[];
   /** The tables and keys, except those to which the call only appends, such as an audit log. */
   readonly used: ReadonlySet<string>;
+  /** Those that it reads up to its last write, which may therefore depend on them. */
+  readonly read: ReadonlySet<string>;
 }
 
 const LOCKING_READ = /\bfor (?:no key )?update\b/i;
@@ -39,11 +41,23 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
     if (isDurable || request.kind === 'commit' || request.kind === 'rollback') open.delete(link);
     else open.set(link, transaction);
   }
-  const shapes = steps.flatMap(({ step }) => step.requests.map(({ shape }) => shape));
+  const requests = steps.flatMap(({ step }) => step.requests);
+  const shapes = requests.map(({ shape }) => shape);
+  const deciding = requests.slice(0, requests.findLastIndex(isUpdate) + 1);
   return {
     transactions,
-    used: new Set(shapes.filter((shape) => !PLAIN_INSERT.test(shape)).flatMap(listTables)),
+    used: new Set(shapes.filter((shape) => !isPlainInsert(shape)).flatMap(listTables)),
+    read: new Set(deciding.flatMap(listRead)),
   };
+}
+
+export function isPlainInsert(shape: string): boolean {
+  return PLAIN_INSERT.test(shape);
+}
+
+/** A write names its target first, and then the tables of its subqueries. */
+function listRead(request: Request): string[] {
+  return listTables(request.shape).slice(isUpdate(request) ? 1 : 0);
 }
 
 function isUpdate({ kind, shape }: Request): boolean {
@@ -56,13 +70,21 @@ function listTables(shape: string): string[] {
   return tables.length > 0 ? tables : [shape.split(' ')[1] ?? ''];
 }
 
-/** Returns the tables that one call writes and the other uses. */
-export function listConflicts(a: Footprint, b: Footprint): string[] {
-  const listWritten = ({ transactions }: Footprint, { used }: Footprint): string[] =>
-    transactions
-      .flatMap(({ statements }) => statements.map((shape) => listTables(shape)[0] as string))
-      .filter((table) => used.has(table));
-  return [...new Set([...listWritten(a, b), ...listWritten(b, a)])];
+export function listWritten(
+  { transactions }: Footprint,
+  isIncluded: (shape: string) => boolean = () => true,
+): string[] {
+  return transactions
+    .flatMap(({ statements }) => statements.filter(isIncluded))
+    .map((shape) => listTables(shape)[0] as string);
+}
+
+/** Returns whether one call writes a table that the other uses. */
+export function haveConflict(a: Footprint, b: Footprint): boolean {
+  return (
+    listWritten(a).some((table) => b.used.has(table)) ||
+    listWritten(b).some((table) => a.used.has(table))
+  );
 }
 
 /** Fewer actions than this often share their real work. */

@@ -3,7 +3,7 @@ import { random } from '../../base/random.ts';
 import { getSubject, nameSubject } from '../../checkers/serial/serial-events.ts';
 import type { AttributedStep } from '../steps/schedules/call.ts';
 import { findBookkeeping, type Footprint, getFootprint } from './footprint.ts';
-import { listFaults, listRaces } from './list-tasks.ts';
+import { listEarlyRaces, listFaults, listRaces } from './list-tasks.ts';
 import { listActions, listRounds, type Round, type RoundOptions } from './rounds.ts';
 
 /** A statement that ends with a semicolon is durable. */
@@ -43,7 +43,26 @@ test('the pairs of which one writes what the other uses come first', () => {
   };
   const races = listRaces(draw(['a', 'b', 'c'])[0]!, ({ action }) => footprints[action]!);
   const subjects = new Set(races.map(({ schedule }) => nameSubject(getSubject(schedule))));
-  expect([...subjects]).toEqual(['b + b', 'c + c', 'a + a', 'a + c', 'a + b', 'b + c']);
+  expect([...subjects]).toEqual(['a + a', 'a + c', 'b + b', 'c + c', 'a + b', 'b + c']);
+});
+
+test('a duplicate insert and a write skew come before the other conflicts', () => {
+  const footprints: Record<string, Footprint> = {
+    a: toFootprint('SELECT * FROM users', 'DELETE FROM users;', 'SELECT * FROM teams'),
+    b: toFootprint('SELECT * FROM teams', 'UPDATE users SET x;'),
+    c: toFootprint('UPDATE teams SET size = (SELECT count(*) FROM users);'),
+    d: toFootprint('SELECT * FROM tags', 'INSERT INTO tags;'),
+  };
+  const races = listRaces(draw(['a', 'b', 'c', 'd'])[0]!, ({ action }) => footprints[action]!);
+  const subjects = new Set(races.map(({ schedule }) => nameSubject(getSubject(schedule))));
+  expect([...subjects].slice(0, 3)).toEqual(['d + d', 'b + c', 'a + a']);
+});
+
+test('the early races omit the actions that failed in the preflight, and the other states', () => {
+  const byAction = new Map([['a', toFootprint('UPDATE flags;')]]);
+  const races = listEarlyRaces(draw(['a', 'b'])[0]!, byAction);
+  expect(races.map(({ schedule }) => nameSubject(getSubject(schedule)))).toEqual(['a + a']);
+  expect(listEarlyRaces(draw(['a'], { variesState: true })[0]!, byAction)).toEqual([]);
 });
 
 test('a call is held at both ends of each transaction, and is killed only between commits', () => {

@@ -2,7 +2,16 @@
 import { NO_POINT, nameSequence } from '../../checkers/serial/serial-events.ts';
 import type { PlannedCall, Scenario, Schedule } from '../../checkers/steps/step-events.ts';
 import type { Route } from '../steps/relay/link.ts';
-import { type Footprint, type HoldPoint, listConflicts, type Transaction } from './footprint.ts';
+import {
+  findBookkeeping,
+  type Footprint,
+  haveConflict,
+  type HoldPoint,
+  isPlainInsert,
+  listWritten,
+  type Transaction,
+  withoutBookkeeping,
+} from './footprint.ts';
 import type { Pair, Round } from './rounds.ts';
 
 export interface Task {
@@ -12,31 +21,56 @@ export interface Task {
   readonly route?: Route;
 }
 
-type FindFootprint = (call: PlannedCall) => Footprint;
+export type FindFootprint = (call: PlannedCall) => Footprint;
 
 /** Every pair gets this many schedules before any pair gets more. */
 const SCHEDULES_PER_TURN = 4;
+const EARLY_RACES = 8;
 /** Without a step to hold, a race is a matter of chance. */
 const SIMULTANEOUS_ATTEMPTS = 20;
+/** A duplicate of a call usually updates and deletes rows with the same result, although a counter does not. */
+const DUPLICATE_UPDATE_WEIGHT = 0.25;
 
 export function listRaces({ before, pairs }: Round, find: FindFootprint): Task[] {
-  const footprints = [...new Set(pairs.flat().map(find))];
-  // A table that few actions use says more about a pair than one that all of them use.
+  const written = Array.from(new Set(pairs.flat().map(find)), (each) => listWritten(each));
+  // The fewer actions write a table, the more likely two calls are to use the same rows of it.
   const weigh = (table: string): number =>
-    1 / footprints.filter(({ used }) => used.has(table)).length;
+    1 / written.filter((tables) => tables.includes(table)).length;
+  const weighStaleReads = (reader: Footprint, writer: Footprint): number => {
+    const inserted = listWritten(writer, isPlainInsert);
+    const discount = (table: string): number =>
+      reader === writer && !inserted.includes(table) ? DUPLICATE_UPDATE_WEIGHT : 1;
+    const stale = listWritten(writer).filter((table) => reader.read.has(table));
+    return Math.max(0, ...stale.map((table) => weigh(table) * discount(table)));
+  };
   const ranked = pairs.flatMap((pair) => {
-    const conflicts = listConflicts(find(pair[0]), find(pair[1]));
-    const weight = conflicts.reduce((sum, table) => sum + weigh(table), 0);
+    const [a, b] = [find(pair[0]), find(pair[1])];
+    const tier = haveConflict(a, b) ? 0 : 1;
+    // A lost update and a write skew both need each call to read something that the other writes.
+    const cycle = Math.min(weighStaleReads(a, b), weighStaleReads(b, a));
+    // Calls that write many tables are slower, and have a cycle by coincidence more often.
+    const weight = cycle / Math.max(1, new Set([...listWritten(a), ...listWritten(b)]).size);
     return listRacesOfPair(before, pair, find).map((task, i) => {
       const turn = Math.floor(i / SCHEDULES_PER_TURN);
-      return { task, weight, turn };
+      return { task, tier, turn, weight };
     });
   });
   return ranked
-    .toSorted(
-      (a, b) => Math.sign(b.weight) - Math.sign(a.weight) || a.turn - b.turn || b.weight - a.weight,
-    )
+    .toSorted((a, b) => a.tier - b.tier || a.turn - b.turn || b.weight - a.weight)
     .map(({ task }) => task);
+}
+
+/** Lists the most promising races from one call of each action on a fresh key, without any serial run. */
+export function listEarlyRaces(round: Round, byAction: ReadonlyMap<string, Footprint>): Task[] {
+  if (round.before.length > 0) return [];
+  const bookkeeping = findBookkeeping([...byAction.values()]);
+  const own = new Map(
+    Array.from(byAction, ([action, each]) => [action, withoutBookkeeping(each, bookkeeping)]),
+  );
+  const pairs = round.pairs.filter((pair) => pair.every(({ action }) => own.has(action)));
+  return listRaces({ ...round, pairs }, ({ action }) => own.get(action) as Footprint)
+    .filter(({ schedule }) => schedule.point !== NO_POINT)
+    .slice(0, EARLY_RACES);
 }
 
 /** Holds each call before the first write of each transaction, when its reads can become stale, and before the commit. */
@@ -44,7 +78,7 @@ function listRacesOfPair(before: Round['before'], [a, b]: Pair, find: FindFootpr
   const scenarios: Scenario[] = [{ before, first: a, second: b }];
   if (nameSequence([a]) !== nameSequence([b])) scenarios.push({ before, first: b, second: a });
   // A trigger, a view or a cascade can hide a conflict, so the other pairs still get one schedule in each direction.
-  const limit = a.action === b.action || listConflicts(find(a), find(b)).length > 0 ? Infinity : 1;
+  const limit = a.action === b.action || haveConflict(find(a), find(b)) ? Infinity : 1;
   const held = scenarios.map((scenario) =>
     find(scenario.first)
       .transactions.flatMap((transaction) =>

@@ -6,7 +6,8 @@ import { redactObservation } from '../../history/redact-history.ts';
 import { Confirmer, type ConfirmerOptions } from './confirmer.ts';
 import { Continuations } from './continuations.ts';
 import type { Executor } from './executor.ts';
-import { listFaults, listRaces, type Task } from './list-tasks.ts';
+import type { Footprint } from './footprint.ts';
+import { listEarlyRaces, listFaults, listRaces, type Task } from './list-tasks.ts';
 import { listActions, type Round } from './rounds.ts';
 import { SerialRuns } from './serial-runs.ts';
 import type { SettlingQueue } from './settling-queue.ts';
@@ -14,9 +15,11 @@ import { TaskList } from './task-list.ts';
 
 export interface PairExplorerOptions extends Pick<
   ConfirmerOptions,
-  'comparator' | 'repairMs' | 'onDifference'
+  'comparator' | 'repairMs' | 'onDifference' | 'onRetraction'
 > {
   readonly rounds: readonly Round[];
+  /** The footprint of each action in the preflight. */
+  readonly preflight: ReadonlyMap<string, Footprint>;
   readonly executor: Executor;
   readonly queue: SettlingQueue;
   readonly budgetMs: number;
@@ -85,11 +88,9 @@ export class PairExplorer {
   async #runRaces(share: number): Promise<void> {
     while (this.#hasTime(share)) {
       const [task] = this.tasks.list('race');
-      if (task !== undefined) await this.#perform(task);
+      if (task !== undefined) this.tasks.conclude(task, await this.#perform(task));
       else if (!(await this.#beginRound())) break;
-      if (performance.now() < this.#nextReviewMs) continue;
-      await this.#observe();
-      await this.#confirmer.advance();
+      await this.#followUp();
     }
     // These faults take seconds, so their keys are older than those of the serial runs when they are observed.
     for (const { schedule } of this.tasks.list('kill', 'stall'))
@@ -101,7 +102,7 @@ export class PairExplorer {
     while (this.#hasTime(1)) {
       const [task] = this.tasks.list(kind);
       if (task === undefined) break;
-      await this.#perform(task);
+      this.tasks.conclude(task, await this.#perform(task));
       await this.#observe();
     }
     await this.#options.executor.confirmRecovery();
@@ -114,13 +115,22 @@ export class PairExplorer {
     const round = this.#rounds.shift();
     if (round === undefined) return false;
     this.#begun.push(round);
-    const find = await this.#serialRuns.learn(round.before, [
-      ...round.pairs.flat(),
-      ...round.faulted,
-    ]);
+    if (this.#begun.length === 1) await this.#raceEarly(round);
+    const calls = [...round.pairs.flat(), ...round.faulted];
+    const find = await this.#serialRuns.learn(round.before, calls, () => this.#followUp());
     for (const task of [...listRaces(round, find), ...listFaults(round, find)])
       if (this.#options.allows(task)) this.tasks.add(task);
     return true;
+  }
+
+  /** The serial runs of all single calls may take a slow application half a minute, which the first report need not wait for. */
+  async #raceEarly(round: Round): Promise<void> {
+    const { preflight, allows } = this.#options;
+    for (const task of listEarlyRaces(round, preflight).filter(allows)) {
+      if (!this.#hasTime(RACE_SHARE)) return;
+      if (await this.#perform(task)) this.tasks.coverEarly(task);
+      await this.#followUp();
+    }
   }
 
   /** An action may also succeed without any effect, which shows only once its keys have settled. Returns whether one did. */
@@ -136,16 +146,25 @@ export class PairExplorer {
     return run && model.changesState(run);
   }
 
-  async #perform(task: Task): Promise<void> {
+  /** Returns whether the schedule was covered. */
+  async #perform(task: Task): Promise<boolean> {
     const { executor, queue } = this.#options;
-    const { before, first, second } = task.schedule;
-    if (!isInterruption(task.schedule)) {
-      await this.#serialRuns.ensure([...before, first, second]);
-      await this.#serialRuns.ensure([...before, second, first]);
+    const { kind, before, first, second } = task.schedule;
+    const pair = [first, second];
+    for (const order of isInterruption(task.schedule) ? [] : [pair, pair.toReversed()]) {
+      await this.#serialRuns.ensure([...before, ...order]);
+      if (kind === 'race') await this.#followUp();
     }
     const performed = await executor.runSchedule(task);
     if (performed !== undefined) queue.add(performed);
-    this.tasks.conclude(task, performed !== undefined);
+    return performed !== undefined;
+  }
+
+  /** Observes the keys that have settled, and replays their suspects. */
+  async #followUp(): Promise<void> {
+    if (performance.now() < this.#nextReviewMs) return;
+    await this.#observe();
+    await this.#confirmer.advance();
   }
 
   async #observe(): Promise<void> {

@@ -5,6 +5,7 @@ import { MIN_SERIAL_RUNS } from '../../checkers/serial/serial-model.ts';
 import type { PlannedCall } from '../../checkers/steps/step-events.ts';
 import type { Executor, Performed } from './executor.ts';
 import { findBookkeeping, type Footprint, getFootprint, withoutBookkeeping } from './footprint.ts';
+import type { FindFootprint } from './list-tasks.ts';
 import type { SettlingQueue } from './settling-queue.ts';
 
 type Calls = readonly PlannedCall[];
@@ -25,18 +26,21 @@ export class SerialRuns {
   }
 
   /** Runs each call alone after `before`, and returns the function that finds its footprint. */
-  async learn(before: Calls, calls: Calls): Promise<(call: PlannedCall) => Footprint> {
+  async learn(before: Calls, calls: Calls, afterRun: () => Promise<void>): Promise<FindFootprint> {
     const sequences = calls.map((call) => [...before, call]);
-    const fresh: Performed[] = [];
+    const endsMs = new Map<Performed, number>();
     // Runs that are further apart share fewer values by chance.
     for (let total = 1; total <= MIN_SERIAL_RUNS; total++)
       for (const sequence of [before, ...sequences])
-        fresh.push(...(await this.#perform(sequence, total)));
+        for (const run of await this.#perform(sequence, total)) {
+          endsMs.set(run, performance.now());
+          await afterRun();
+        }
     const byAction = new Map(
       calls.map((call) => [call.action, this.#getFootprint([...before, call])]),
     );
     this.#bookkeeping ??= findBookkeeping([...byAction.values()]);
-    for (const run of fresh) this.#enqueue(run);
+    for (const [run, endMs] of endsMs) this.#enqueue(run, performance.now() - endMs);
     const footprints = new Map(
       sequences.map((each) => [nameSequence(each), this.#getFootprint(each)]),
     );
@@ -58,7 +62,8 @@ export class SerialRuns {
   /** Observes an old run again, which shows the values that depend on the age of a key. A later fault may have damaged it. */
   revisit(calls: Calls): void {
     const run = this.#list(calls).find(
-      ({ execution }) => execution.key > this.#executor.lastFaultKey,
+      ({ execution }) =>
+        execution.key > this.#executor.lastFaultKey && this.#queue.has(execution.key),
     );
     if (run !== undefined && !this.#queue.isPending(run.execution.key))
       this.#queue.observeLater(run.execution.key);
@@ -83,12 +88,14 @@ export class SerialRuns {
     return runs.slice(length);
   }
 
-  #enqueue(run: Performed): void {
+  #enqueue(run: Performed, ageMs = 0): void {
     const { transactions } = this.#getFootprint(run.execution.calls);
-    const writes = run.steps.length > 0 && {
-      hasWritten: transactions.some(({ commit }) => commit),
-    };
-    this.#queue.add({ ...run, execution: { ...run.execution, ...writes } });
+    // Until the bookkeeping is known, the renewal of a session would count as a write of the action.
+    const writes = run.steps.length > 0 &&
+      this.#bookkeeping !== undefined && {
+        hasWritten: transactions.some(({ commit }) => commit),
+      };
+    this.#queue.add({ ...run, execution: { ...run.execution, ...writes } }, ageMs);
   }
 
   /** A step that only one of two runs took may have filled a cache, or belong to the background work of another key. */

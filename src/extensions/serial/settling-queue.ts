@@ -35,13 +35,18 @@ export class SettlingQueue {
     return this.#pending.length === 0;
   }
 
+  has(key: number): boolean {
+    return this.#performed.has(key);
+  }
+
   isPending(key: number | undefined): boolean {
     return this.#pending.some((each) => each.key === key);
   }
 
-  add({ execution, lines }: Performed): void {
+  /** `ageMs` is the time for which the key has already settled. */
+  add({ execution, lines }: Performed, ageMs = 0): void {
     this.#performed.set(execution.key, { execution, lines });
-    this.observeLater(execution.key);
+    this.observeLater(execution.key, this.#options.settleMs - ageMs);
   }
 
   /** Keys are observed in order, so that no serial run can confirm a suspect that is still settling. */

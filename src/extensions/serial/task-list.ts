@@ -1,4 +1,5 @@
 /** Keeps track of the schedules that are left, and of what the others have covered. It is pure. */
+import { isDeepStrictEqual } from 'node:util';
 import { getSubject, type Subject } from '../../checkers/serial/serial-events.ts';
 import type { Coverage, ScheduleKind } from '../../checkers/steps/step-events.ts';
 import type { Reach } from '../steps/step-obligations.ts';
@@ -10,6 +11,7 @@ export class TaskList {
   readonly #retried = new Set<Task>();
   readonly #covered = new Set<Task>();
   readonly #faults = new Set<string>();
+  readonly #coveredEarly: Task[] = [];
 
   get progress(): { readonly done: number; readonly total: number } {
     return { done: this.#all.length - this.#left.size, total: this.#all.length };
@@ -54,7 +56,15 @@ export class TaskList {
     if (kind !== 'race' && this.#faults.has(name)) return;
     this.#faults.add(name);
     this.#all.push(task);
-    this.#left.add(task);
+    const isSame = ({ schedule, statement }: Task): boolean =>
+      statement === task.statement && isDeepStrictEqual(schedule, task.schedule);
+    if (this.#coveredEarly.some(isSame)) this.#covered.add(task);
+    else this.#left.add(task);
+  }
+
+  /** Takes a schedule that has run before the tasks were listed. It counts only if it turns out to be one of them. */
+  coverEarly(task: Task): void {
+    this.#coveredEarly.push(task);
   }
 
   /** Returns the tasks that are left, in the order of the kinds. */

@@ -5,7 +5,7 @@
 import { raceAbort } from '../../base/aborted.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
-import type { Value } from '../../base/operation.ts';
+import type { Op, Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FailedPreflight } from '../../checkers/assertions/observations.ts';
@@ -15,12 +15,18 @@ import { drawInput } from './test-workload.ts';
 import type { UserClient } from './user-client.ts';
 import { abortAfter, waitUntil } from '../../base/timers.ts';
 
+export interface PreflightWatcher {
+  /** Makes each call of an action that runs alone. */
+  watch(op: Op, call: () => Promise<unknown>): Promise<void>;
+}
+
 export interface PreflightOptions {
   readonly actions: readonly string[];
   /** The ids count down from here, so that the run uses none of them. */
   readonly firstId: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+  readonly watcher?: PreflightWatcher | undefined;
 }
 
 /** A single call may be rejected only because of its input. */
@@ -73,7 +79,7 @@ export class Preflight {
 
   async #tryAlone(action: string): Promise<void> {
     for (let attempt = 0; attempt < SOLO_ATTEMPTS; attempt++) {
-      const input = await this.#act(action, -++this.#keys);
+      const input = await this.#act(action, -++this.#keys, this.#options.watcher);
       if (input !== undefined)
         return void getOrCreate(this.freshInputs, action, () => []).push(input);
       if (this.#hasFailedWith(isTimeoutError)) return;
@@ -93,14 +99,17 @@ export class Preflight {
   }
 
   /** Resolves with the input of the call if it succeeds. */
-  async #act(f: string, key: number): Promise<Value | undefined> {
+  async #act(f: string, key: number, watcher?: PreflightWatcher): Promise<Value | undefined> {
     const clients = this.#clients;
     const value = drawInput(clients.test, f, this.#random);
     const op = { f, key, value, id: this.#options.firstId - this.#calls - 1 };
     this.#calls += 1;
     const isOk =
       (await this.#call((user, signal) => clients.callPrepare(user, key, signal))) &&
-      (await this.#call((user, signal) => clients.callAction(user, op, signal)));
+      (await this.#call((user, signal) => {
+        const call = (): Promise<unknown> => clients.callAction(user, op, signal);
+        return watcher?.watch(op, call) ?? call();
+      }));
     if (isOk && !this.#usedKeys.includes(key)) this.#usedKeys.push(key);
     return isOk ? value : undefined;
   }

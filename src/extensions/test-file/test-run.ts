@@ -14,7 +14,7 @@ import type { FailedPreflight } from '../../checkers/assertions/observations.ts'
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describeRequestFailure } from './call-errors.ts';
 import { withClientFaults } from './client-faults.ts';
-import { Preflight } from './preflight.ts';
+import { Preflight, type PreflightWatcher } from './preflight.ts';
 import { createExec } from './processes/program.ts';
 import type { TestSystem } from './test-system.ts';
 import { listUsedActions } from './test-workload.ts';
@@ -80,6 +80,8 @@ export class TestRun implements RunExtension {
   /** It exists once the run has started, and so does `recovery` unless the preflight has failed. */
   services!: ServiceMonitor;
   recovery: RecoveryCheck | undefined;
+  /** Another extension may set this before the system starts. */
+  preflightWatcher: PreflightWatcher | undefined;
   readonly #createdMs = performance.now();
   readonly #options: TestRunOptions;
   readonly #address: Address;
@@ -156,7 +158,13 @@ export class TestRun implements RunExtension {
     const actions = listUsedActions(test, plan);
     const preflight =
       plan.clients.preflight &&
-      new Preflight(clients, { actions, firstId: this.preflightId, timeoutMs, signal });
+      new Preflight(clients, {
+        actions,
+        firstId: this.preflightId,
+        timeoutMs,
+        signal,
+        watcher: this.preflightWatcher,
+      });
     this.#failedPreflight = await preflight?.run();
     this.#probe = new RecoveryProbe(clients, {
       inputs: preflight?.freshInputs,
