@@ -26,6 +26,7 @@ import { startEngineWatchdog } from './engine-watchdog.ts';
 import { createLabels, LABEL } from './labels.ts';
 import { removeAll } from './resources.ts';
 import { Tunnel } from './tunnel.ts';
+import { guardExec } from './container-commands.ts';
 
 export interface EngineOptions {
   readonly engine: EngineAddress;
@@ -84,7 +85,8 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   }
 
   execInside(node: NodeName, argv: readonly string[]): Promise<string> {
-    return this.engine.call(['exec', this.container(node).name, ...argv]);
+    const { name } = this.container(node);
+    return guardExec(this.engine, name, () => this.engine.call(['exec', name, ...argv]));
   }
 
   async disk(node: NodeName, request: DiskRequest): Promise<DiskResult> {

@@ -63,6 +63,8 @@ export class Engine {
   readonly address: EngineAddress;
   /** Serializes the freezing and thawing of each container. */
   readonly mutex = new KeyedMutex();
+  /** The number of `docker exec` commands that are in progress in each container that may be frozen. */
+  readonly execs = new Map<string, number>();
   #info: Promise<EngineInfo> | undefined;
 
   constructor(address: EngineAddress) {

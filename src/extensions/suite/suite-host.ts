@@ -5,6 +5,7 @@ import { redact } from '../../base/secrets.ts';
 import type { Project, Service } from '../../cluster/compose/project.ts';
 import { createRemote, type Remote, Rpc } from '../../cluster/control/rpc.ts';
 import type { Container } from '../../cluster/docker/container.ts';
+import { guardExec } from '../../cluster/docker/container-commands.ts';
 import { confine } from '../../cluster/docker/container-flags.ts';
 import { FILE_CAPABILITIES } from '../../cluster/docker/disk-flags.ts';
 import { INSIDE } from '../../cluster/docker/inside-paths.ts';
@@ -125,9 +126,12 @@ export default class SuiteHost implements Companion {
     const isUndisturbed = container.watchDisturbances();
     const variables = Object.entries(listCommandVariables(id)).map((entry) => entry.join('='));
     const flags = variables.flatMap((variable) => ['--env', variable]);
-    const client = this.#options.spawn(['exec', ...flags, container.name, path]);
-    const { ended, output } = observeChild(client, [client.stdout, client.stderr]);
-    const status = (await ended) ?? 'no status';
+    const { engine, spawn } = this.#options;
+    const { status, output } = await guardExec(engine, container.name, async () => {
+      const client = spawn(['exec', ...flags, container.name, path]);
+      const child = observeChild(client, [client.stdout, client.stderr]);
+      return { status: (await child.ended) ?? 'no status', output: child.output };
+    });
     if (status === 'exit 137' && isUndisturbed()) await sleep(EXIT_DELAY_MS);
     await this.volume.closeStream(service, id);
     return { status, output: redact(output()), wasDisturbed: !isUndisturbed() };
