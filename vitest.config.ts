@@ -29,6 +29,7 @@ const NEEDS_ISOLATION = [
   'src/cli/{explain,hermes-command,main,fuzz/{every-flag,plain-view},repl/*}',
   'src/cluster/{session,target/address,clock/clock-faults,netns/{fault-rules,probe},kubernetes/*}',
   'src/cluster/docker/{engine,packet-features,image/{base-image,image-lock}}',
+  'src/extensions/test-file/preflight',
   'src/history/scratch-file',
   'src/kv/{bugs/finding-arguments,server/{client-server,response-delay}}',
   'src/report/markdown/bug-report',

@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { selectVariants } from '../src/base/cases.case.ts';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
 
@@ -108,7 +109,8 @@ beforeAll(() => {
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-describe.each(nodes)('the launcher, run by %s', (_, node) => {
+// An older Node hands over to the pinned one, so its variant covers both.
+describe.each(selectVariants(nodes.toReversed()))('the launcher, run by %s', (_, node) => {
   const run = (...args: string[]) => {
     const done = spawnSync(node, [join(root, 'bin/run.js'), ...args], {
       encoding: 'utf8',
@@ -209,7 +211,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
   });
 });
 
-describe.each(nodes)('the real commands, run by %s', (_, node) => {
+describe.each(selectVariants(nodes))('the real commands, run by %s', (_, node) => {
   const WRITTEN = [
     { hermes: 1, workload: 'register', model: 'register', initial: null },
     { index: 0, process: 0, type: 'invoke', f: 'write', key: 1, value: 1, time: 10, node: 'n1' },

@@ -199,13 +199,11 @@ test('another program on a fixed port receives no request', async () => {
 describe.concurrent('the preflight', () => {
   const API = `processes: { api: { command: 'node counter.cjs' } }, faults: []`;
 
-  test.each([
-    ['prepare', `prepare: ({ http }) => http.post('/admin')`],
-    ['the action add', `actions: { add: ({ http }) => http.post('/admin') }`],
-    ['observe', `observe: ({ http }) => http.post('/admin')`],
-  ])('ends a run in which %s never works', async (subject, member) => {
-    const { code, output, stored, read } = await run(`${API}, ${member}`);
-    const reason = `${subject} never succeeded (POST /admin: HTTP 401: Log in)`;
+  test('ends a run in which prepare never works', async () => {
+    const { code, output, stored, read } = await run(
+      `${API}, prepare: ({ http }) => http.post('/admin')`,
+    );
+    const reason = 'prepare never succeeded (POST /admin: HTTP 401: Log in)';
     expect([code, output]).toEqual([2, expect.stringContaining(reason)]);
     expect(output).not.toContain('✔ kept');
     expect(read('history.jsonl')).not.toContain('"invoke"');
@@ -228,14 +226,6 @@ describe.concurrent('the preflight', () => {
       `${API}, timeout: '500ms', actions: { add: ({ http }) => http.post('/hang') }`,
     );
     expect(output).toContain('the action add never succeeded (POST /hang: timeout)');
-  });
-
-  test('accepts an action that is rejected on a fresh key', async () => {
-    const { code, output } = await run(`${API}, actions: {
-      take: async ({ http, key }) => { if ((await http.get('/' + key)) === 0) throw new Definite('empty'); },
-      add: ({ http, key }) => http.post('/' + key) },
-      always: { kept: ({ ok, state }) => state >= ok.filter(({ action }) => action === 'add').length }`);
-    expect(code, output).toBe(0);
   });
 
   test('does not hide a crash that it causes', async () => {

@@ -68,7 +68,7 @@ describe.concurrent('an application', () => {
     },
   );
 
-  test('passes if its active instance has become the standby', async () => {
+  test('passes if its active instance has become the standby (nightly)', async () => {
     const { code, summary } = await run('standby', RESTART);
     expect(code, summary).toBe(0);
   });

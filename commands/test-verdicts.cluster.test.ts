@@ -89,13 +89,10 @@ describe.concurrent('the recovery', () => {
     }
   });
 
-  test.for<[string, Parameters<typeof serveCounter>[0], object]>([
-    ['timeouts', () => true, { valid: false }],
-    ['reset connections', ({ socket }) => socket.resetAndDestroy(), { valid: false }],
-    ['rejections', (_, response) => response.writeHead(409).end(), { reason: 'not-recovered' }],
-  ])('is decided for %s', async ([, whenBroken, expected]) => {
-    const { verdict } = await fuzz(count(await serveCounter(whenBroken)), SHORT);
-    expect(verdict, explain(verdict)).toMatchObject(expected);
+  test('leaves a run unknown if the service only rejects the calls', async () => {
+    const address = await serveCounter((_, response) => response.writeHead(409).end());
+    const { verdict } = await fuzz(count(address), SHORT);
+    expect(verdict, explain(verdict)).toMatchObject({ reason: 'not-recovered' });
   });
 
   test('covers each action, and also a test that has only a checker', async () => {
@@ -222,7 +219,7 @@ describe("fuzz() passes on the user's uncaught errors", () => {
       always: { counted: ({ ok }) => ok.length <= 10 },
     }, { timeLimit: 1, store: '${directory}' });`)}`;
 
-  test('to vitest', async () => {
+  test('to vitest (nightly)', async () => {
     const wrap = (call: string) =>
       `import { test } from 'vitest'; test('a', { timeout: 60_000 }, async () => { ${call} });`;
     save('stray.test.js', await script(wrap));

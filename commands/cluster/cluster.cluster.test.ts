@@ -216,7 +216,7 @@ async function run(cluster: string, ...words: string[]): Promise<string> {
 }
 
 describe('hermes cluster', () => {
-  test('exits with 254 and suggests a fix on a usage error', async () => {
+  test('exits with 254 and suggests a fix on a usage error (nightly)', async () => {
     await runOk('up', '--nodes', '2');
     const wrong: [string[], RegExp][] = [
       [['up'], /a cluster "default" is already running.*\n.*cluster down/],

@@ -26,6 +26,7 @@ import { blocksToColumns, textToColumns } from './columnar-text.case.ts';
 import type { ColumnarHistory } from './columnar/columnar-history.ts';
 import { readEvents, readColumnar } from './read-columnar.ts';
 import { TXN_KINDS, type Txns } from './columnar/txns.ts';
+import { cases } from '../base/cases.case.ts';
 
 const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 type Format = (typeof FORMATS)[number];
@@ -164,7 +165,8 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
 
   test('are accepted after corruption only if the result matches the general reader', () => {
     let acceptedCorrupt = 0;
-    for (let i = 0; i < 800; i++) {
+    const total = cases(800, 200);
+    for (let i = 0; i < total; i++) {
       const r = random(`damage/${i}`);
       const damaged = damage(r, write(registers(r)));
       const columnar = textToColumns(damaged);
@@ -175,7 +177,7 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
       acceptedCorrupt++;
       expect(inOrder(fast)).toEqual(inOrder(slow));
     }
-    expect(acceptedCorrupt).toBeGreaterThan(20);
+    expect(acceptedCorrupt).toBeGreaterThan(total / 40);
   });
 });
 

@@ -13,6 +13,7 @@ import { type Engine, resolveEngine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
 import { freshName } from './lab.case.ts';
 import { removeAll } from './resources.ts';
+import { findCompose, readProject } from '../compose/compose-command.ts';
 
 const FILE = fileURLToPath(new URL('../../../docker/compose.yaml', import.meta.url));
 const problem = await dockerSkipReason();
@@ -179,19 +180,11 @@ describe.skipIf(problem !== undefined)(`the compose file${skipNote}`, () => {
   });
 });
 
-const composed = problem === undefined && (await hasCompose());
-test.skipIf(!composed)(
-  `docker compose accepts the file${composed ? '' : ' (skipped: it is not installed)'}`,
+const compose = await findCompose();
+test.skipIf(compose === undefined)(
+  `Compose accepts the file${compose ? '' : ' (skipped: it is not installed)'}`,
   async () => {
-    const engine = await resolveEngine(undefined);
-    await expect(engine.call(['compose', '--file', FILE, 'config', '--quiet'])).resolves.toBe('');
+    const { services } = await readProject(compose!, [FILE]);
+    expect(services).toHaveProperty('n1');
   },
 );
-
-async function hasCompose(): Promise<boolean> {
-  const engine = await resolveEngine(undefined);
-  return engine.call(['compose', 'version']).then(
-    () => true,
-    () => false,
-  );
-}
