@@ -1,6 +1,6 @@
 /**
  * Measures the effect of link shaping on datagrams. The netem tests use this machine's kernel if it has netem, or else
- * a VM started by the command prefix in `HERMES_NETEM_VM`. The other tests always run locally.
+ * a QEMU guest with the kernel in `HERMES_KERNEL`. The other tests always run locally.
  */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,17 +8,20 @@ import { build } from 'vite';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { probeNetns } from './probe.ts';
+import { canRunGuest, runInGuest } from './shaping-guest.case.ts';
 import type { Reception, LabReport } from './shaping-lab.case.ts';
 import { runTool } from './tool.ts';
 import { unshareCommand } from './unshare.ts';
 
 const { privilege, abilities } = await probeNetns();
 const here = privilege !== null;
-const emulator = process.env['HERMES_NETEM_VM']?.split(' ').filter((word) => word !== '') ?? [];
 const netemHere = here && abilities.netem === true;
+const emulated = !netemHere && canRunGuest();
 const NETEM = ['delay', 'uniform', 'normal', 'pareto', 'reorder', 'duplicate', 'corrupt', 'rate'];
-/** An emulated machine is about ten times slower and competes for this machine's CPUs. */
-const EMULATED_MS = 450_000;
+/** The guest takes several minutes if it competes for this machine's CPUs. */
+const LAB_TIMEOUT_MS = 900_000;
+/** The hook also builds the image, and must outlast QEMU's timeout. */
+const HOOK_TIMEOUT_MS = LAB_TIMEOUT_MS + 120_000;
 
 const LAB = fileURLToPath(new URL('./shaping-lab.case.ts', import.meta.url));
 const outDir = testDirectory();
@@ -39,11 +42,13 @@ async function compileLab(): Promise<string> {
   return join(outDir, 'shaping-lab.case.mjs');
 }
 
-async function run(names: readonly string[], prefix: readonly string[] = []): Promise<LabReport> {
-  const lab = prefix.length > 0 ? await compileLab() : LAB;
-  const way = prefix.length > 0 ? 'root' : (privilege ?? 'root');
-  const command = [...prefix, ...unshareCommand(way, [process.execPath, lab, ...names])];
-  const output = await runTool(command, { timeoutMs: EMULATED_MS });
+async function run(names: readonly string[], inGuest = false): Promise<LabReport> {
+  const command = inGuest
+    ? unshareCommand('root', ['node', await compileLab(), ...names])
+    : unshareCommand(privilege ?? 'root', [process.execPath, LAB, ...names]);
+  const output = inGuest
+    ? await runInGuest(command, outDir, LAB_TIMEOUT_MS)
+    : await runTool(command, { timeoutMs: LAB_TIMEOUT_MS });
   return JSON.parse(output.trim().split('\n').at(-1) as string) as LabReport;
 }
 
@@ -120,14 +125,14 @@ test.skipIf(!natively)('limits the rate and duplicates packets without netem', a
 
 const skipNote = netemHere
   ? ''
-  : emulator.length > 0
+  : emulated
     ? ', emulated'
-    : ' (skipped: no sch_netem here)';
-describe.skipIf(!netemHere && emulator.length === 0)(`netem${skipNote}`, () => {
+    : ' (skipped: no sch_netem and no guest kernel)';
+describe.skipIf(!netemHere && !emulated)(`netem${skipNote}`, () => {
   let report: LabReport;
   beforeAll(async () => {
-    report = await run(NETEM, netemHere ? [] : emulator);
-  }, EMULATED_MS);
+    report = await run(NETEM, emulated);
+  }, HOOK_TIMEOUT_MS);
 
   test('supports every shape', () => {
     expect(new Set(Object.values(report.can))).toEqual(new Set([true]));
