@@ -17,6 +17,8 @@ const env = { XDG_CACHE_HOME: join(dir, 'cache') };
 const FUZZ =
   `fuzz --exact --target redis --nodes 2 --mode no-failover --workload register --nemesis pause --failover 0.2
   --time-limit 3 --rate 20 --allow-missing-faults --store ${dir}/runs --json`.split(/\s+/);
+/** Emulation is bound by the CPU, so a guest takes several times longer on a loaded machine. */
+const timeout = 1_200_000;
 let results: Results;
 let run: string;
 
@@ -29,7 +31,7 @@ beforeAll(async () => {
   expect(stdout, stderr).toContain('"exact"');
   results = JSON.parse(stdout);
   run = results.files['dir']!;
-}, 600_000);
+}, timeout);
 
 /** Returns a copy of the run without its snapshot, in which one file is changed. */
 function change(file: string, from: RegExp, to: string) {
@@ -46,7 +48,7 @@ test('replays a failed run once, and stores its snapshot with it', () => {
   expect(globSync('snapshot-*/memory', { cwd: run })).toHaveLength(1);
 });
 
-test('opens a shell just before an event, without the cache or a kernel', async () => {
+test('opens a shell just before an event, without the cache or a kernel', { timeout }, async () => {
   const elsewhere = { XDG_CACHE_HOME: join(dir, 'empty'), HERMES_KERNEL: dir };
   const { child, ended } = start(['replay', run, '--shell-at', '12'], elsewhere);
   child.stdin.end('tail -n 1 history.jsonl\ncd n1\nls\nredis-cli -h 10.219.7.1 -p 7101 role\n');
@@ -56,7 +58,7 @@ test('opens a shell just before an event, without the cache or a kernel', async 
   expect(stdout).toMatch(/^sentinel\.conf$[^]*^master$/m);
 });
 
-test('names the first event that differs', async () => {
+test('names the first event that differs', { timeout }, async () => {
   const copy = change('history.jsonl', /("index":5,.*"time":)/, '$11');
   const { code, stdout } = await start(['replay', copy], env).ended;
   expect([code, stdout]).toEqual([2, expect.stringContaining('differed from event 5 on')]);

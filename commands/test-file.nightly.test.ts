@@ -37,11 +37,11 @@ test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, a
 });
 
 test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
-  const found = await hermes(`hunt ${file} --for 20s`);
+  const found = await hermes(`hunt ${file} --for 45s`);
   expect(JSON.stringify(found)).toContain('assertion: no increment is lost');
-  expect(await hermes(`hunt ${file} --for 30s`, { COUNTER_FIXED: '1' })).toMatchObject({
-    valid: true,
-  });
+  // A pass needs three finished runs, which a loaded machine performs one at a time.
+  const fixed = await hermes(`hunt ${file} --for 2m`, { COUNTER_FIXED: '1' });
+  expect(fixed, fixed.why).toMatchObject({ valid: true });
 });
 
 test('replays an exact run of a test', { timeout: 1_200_000 }, async () => {

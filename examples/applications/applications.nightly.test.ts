@@ -35,9 +35,10 @@ describe.skipIf(problem !== undefined).each([
     });
 
     for (const { text, exit, shows } of blocks) {
-      test(`runs ${text.trim()}`, { timeout: TIMEOUT_MS }, async () => {
-        // A bug depends on timing, so it gets several runs, which stop at the first violation.
-        const flags = `--seed 1${exit === 0 ? '' : ' --runs 3'}`;
+      // A bug depends on timing, so it gets several runs, which stop at the first violation.
+      const runs = exit === 0 ? 1 : 3;
+      test(`runs ${text.trim()}`, { timeout: runs * TIMEOUT_MS }, async () => {
+        const flags = `--seed 1${runs === 1 ? '' : ` --runs ${runs}`}`;
         const script = `${text.replace('npx hermes', `'${process.execPath}' '${LAUNCHER}'`).trim()} ${flags}`;
         const options = { cwd: root, env: { NO_COLOR: '1' }, all: true, reject: false } as const;
         const { exitCode, all } = await execa('bash', ['-c', script], options);

@@ -54,7 +54,7 @@ describe('the guide', () => {
   });
 
   for (const block of blocks) {
-    test(`line ${block.line}: ${block.file ?? block.text.trim()}`, { timeout: 300_000 }, () =>
+    test(`line ${block.line}: ${block.file ?? block.text.trim()}`, { timeout: 600_000 }, () =>
       block.file === undefined ? runBlock(block) : writeBlock(block.file, block),
     );
   }
