@@ -44,7 +44,8 @@ export function listRaces({ before, pairs }: Round, find: FindFootprint): Task[]
     return Math.max(0, ...stale.map((table) => weigh(table) * discount(table)));
   };
   const ranked = pairs.flatMap((pair) => {
-    const [a, b] = [find(pair[0]), find(pair[1])];
+    const a = find(pair[0]);
+    const b = find(pair[1]);
     const tier = haveConflict(a, b) ? 0 : 1;
     // A lost update and a write skew both need each call to read something that the other writes.
     const cycle = Math.min(weighStaleReads(a, b), weighStaleReads(b, a));
