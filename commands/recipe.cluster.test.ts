@@ -92,7 +92,7 @@ test('a hunt does not diagnose the failures that --known lists (nightly)', async
   writeFileSync(known, 'nonlinearizable\nnonlinearizable-updates\n');
   const flags = `--runtime process --nodes 1 --workload rmw --nemesis none --known ${known}`;
   const { code, stdout } = await hermes(
-    `hunt --target examples/counter/target.ts ${flags} --for 20s --json`,
+    `hunt --target examples/counter/target.ts ${flags} --for 40s --json`,
   );
   const { groups, diagnosis } = JSON.parse(stdout) as HuntResult;
   expect(new Set(groups.map(({ status }) => status))).toEqual(new Set(['known']));

@@ -12,7 +12,7 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 210
     # The tests need Debian's servers, network namespaces and a Docker engine of their own.
     container:
       image: node:20-bookworm

@@ -18,7 +18,7 @@ const minio = findProgram({
 });
 const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
-const celery = findProgram({ program: 'celery', package: 'celery' });
+const celery = findProgram({ program: 'celery', package: 'celery', folders: ['/opt/celery/bin'] });
 const NOBODY = { uid: 65_534, gid: 65_534 };
 /** Galera's state transfer in a concurrent test runs `sync`, which also writes the pages that a script is about to lose. */
 const RETRY_ONCE = { retry: 1 };
