@@ -25,7 +25,7 @@ const names =
 const problem = await composeSkipReason();
 const state = usePrivateStateDirectory();
 const root = testDirectory();
-const TIMEOUT_MS = 600_000;
+const TIMEOUT_MS = 900_000;
 afterAll(() => state.remove());
 
 /** Adds the environment that `.ci/run` installs in /opt/PACKAGE to an image, and returns the tag of the result. */

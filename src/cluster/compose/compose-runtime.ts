@@ -45,8 +45,11 @@ export interface ComposeRuntime {
 const NO_VOLUME =
   'the services keep their data in the containers themselves; mount a volume on each data directory';
 
-/** A project may have to pull or build images, and to wait for health checks. */
-const TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 120_000 };
+/**
+ * A project may have to pull or build images, and to wait for health checks. On two busy cores, three RabbitMQ nodes need
+ * more than two minutes to form a cluster.
+ */
+const TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 300_000 };
 
 /** Reads and checks the project without starting anything. Throws a `UserError` if it cannot be tested. */
 export async function composeRuntime(settings: ComposeSettings): Promise<ComposeRuntime> {
