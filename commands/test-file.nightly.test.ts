@@ -30,10 +30,26 @@ async function hermes(command: string, env: Record<string, string> = {}) {
 }
 
 test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, async () => {
-  const { files } = await hermes(`fuzz ${file} --seed 1`);
+  // On a busy machine, two calls alone often miss the counter's own race, which lasts only a millisecond.
+  const claims = join(directory, 'claims.hermes.ts');
+  writeFileSync(
+    claims,
+    `import counter from './counter.hermes.ts';
+    export default {
+      ...counter,
+      actions: { async claim({ http, key }) {
+        if ((await http.get('/' + key)) > 0) return false;
+        await new Promise((resolve) => setTimeout(resolve, 300));
+        await http.post('/' + key);
+        return true;
+      } },
+      always: { 'one claim succeeds': ({ ok }) => ok.filter(({ result }) => result).length <= 1 },
+    };`,
+  );
+  const { files } = await hermes(`fuzz ${claims} --seed 1`);
   const { after, diagram } = await hermes(`shrink ${files.dir}`);
   expect(after.operations).toBe(2);
-  expect(diagram).toContain('"no increment is lost" was false for 1 key.');
+  expect(diagram).toContain('"one claim succeeds" was false for 1 key.');
 });
 
 test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
