@@ -18,7 +18,7 @@ export interface Footprint {
   readonly transactions: readonly Transaction[];
   /** The tables and keys, except those to which the call only appends, such as an audit log. */
   readonly used: ReadonlySet<string>;
-  /** Those that it reads up to its last write, which may therefore depend on them. */
+  /** The tables and keys that the call reads up to its last write. Later reads cannot affect what it writes. */
   readonly read: ReadonlySet<string>;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Records the steps of the preflight's calls. One call of a service that has just started is no reliable footprint, but it
+ * Records the steps of the preflight's calls. One call of a service that has just started gives an unreliable footprint, but it
  * suffices to choose the first races, which then need not wait for the serial runs of every action.
  */
 import type { Op } from '../../base/operation.ts';
@@ -19,7 +19,7 @@ export class PreflightFootprints implements PreflightWatcher {
   }
 
   async watch({ f: action, id = 0 }: Op, perform: () => Promise<unknown>): Promise<void> {
-    // The tracer takes every key outside the history for NaN.
+    // The tracer represents every key outside the history as NaN.
     const tracker = new CallTracker(Number.NaN, this.#tracer);
     const call: Call = { letter: 'A', action, id, steps: [], activeMs: 0, resumedMs: 0 };
     tracker.calls.push(call);

@@ -16,7 +16,7 @@ import type { UserClient } from './user-client.ts';
 import { abortAfter, waitUntil } from '../../base/timers.ts';
 
 export interface PreflightWatcher {
-  /** Makes each call of an action that runs alone. */
+  /** Wraps each call that the preflight makes alone. It must invoke `call`, and propagate its error. */
   watch(op: Op, call: () => Promise<unknown>): Promise<void>;
 }
 

@@ -32,7 +32,7 @@ export interface Step {
 
 /** The methods are called before the chunk is forwarded, and so can hold it or break the link. */
 export interface LinkListener {
-  /** While this is true, they do neither, so each chunk is forwarded first and decoded while its receiver works. */
+  /** While this is true, the listener only observes, so each chunk is forwarded first and decoded while its receiver works. */
   readonly isPassive?: boolean;
   onRequest(step: Step, chunk: Buffer): void;
   onReply(step: Step, chunk: Buffer): void;
