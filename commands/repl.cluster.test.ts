@@ -61,14 +61,14 @@ test('partitions and heals the cluster with cluster commands', async () => {
     'w cut 2',
     'heal',
     'connect n2',
-    'ping',
+    'echo connected',
     'status',
   ];
   const { code, stdout, stderr } = await hermes(['repl', 'n1'], lines);
   expect(stderr).toBe('');
   expect(stdout).toMatch(
     // The view at this point depends on timing, so only the messages about the partition are checked.
-    /^OK\n.*\{n1 \| n2 n3\}[\s\S]*\(error\) (UNKNOWN|NOTSERVING|EXPIRED) [\s\S]*healed[\s\S]*\nPONG\n[\s\S]*members .* epoch \d+[\s\S]*n3 +\w/,
+    /^OK\n.*\{n1 \| n2 n3\}[\s\S]*\(error\) (UNKNOWN|NOTSERVING|EXPIRED) [\s\S]*healed[\s\S]*\n"connected"\n[\s\S]*members .* epoch \d+[\s\S]*n3 +\w/,
   );
   expect(code).toBe(0);
   // The following tests need all three nodes.
