@@ -16,16 +16,19 @@ const root = testDirectory();
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 
-const APPLICATION = `
+const CONNECTION = `
   const { Redis } = require(${JSON.stringify(createRequire(import.meta.url).resolve('ioredis'))});
   const { PORT, REDIS_URL, FIXED } = process.env;
-  const redis = new Redis(REDIS_URL).on('error', () => {});
+  const redis = new Redis(REDIS_URL).on('error', () => {});`;
+
+const APPLICATION = `${CONNECTION}
   const routes = {
     add: async (key) => FIXED ? redis.hincrby(key, 'n', 1) : redis.hset(key, 'n', Number(await redis.hget(key, 'n')) + 1),
     async pair(key) {
       if (!FIXED) await redis.hset(key, 'left', 1);
       await redis.hset(key, { left: 1, right: 1, port: PORT, at: Date.now(), token: 'hush' + Math.random() });
     },
+    enqueue: (key) => redis.rpush('jobs', key),
     get: (key) => redis.hgetall(key),
   };
   require('node:http').createServer(async ({ url }, response) => {
@@ -43,6 +46,31 @@ const SERVICE_TEST = `export default {
   actions: { add: ({ http, key }) => http.post('/add/' + key), pair: ({ http, key }) => http.post('/pair/' + key) },
   observe: ({ http, key }) => http.get('/get/' + key),
 };`;
+
+/** The worker pauses for longer than a call is usually watched, and a crash between its writes leaves the job half done. */
+const WORKER = `${CONNECTION}
+  (async () => {
+    for (;;) {
+      const [, key] = await redis.blpop('jobs', 0);
+      await new Promise((resolve) => setTimeout(resolve, 800));
+      await redis.hset(key, 'left', 1);
+      await redis.hincrby(key, 'right', 1);
+    }
+  })();`;
+
+const WORKER_TEST = `
+  const env = { REDIS_URL: 'redis://localhost:$REDIS_PORT' };
+  export default {
+    processes: {
+      redis: { command: 'redis-server --bind 127.0.0.1 --port $PORT --save ""' },
+      api: { command: 'exec node app.cjs', env },
+      worker: { command: 'exec node worker.cjs', listens: false, env },
+    },
+    settle: '1s',
+    faults: ['kill'],
+    actions: { enqueue: ({ http, key }) => http.post('/enqueue/' + key) },
+    observe: ({ http, key }) => http.get('/get/' + key),
+  };`;
 
 /** A counter loses updates only once it has reached `from`. */
 const writeLibraryTest = (from: number): string => `
@@ -62,6 +90,7 @@ function save(source: string) {
   const directory = mkdtempSync(join(root, 'project-'));
   const file = join(directory, 'app.hermes.ts');
   writeFileSync(join(directory, 'app.cjs'), APPLICATION);
+  writeFileSync(join(directory, 'worker.cjs'), WORKER);
   writeFileSync(file, source);
   const hermes = (line: string, env = {}) =>
     start([...line.split(' '), '--store', directory], env).ended;
@@ -118,6 +147,14 @@ describe.concurrent('the command', () => {
     const { stdout } = await start(['merge', ...files]).ended;
     expect(stdout).toMatch(/state\.a is 1[^]*state\.b is 1[^]*1 shard missing: 2\/3/);
   });
+
+  test('kills a slow worker between its writes (nightly)', async () => {
+    const { file, hermes } = save(WORKER_TEST);
+    const { code, stdout } = await hermes(`fuzz ${file}`);
+    expect(stdout).toContain('interrupted enqueue');
+    expect(stdout).toMatch(/kill.*HINCRBY/i);
+    expect(code).toBe(2);
+  }, 400_000);
 
   test('hunts from other prepared states (nightly)', async () => {
     const { file, hermes } = save(writeLibraryTest(2));

@@ -37,6 +37,15 @@ export interface ExecutorOptions {
   isStopped(): boolean;
 }
 
+interface SerialOptions {
+  /** Exchanges the instances that get the calls, which shows what depends on the instance. */
+  readonly isSwapped?: boolean;
+  /** Whether the schedules will be derived from the steps of this run. */
+  readonly isLearning?: boolean;
+}
+
+/** No assertion shows when a job is done, and a worker that polls or has just started pauses for seconds. */
+const LEARNING_MARGIN_MS = 3000;
 const RATE_LIMITED = /\b(?:HTTP|status(?: code)?) 429\b/i;
 const MIN_BACKOFF_MS = 100;
 const MAX_BACKOFF_MS = 3200;
@@ -57,26 +66,32 @@ export class Executor {
     this.#random = random(options.run.plan.seed).split('delays');
   }
 
-  /**
-   * Returns undefined if the result says nothing about the application. `isSwapped` exchanges the instances that get the calls,
-   * which shows what depends on the instance. Calls that come from a schedule keep the order of their ids.
-   */
+  /** Returns undefined if the result says nothing about the application. Calls from a schedule keep the order of their ids. */
   async runSerially(
     calls: readonly (PlannedCall & { readonly id?: number })[],
-    isSwapped = false,
+    { isSwapped = false, isLearning = false }: SerialOptions = {},
   ): Promise<Performed | undefined> {
-    const { relay, callers, test, isStopped } = this.#options;
+    const { relay, callers, isStopped } = this.#options;
     const first = calls.at(-1);
     callers.swapNodes(isSwapped);
     callers.orderIdsLike(calls.flatMap(({ id }) => id ?? []));
     if (relay === undefined || first === undefined) return this.#runDirectly(calls);
-    const attempt = await new Attempt(relay, isStopped).run({ before: calls.slice(0, -1), first });
+    const context = isLearning ? { ...relay, marginMs: LEARNING_MARGIN_MS } : relay;
+    const attempt = await new Attempt(context, isStopped).run({
+      before: calls.slice(0, -1),
+      first,
+    });
     const execution = await this.#complete(attempt, calls, attempt.hasResponses);
     const steps = attempt.first?.steps ?? [];
-    // The comparison accounts for the crashes within a call itself, so the census need only count those elsewhere.
-    if (!hasOwnChecks(test.clients.test))
-      for (const { step } of steps) relay.tracer.shapes.addFirstCommit(step);
+    this.claimCrashes(steps.filter(({ isLate }) => !isLate));
     return execution && { execution, lines: [], steps };
+  }
+
+  /** The comparison accounts for the crashes at these steps itself, so the census need only count those elsewhere. */
+  claimCrashes(steps: readonly AttributedStep[]): void {
+    const { relay, test } = this.#options;
+    if (hasOwnChecks(test.clients.test)) return;
+    for (const { step } of steps) relay?.tracer.shapes.addFirstCommit(step);
   }
 
   /** Also returns undefined if the schedule did not reach its step. */

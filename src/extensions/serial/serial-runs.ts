@@ -32,10 +32,12 @@ export class SerialRuns {
     // Runs that are further apart share fewer values by chance.
     for (let total = 1; total <= MIN_SERIAL_RUNS; total++)
       for (const sequence of [before, ...sequences])
-        for (const run of await this.#perform(sequence, total)) {
+        for (const run of await this.#perform(sequence, total, true)) {
           endsMs.set(run, performance.now());
           await afterRun();
         }
+    // A late step that the footprints have missed gets no schedule, so it must remain an unmet obligation.
+    this.#executor.claimCrashes(sequences.flatMap((each) => this.#listCommonSteps(each)));
     const byAction = new Map(
       calls.map((call) => [call.action, this.#getFootprint([...before, call])]),
     );
@@ -74,14 +76,15 @@ export class SerialRuns {
   }
 
   /** Returns the runs that were needed to reach the total. */
-  async #perform(calls: Calls, total: number): Promise<Performed[]> {
+  async #perform(calls: Calls, total: number, isLearning = false): Promise<Performed[]> {
     const runs = this.#list(calls);
     const { length } = runs;
     for (
       let failures = 0;
       runs.length < total && failures <= SPARE_ATTEMPTS && !this.#isStopped();
     ) {
-      const run = await this.#executor.runSerially(calls, runs.length % 2 === 1);
+      const isSwapped = runs.length % 2 === 1;
+      const run = await this.#executor.runSerially(calls, { isSwapped, isLearning });
       if (run === undefined) failures += 1;
       else runs.push(run);
     }
@@ -98,12 +101,15 @@ export class SerialRuns {
     this.#queue.add({ ...run, execution: { ...run.execution, ...writes } }, ageMs);
   }
 
-  /** A step that only one of two runs took may have filled a cache, or belong to the background work of another key. */
   #getFootprint(calls: Calls): Footprint {
+    return withoutBookkeeping(getFootprint(this.#listCommonSteps(calls)), this.#bookkeeping ?? []);
+  }
+
+  /** A step that only one of two runs took may have filled a cache, or belong to the background work of another key. */
+  #listCommonSteps(calls: Calls): Performed['steps'] {
     const [older, newer] = this.#list(calls).slice(-2);
     const points = new Set(older?.steps.map(({ point }) => point));
-    const common = newer?.steps.filter(({ point }) => points.has(point)) ?? [];
-    return withoutBookkeeping(getFootprint(common), this.#bookkeeping ?? []);
+    return newer?.steps.filter(({ point }) => points.has(point)) ?? [];
   }
 
   #list(calls: Calls): Performed[] {

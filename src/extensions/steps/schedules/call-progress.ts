@@ -35,15 +35,16 @@ export function isOver(
   expected: LateWork | undefined,
   phase: AttemptPhase,
   nowMs: number,
+  marginMs = MARGIN_MS,
 ): boolean {
   if (call.outcome === undefined) return false;
   if (expected?.gapMs === 0 || nowMs - call.resumedMs > MAX_LATE_MS) return true;
   const quietMs = nowMs - call.activeMs;
-  if (expected === undefined) return quietMs > (phase === 'learning' ? MARGIN_MS : LOCK_WAIT_MS);
+  if (expected === undefined) return quietMs > (phase === 'learning' ? marginMs : LOCK_WAIT_MS);
   // In the earlier phases, the call may go on beyond the last step that is known so far.
   const last = call.steps.find(({ point }) => point === expected.lastPoint);
   if (phase === 'disturbed' && last?.step.unanswered === 0) return true;
-  return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + MARGIN_MS);
+  return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + marginMs);
 }
 
 /** Returns whether a call cannot proceed until the held step of another one is released. */
