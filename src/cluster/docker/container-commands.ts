@@ -53,8 +53,10 @@ async function haveExecsStarted(engine: Engine, container: string): Promise<bool
     .trim()
     .split('\n')
     .map((line) => line.trim().split(/\s+/));
+  // A running health check would otherwise be counted in place of a process that is still starting.
+  if (rows.some((row) => row[2]?.startsWith('runc:'))) return false;
   const pids = new Set(rows.map(([pid]) => pid));
-  const roots = rows.filter(([, parent, name]) => !pids.has(parent) && !name?.startsWith('runc:'));
+  const roots = rows.filter(([, parent]) => !pids.has(parent));
   return table === '' || roots.length > execs;
 }
 
