@@ -152,7 +152,8 @@ describe.concurrent('the command', () => {
     const { file, hermes } = save(WORKER_TEST);
     const { code, stdout } = await hermes(`fuzz ${file}`);
     expect(stdout).toContain('interrupted enqueue');
-    expect(stdout).toMatch(/kill.*HINCRBY/i);
+    // The worker is killed when it gets the job, and before each of its writes.
+    expect(stdout).toContain('3 of 3 crashes');
     expect(code).toBe(2);
   }, 400_000);
 

@@ -34,6 +34,8 @@ import { SettlingQueue } from './settling-queue.ts';
 import { StateReader } from './state-reader.ts';
 
 const DEFAULT_SETTLE = '5s';
+/** This covers a cold start, and the common polling interval of 2 s. */
+const WORKER_PAUSE_MS = 3000;
 /** The ids and the processes of the calls must differ from those of the schedules for assertions. */
 const ID_OFFSET = 750_000;
 const FIRST_PROCESS = 2 * FIRST_SCHEDULE_PROCESS;
@@ -197,6 +199,7 @@ export class ComparisonRun implements RunExtension {
       ...relay.createContext(callers),
       toleratesErrors: true,
       ignoresLateWork: !relay.hasWorkers,
+      workerPauseMs: WORKER_PAUSE_MS,
     };
   }
 

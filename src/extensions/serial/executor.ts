@@ -12,6 +12,7 @@ import {
 import type { PlannedCall, Schedule, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { Attempt, type AttemptContext } from '../steps/schedules/attempt.ts';
+import { listLateSteps } from '../steps/schedules/call-progress.ts';
 import { type AttributedStep, hasResponse } from '../steps/schedules/call.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import { DirectAttempt, type DirectCall } from './direct-attempt.ts';
@@ -37,15 +38,6 @@ export interface ExecutorOptions {
   isStopped(): boolean;
 }
 
-interface SerialOptions {
-  /** Exchanges the instances that get the calls, which shows what depends on the instance. */
-  readonly isSwapped?: boolean;
-  /** Whether the schedules will be derived from the steps of this run. */
-  readonly isLearning?: boolean;
-}
-
-/** No assertion shows when a job is done, and a worker that polls or has just started pauses for seconds. */
-const LEARNING_MARGIN_MS = 3000;
 const RATE_LIMITED = /\b(?:HTTP|status(?: code)?) 429\b/i;
 const MIN_BACKOFF_MS = 100;
 const MAX_BACKOFF_MS = 3200;
@@ -66,24 +58,27 @@ export class Executor {
     this.#random = random(options.run.plan.seed).split('delays');
   }
 
-  /** Returns undefined if the result says nothing about the application. Calls from a schedule keep the order of their ids. */
+  /**
+   * Returns undefined if the result says nothing about the application. `isSwapped` exchanges the instances that get the calls,
+   * which shows what depends on the instance. Calls that come from a schedule keep the order of their ids.
+   */
   async runSerially(
     calls: readonly (PlannedCall & { readonly id?: number })[],
-    { isSwapped = false, isLearning = false }: SerialOptions = {},
+    isSwapped = false,
   ): Promise<Performed | undefined> {
     const { relay, callers, isStopped } = this.#options;
     const first = calls.at(-1);
     callers.swapNodes(isSwapped);
     callers.orderIdsLike(calls.flatMap(({ id }) => id ?? []));
     if (relay === undefined || first === undefined) return this.#runDirectly(calls);
-    const context = isLearning ? { ...relay, marginMs: LEARNING_MARGIN_MS } : relay;
-    const attempt = await new Attempt(context, isStopped).run({
+    const attempt = await new Attempt(relay, isStopped).run({
       before: calls.slice(0, -1),
       first,
     });
     const execution = await this.#complete(attempt, calls, attempt.hasResponses);
     const steps = attempt.first?.steps ?? [];
-    this.claimCrashes(steps.filter(({ isLate }) => !isLate));
+    const late = listLateSteps(steps);
+    this.claimCrashes(steps.filter((step) => !late.includes(step)));
     return execution && { execution, lines: [], steps };
   }
 

@@ -3,7 +3,7 @@ import type { Route } from '../steps/relay/link.ts';
 import type { AttributedStep } from '../steps/schedules/call.ts';
 import type { Request } from '../steps/wire/decoder.ts';
 
-export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled'> {}
+export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled' | 'isLate'> {}
 
 /** A write outside a transaction is a transaction of its own. */
 export interface Transaction {
@@ -29,9 +29,9 @@ const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
 export function getFootprint(steps: readonly AttributedStep[]): Footprint {
   const transactions: Transaction[] = [];
   const open = new Map<unknown, Transaction>();
-  for (const { step, point, isPolled } of steps) {
+  for (const { step, point, isPolled, isLate } of steps) {
     const { link, request, requests, isDurable } = step;
-    const here = { ...link.route, point, isPolled };
+    const here = { ...link.route, point, isPolled, isLate };
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
     if (!open.has(link) && statements.length === 0 && !isDurable) continue;
     const transaction = open.get(link) ?? { statements: [], start: here };
@@ -93,7 +93,10 @@ const MIN_ACTIONS = 4;
 /** Returns the transactions that every action performs besides its own, such as the renewal of a session. */
 export function findBookkeeping(ofActions: readonly Footprint[]): string[] {
   if (ofActions.length < MIN_ACTIONS) return [];
-  const names = ofActions.map(({ transactions }) => transactions.map(nameTransaction));
+  // The transactions of a shared worker, such as the publisher of an outbox, do the work of each action.
+  const names = ofActions.map(({ transactions }) =>
+    transactions.filter(({ start }) => !start.isLate).map(nameTransaction),
+  );
   const shared = names.reduce((a, b) => a.filter((name) => b.includes(name)));
   const withOwnWork = names.filter((own) => own.some((name) => !shared.includes(name)));
   return withOwnWork.length > names.length / 2 ? shared : [];

@@ -15,6 +15,7 @@ function toFootprint(...statements: string[]): Footprint {
     const request = { kind, shape };
     return {
       point: shape,
+      isLate: shape.includes('outbox'),
       step: { link, request, requests: [request], isDurable: shape !== text },
     };
   });
@@ -87,6 +88,13 @@ test('a write that all actions share is bookkeeping only if they have other work
   const renewing = tables.map((table) => toFootprint('UPDATE tokens;', `UPDATE ${table};`));
   expect(findBookkeeping(renewing)).toEqual(['UPDATE tokens']);
   expect(findBookkeeping(tables.map(() => toFootprint('UPDATE documents;')))).toEqual([]);
+});
+
+test('the writes of a shared worker are not bookkeeping', () => {
+  const actions = ['a', 'b', 'c', 'd'].map((table) =>
+    toFootprint(`UPDATE ${table};`, 'UPDATE outbox;'),
+  );
+  expect(findBookkeeping(actions)).toEqual([]);
 });
 
 test('the shards partition the pairs', () => {

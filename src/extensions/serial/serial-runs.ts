@@ -32,7 +32,7 @@ export class SerialRuns {
     // Runs that are further apart share fewer values by chance.
     for (let total = 1; total <= MIN_SERIAL_RUNS; total++)
       for (const sequence of [before, ...sequences])
-        for (const run of await this.#perform(sequence, total, true)) {
+        for (const run of await this.#perform(sequence, total)) {
           endsMs.set(run, performance.now());
           await afterRun();
         }
@@ -76,15 +76,14 @@ export class SerialRuns {
   }
 
   /** Returns the runs that were needed to reach the total. */
-  async #perform(calls: Calls, total: number, isLearning = false): Promise<Performed[]> {
+  async #perform(calls: Calls, total: number): Promise<Performed[]> {
     const runs = this.#list(calls);
     const { length } = runs;
     for (
       let failures = 0;
       runs.length < total && failures <= SPARE_ATTEMPTS && !this.#isStopped();
     ) {
-      const isSwapped = runs.length % 2 === 1;
-      const run = await this.#executor.runSerially(calls, { isSwapped, isLearning });
+      const run = await this.#executor.runSerially(calls, runs.length % 2 === 1);
       if (run === undefined) failures += 1;
       else runs.push(run);
     }

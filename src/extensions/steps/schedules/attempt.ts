@@ -38,8 +38,8 @@ export interface AttemptContext {
   readonly toleratesErrors?: boolean;
   /** Whether a call is over once it has returned, because the caller waits for its background work itself. */
   readonly ignoresLateWork?: boolean;
-  /** How long a call is watched for late steps beyond the expected pauses, if the default is too short. */
-  readonly marginMs?: number;
+  /** How long a worker may pause before the last step of its job. Without `inspect`, nothing else shows that it is not done. */
+  readonly workerPauseMs?: number;
   /** What has been learned about the background work of the actions, by `nameLateWork`. */
   readonly lateWork: Map<string, LateWork>;
   takeKey(): number;
@@ -252,8 +252,8 @@ export class Attempt {
     if (this.#isCancelled()) return call.outcome !== undefined;
     const scheduled = this.isReached ? 'disturbed' : 'approaching';
     const phase = this.schedule === undefined ? 'learning' : scheduled;
-    const { clock, marginMs } = this.#context;
-    return isOver(call, this.#getLateWork(call), phase, clock.nowMs(), marginMs);
+    const { clock, workerPauseMs } = this.#context;
+    return isOver(call, this.#getLateWork(call), phase, clock.nowMs(), workerPauseMs);
   }
 
   #getLateWork(call: Call): LateWork | undefined {

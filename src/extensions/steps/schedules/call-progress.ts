@@ -35,16 +35,18 @@ export function isOver(
   expected: LateWork | undefined,
   phase: AttemptPhase,
   nowMs: number,
-  marginMs = MARGIN_MS,
+  workerPauseMs = 0,
 ): boolean {
   if (call.outcome === undefined) return false;
   if (expected?.gapMs === 0 || nowMs - call.resumedMs > MAX_LATE_MS) return true;
   const quietMs = nowMs - call.activeMs;
-  if (expected === undefined) return quietMs > (phase === 'learning' ? marginMs : LOCK_WAIT_MS);
+  const last = call.steps.find(({ point }) => point === expected?.lastPoint);
+  const mayHaveJob = last === undefined && call.steps.some(({ step }) => step.isDurable);
+  if (mayHaveJob && phase !== 'disturbed' && quietMs < workerPauseMs) return false;
+  if (expected === undefined) return quietMs > (phase === 'learning' ? MARGIN_MS : LOCK_WAIT_MS);
   // In the earlier phases, the call may go on beyond the last step that is known so far.
-  const last = call.steps.find(({ point }) => point === expected.lastPoint);
   if (phase === 'disturbed' && last?.step.unanswered === 0) return true;
-  return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + marginMs);
+  return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + MARGIN_MS);
 }
 
 /** Returns whether a call cannot proceed until the held step of another one is released. */
@@ -61,11 +63,14 @@ export function listRelevantSteps({ steps }: Call): AttributedStep[] {
   return steps.slice(0, steps.findLastIndex(({ isLate, step }) => !isLate || step.isDurable) + 1);
 }
 
-export function learnLateWork(call: Call, known: LateWork | undefined): LateWork {
-  const steps = listRelevantSteps(call);
-  // A worker that has finished before the call returned may be slower the next time.
+/** A worker that has finished before the call returned may be slower the next time, so its steps are included. */
+export function listLateSteps(steps: readonly AttributedStep[]): AttributedStep[] {
   const workers = steps.flatMap(({ isPolled, step }) => (isPolled ? step.link.route.from : []));
-  const late = steps.filter(({ isLate, step }) => isLate || workers.includes(step.link.route.from));
+  return steps.filter(({ isLate, step }) => isLate || workers.includes(step.link.route.from));
+}
+
+export function learnLateWork(call: Call, known: LateWork | undefined): LateWork {
+  const late = listLateSteps(listRelevantSteps(call));
   if (known !== undefined && late.length === 0) return known;
   // The first call is often slow, so the expected pause falls by up to half with each further one.
   const gapMs = Math.max((known?.gapMs ?? 0) / 2, ...late.map((step) => step.gapMs + 1));
