@@ -86,17 +86,22 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
       expect(results.anomalies).toMatchObject([{ type: 'assertion', form: 'a' }]);
     });
 
-    test('a run replays, and shrinks to the command that fails', async () => {
-      const compose = await create('shrunk', { serial_driver_bad: 'assert always bad false' });
-      const { results } = await fuzz(compose, `${SHORT} --nemesis pause`);
-      const directory = results.files['dir'] as string;
-      expect((await run(['replay', directory])).code).toBe(1);
-      const { stdout } = await run(['shrink', directory, '--time-limit', '400', '--json']);
-      expect((JSON.parse(stdout) as ShrinkResult).after).toMatchObject({
-        faults: 0,
-        operations: 1,
-      });
-    });
+    // Shrinking ends once the plan is minimal, which takes six minutes or more on a busy machine.
+    test(
+      'a run replays, and shrinks to the command that fails',
+      { timeout: 3 * TIMEOUT_MS },
+      async () => {
+        const compose = await create('shrunk', { serial_driver_bad: 'assert always bad false' });
+        const { results } = await fuzz(compose, `${SHORT} --nemesis pause`);
+        const directory = results.files['dir'] as string;
+        expect((await run(['replay', directory])).code).toBe(1);
+        const { stdout } = await run(['shrink', directory, '--time-limit', '1200', '--json']);
+        expect((JSON.parse(stdout) as ShrinkResult).after).toMatchObject({
+          faults: 0,
+          operations: 1,
+        });
+      },
+    );
 
     test('a hunt reports a failure and what no run reached', async () => {
       const compose = await create('hunted', { first_check: 'assert sometimes never false' });
