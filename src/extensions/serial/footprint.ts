@@ -1,9 +1,13 @@
 /** Summarizes the steps of a call as its transactions, and as the tables and keys that it uses. It is pure. */
 import type { Route } from '../steps/relay/link.ts';
+import { listLateSteps } from '../steps/schedules/call-progress.ts';
 import type { AttributedStep } from '../steps/schedules/call.ts';
 import type { Request } from '../steps/wire/decoder.ts';
 
-export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled' | 'isLate'> {}
+export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled'> {
+  /** The step follows the response, or belongs to a worker and so could follow it. */
+  readonly isLate: boolean;
+}
 
 /** A write outside a transaction is a transaction of its own. */
 export interface Transaction {
@@ -29,9 +33,10 @@ const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
 export function getFootprint(steps: readonly AttributedStep[]): Footprint {
   const transactions: Transaction[] = [];
   const open = new Map<unknown, Transaction>();
-  for (const { step, point, isPolled, isLate } of steps) {
+  const late = new Set(listLateSteps(steps).map(({ step }) => step));
+  for (const { step, point, isPolled } of steps) {
     const { link, request, requests, isDurable } = step;
-    const here = { ...link.route, point, isPolled, isLate };
+    const here = { ...link.route, point, isPolled, isLate: late.has(step) };
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
     if (!open.has(link) && statements.length === 0 && !isDurable) continue;
     const transaction = open.get(link) ?? { statements: [], start: here };

@@ -6,15 +6,17 @@ import { findBookkeeping, type Footprint, getFootprint } from './footprint.ts';
 import { listEarlyRaces, listFaults, listRaces } from './list-tasks.ts';
 import { listActions, listRounds, type Round, type RoundOptions } from './rounds.ts';
 
-/** A statement that ends with a semicolon is durable. */
+/** A statement that ends with a semicolon is durable. A worker polls `jobs`, and `outbox` is used after the response. */
 function toFootprint(...statements: string[]): Footprint {
-  const link = { route: { from: 'api', to: 'db' } };
+  const [api, worker] = ['api', 'worker'].map((from) => ({ route: { from, to: 'db' } }));
   const steps = statements.map((text) => {
     const shape = text.replace(';', '');
     const kind = shape === 'COMMIT' ? 'commit' : shape.startsWith('SELECT') ? 'read' : 'write';
     const request = { kind, shape };
+    const link = shape.includes('jobs') ? worker : api;
     return {
       point: shape,
+      isPolled: link === worker,
       isLate: shape.includes('outbox'),
       step: { link, request, requests: [request], isDurable: shape !== text },
     };
@@ -90,10 +92,11 @@ test('a write that all actions share is bookkeeping only if they have other work
   expect(findBookkeeping(tables.map(() => toFootprint('UPDATE documents;')))).toEqual([]);
 });
 
-test('the writes of a shared worker are not bookkeeping', () => {
-  const actions = ['a', 'b', 'c', 'd'].map((table) =>
-    toFootprint(`UPDATE ${table};`, 'UPDATE outbox;'),
-  );
+test.each([
+  ['after', 'UPDATE outbox;'],
+  ['before', 'UPDATE jobs;'],
+])('the writes of a shared worker %s the response are not bookkeeping', (_, shared) => {
+  const actions = ['a', 'b', 'c', 'd'].map((table) => toFootprint(`UPDATE ${table};`, shared));
   expect(findBookkeeping(actions)).toEqual([]);
 });
 

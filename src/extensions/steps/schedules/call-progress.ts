@@ -44,7 +44,7 @@ export function isOver(
   const mayHaveJob = last === undefined && call.steps.some(({ step }) => step.isDurable);
   if (mayHaveJob && phase !== 'disturbed' && quietMs < workerPauseMs) return false;
   if (expected === undefined) return quietMs > (phase === 'learning' ? MARGIN_MS : LOCK_WAIT_MS);
-  // In the earlier phases, the call may go on beyond the last step that is known so far.
+  // An undisturbed call is watched beyond its last known step, because that is how further steps are discovered.
   if (phase === 'disturbed' && last?.step.unanswered === 0) return true;
   return quietMs > Math.min(MAX_GAP_MS, 2 * expected.gapMs + MARGIN_MS);
 }
