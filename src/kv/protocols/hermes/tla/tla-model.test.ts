@@ -1,7 +1,6 @@
 /**
  * The real state machines, configured as the published specifications, must have exactly as many states as the
  * specifications themselves. The expected counts come from two independent enumerations of the specifications.
- * `HERMES_LARGE=1` adds the configurations that take minutes.
  */
 import { describe, expect, test } from 'vitest';
 import { Search } from '../../../explore/search.ts';
@@ -45,7 +44,7 @@ function expectStateCount(name: string, distinct: number, depth: number): void {
 
 test.each(PUBLISHED)('%s', { timeout: 60_000 }, expectStateCount);
 
-describe.runIf(process.env['HERMES_LARGE'] === '1')('large configurations', () => {
+describe('large configurations (nightly)', () => {
   test.each(LARGE)('%s', { timeout: 900_000 }, expectStateCount);
 });
 
