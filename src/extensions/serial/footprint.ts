@@ -1,11 +1,10 @@
 /** Summarizes the steps of a call as its transactions, and as the tables and keys that it uses. It is pure. */
 import type { Route } from '../steps/relay/link.ts';
-import { listLateSteps } from '../steps/schedules/call-progress.ts';
 import type { AttributedStep } from '../steps/schedules/call.ts';
 import type { Request } from '../steps/wire/decoder.ts';
 
 export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled'> {
-  /** The step follows the response, or belongs to a worker and so could follow it. */
+  /** The call has already returned, or a worker has already received its job. */
   readonly isLate: boolean;
 }
 
@@ -33,10 +32,11 @@ const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
 export function getFootprint(steps: readonly AttributedStep[]): Footprint {
   const transactions: Transaction[] = [];
   const open = new Map<unknown, Transaction>();
-  const late = new Set(listLateSteps(steps).map(({ step }) => step));
-  for (const { step, point, isPolled } of steps) {
+  let hasJobStarted = false;
+  for (const { step, point, isPolled, isLate } of steps) {
+    hasJobStarted ||= isPolled;
     const { link, request, requests, isDurable } = step;
-    const here = { ...link.route, point, isPolled, isLate: late.has(step) };
+    const here = { ...link.route, point, isPolled, isLate: isLate || hasJobStarted };
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
     if (!open.has(link) && statements.length === 0 && !isDurable) continue;
     const transaction = open.get(link) ?? { statements: [], start: here };
@@ -104,12 +104,18 @@ export function findBookkeeping(ofActions: readonly Footprint[]): string[] {
   );
   const shared = names.reduce((a, b) => a.filter((name) => b.includes(name)));
   const withOwnWork = names.filter((own) => own.some((name) => !shared.includes(name)));
-  return withOwnWork.length > names.length / 2 ? shared : [];
+  if (withOwnWork.length <= names.length / 2) return [];
+  // A transaction that always follows an action's own work may complete that work, as by enqueuing a job.
+  return shared.filter((name) =>
+    names.some((own) =>
+      own.slice(0, own.indexOf(name)).every((earlier) => shared.includes(earlier)),
+    ),
+  );
 }
 
 export function withoutBookkeeping(footprint: Footprint, names: readonly string[]): Footprint {
   const transactions = footprint.transactions.filter(
-    (each) => !names.includes(nameTransaction(each)),
+    (each) => each.start.isLate || !names.includes(nameTransaction(each)),
   );
   return { ...footprint, transactions };
 }

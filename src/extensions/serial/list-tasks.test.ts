@@ -2,21 +2,20 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { getSubject, nameSubject } from '../../checkers/serial/serial-events.ts';
 import type { AttributedStep } from '../steps/schedules/call.ts';
-import { findBookkeeping, type Footprint, getFootprint } from './footprint.ts';
+import { findBookkeeping, type Footprint, getFootprint, withoutBookkeeping } from './footprint.ts';
 import { listEarlyRaces, listFaults, listRaces } from './list-tasks.ts';
 import { listActions, listRounds, type Round, type RoundOptions } from './rounds.ts';
 
 /** A statement that ends with a semicolon is durable. A worker polls `jobs`, and `outbox` is used after the response. */
 function toFootprint(...statements: string[]): Footprint {
-  const [api, worker] = ['api', 'worker'].map((from) => ({ route: { from, to: 'db' } }));
+  const link = { route: { from: 'api', to: 'db' } };
   const steps = statements.map((text) => {
     const shape = text.replace(';', '');
     const kind = shape === 'COMMIT' ? 'commit' : shape.startsWith('SELECT') ? 'read' : 'write';
     const request = { kind, shape };
-    const link = shape.includes('jobs') ? worker : api;
     return {
       point: shape,
-      isPolled: link === worker,
+      isPolled: shape.includes('jobs'),
       isLate: shape.includes('outbox'),
       step: { link, request, requests: [request], isDurable: shape !== text },
     };
@@ -96,8 +95,22 @@ test.each([
   ['after', 'UPDATE outbox;'],
   ['before', 'UPDATE jobs;'],
 ])('the writes of a shared worker %s the response are not bookkeeping', (_, shared) => {
-  const actions = ['a', 'b', 'c', 'd'].map((table) => toFootprint(`UPDATE ${table};`, shared));
+  const actions = ['UPDATE a;', 'UPDATE b;', 'UPDATE c;', 'SELECT d'].map((own) =>
+    toFootprint('UPDATE tokens;', own, shared),
+  );
+  expect(findBookkeeping(actions)).toEqual(['UPDATE tokens']);
+});
+
+test('a shared write that always follows other writes is not bookkeeping', () => {
+  const actions = ['a', 'b', 'c', 'd'].map((table) => toFootprint(`UPDATE ${table};`, 'SET last;'));
   expect(findBookkeeping(actions)).toEqual([]);
+  expect(findBookkeeping([...actions, toFootprint('SELECT e', 'SET last;')])).toEqual(['SET last']);
+});
+
+test("a worker's write is kept even if it has the shape of the bookkeeping", () => {
+  const footprint = toFootprint('UPDATE tokens;', 'SELECT * FROM jobs', 'UPDATE tokens;');
+  const { transactions } = withoutBookkeeping(footprint, ['UPDATE tokens']);
+  expect(transactions).toEqual([footprint.transactions[1]]);
 });
 
 test('the shards partition the pairs', () => {
