@@ -16,7 +16,7 @@ const SMOKE = 'commands/smoke.cluster.test.ts';
 const NOT_NIGHTLY = /^(?!.*\(nightly\))/s;
 /** Matches the source of a file that has more tests, variants, random cases or seeds in a thorough run. */
 const REDUCED =
-  /\(nightly\)|IS_THOROUGH|selectVariants|\bcases\(|\/(protocol|transcripts)\.case\.ts/;
+  /\(nightly\)|IS_THOROUGH|HERMES_SEEDS|selectVariants|\bcases\(|\/(protocol|transcripts|simulated-history|link)\.case\.ts/;
 
 /**
  * Unit tests share a process, which saves loading and compiling their modules for each file. These get their own,

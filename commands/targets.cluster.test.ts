@@ -35,25 +35,24 @@ function hasPython(): boolean {
 }
 
 const targets = await listTargets();
-const [there, missing] = [true, false].map((installed) =>
-  targets
-    .filter(({ path }) => (path !== null) === installed)
-    .map((each) => [each.name, each] as const),
-) as [Listed, Listed];
-type Listed = (readonly [string, (typeof targets)[number]])[];
 
-/** These take long to start, so only thorough runs include them. */
-const SLOW_TARGETS = ['galera', 'mariadb', 'mongodb', 'postgres', 'zookeeper'];
-const selected = there.filter(([name]) => IS_THOROUGH || !SLOW_TARGETS.includes(name));
+function isInstalled(name: string): boolean {
+  return targets.some((target) => target.name === name && target.path !== null);
+}
 
-test.each(selected)('%s', async (name, target) => {
+/** These take long to start or to install, so only thorough runs include them. */
+const SLOW_TARGETS = ['galera', 'mariadb', 'mongodb', 'postgres', 'valkey', 'zookeeper'];
+const selected = targets.filter(({ name }) => IS_THOROUGH || !SLOW_TARGETS.includes(name));
+
+test.for(selected)('$name', async ({ name, path, version }, { skip }) => {
+  skip(path === null, `${name} is not installed`);
   const results = await hermes<Results>(`fuzz --target ${name} --seed 1 ${RUNS[name]}`);
   expect(results, JSON.stringify(results.errors)).toMatchObject({ valid: true, left: [] });
-  expect(results.build).toMatchObject({ path: target.path, version: target.version });
+  expect(results.build).toMatchObject({ path, version });
   expect(results.faults.every(({ bitten }) => bitten)).toBe(true);
 });
 
-test.runIf(there.some(([name]) => name === 'redis') && (await dockerSkipReason()) === undefined)(
+test.runIf(isInstalled('redis') && (await dockerSkipReason()) === undefined)(
   'runs a target in containers, using an image built from its packages',
   async () => {
     // This seed kills a replica. A failover of the primary may lose writes.
@@ -66,7 +65,7 @@ test.runIf(there.some(([name]) => name === 'redis') && (await dockerSkipReason()
   },
 );
 
-test.runIf(there.some(([name]) => name === 'etcd'))(
+test.runIf(isInstalled('etcd'))(
   'keeps the mode and build of a running cluster and does not reuse keys from earlier runs (nightly)',
   async () => {
     const { path } = targets.find(({ name }) => name === 'etcd') as { readonly path: string };
@@ -90,12 +89,16 @@ test.runIf(there.some(([name]) => name === 'etcd'))(
   },
 );
 
-test.each(missing)('prints installation instructions when %s is not installed', async (name) => {
-  const output = await hermes<{ error: { hint: string } }>(`fuzz --target ${name}`);
-  expect(output.error.hint).toMatch(/^(apt-get install|micromamba create) /);
+test('prints installation instructions when a target is not installed', async () => {
+  const env = { HERMES_STATE: join(dir, 'state'), PATH: dir };
+  const { stdout } = await start(['fuzz', '--target', 'valkey', '--json', '--store', dir], env)
+    .ended;
+  expect(JSON.parse(stdout)).toMatchObject({
+    error: { hint: expect.stringMatching(/install.* valkey/) },
+  });
 });
 
-test.runIf(there.some(([name]) => name === 'etcd') && hasPython())(
+test.runIf(isInstalled('etcd') && hasPython())(
   'a client in another language drives the real system (nightly)',
   async () => {
     const client = 'examples/client/client.py';
@@ -108,7 +111,7 @@ test.runIf(there.some(([name]) => name === 'etcd') && hasPython())(
   },
 );
 
-test.runIf(there.some(([name]) => name === 'mariadb'))(
+test.runIf(isInstalled('mariadb'))(
   'a published anomaly is reproduced, and its control run is valid (nightly)',
   async () => {
     const reproduce = (flags: string): Promise<Record<'seen' | 'held', Results>> =>

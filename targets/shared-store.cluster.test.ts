@@ -119,7 +119,7 @@ test.runIf(isInstalled(redis))('redis: teardown removes only the keys of its run
 });
 
 test.runIf(isInstalled(zookeeper))(
-  'zookeeper: --arg reaches the JVM, a write precedes a read, and teardown removes only the znodes of its run',
+  'zookeeper: --arg reaches the JVM, a write precedes a read, and teardown removes only the znodes of its run (nightly)',
   async () => {
     const [own, other] = await twoRuns(zookeeper, ['-Dzookeeper.snapshotSizeFactor=-1']);
     expect(readFileSync(join(state.root, 'n1.log'), 'utf8')).toContain('snapshotSizeFactor = -1');
