@@ -5,8 +5,9 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { IS_THOROUGH } from '../../base/cases.case.ts';
 import { findTool } from '../netns/tool.ts';
-import { agentCommand, probeCommand, unpackCommand } from './shell-commands.ts';
+import { agentCommand, buildInfoCommand, probeCommand, unpackCommand } from './shell-commands.ts';
 
 const INSIDE = 'opt/hermes/src/cluster/hosts/inside';
 let home: string;
@@ -17,7 +18,15 @@ beforeEach(() => {
 afterEach(() => rmSync(join(home, '..'), { recursive: true }));
 
 function typed(shell: string, line: string, input?: Buffer): string {
-  const env = { HOME: home, PATH: '/usr/bin:/bin' };
+  // fish creates its own directories when it starts, and needs a locale to pass on a non-ASCII HOME.
+  const outside = join(home, '..');
+  const env = {
+    HOME: home,
+    PATH: '/usr/bin:/bin',
+    LANG: 'C.UTF-8',
+    XDG_CONFIG_HOME: outside,
+    XDG_DATA_HOME: outside,
+  };
   return execFileSync(shell, ['-c', line], { encoding: 'utf8', env, ...(input && { input }) });
 }
 
@@ -29,9 +38,17 @@ function install(hash: string, file: string): string {
   return program;
 }
 
-const shells = ['sh', 'bash', 'zsh', 'fish', 'tcsh'].filter((name) => findTool(name) !== undefined);
+describe.each(['sh', 'bash', ...(IS_THOROUGH ? ['zsh', 'fish', 'tcsh'] : [])])('in %s', (shell) => {
+  beforeEach(({ skip }) => skip(findTool(shell) === undefined, `${shell} is not installed`));
 
-describe.each(shells)('in %s', (shell) => {
+  test('passes quotes, backslashes and exclamation marks unchanged', () => {
+    const host = { name: 'm1', node: process.execPath, program: install('abc', 'build.js') };
+    const request = { bin: String.raw`a\'b\\c!d "e"` };
+    expect(JSON.parse(typed(shell, buildInfoCommand(host, request)))).toEqual([
+      JSON.stringify(request),
+    ]);
+  });
+
   test('reports what is missing and creates nothing', () => {
     expect(typed(shell, probeCommand('abc', false))).toMatch(
       /^hermes-lacks \S+ \S+ node=\S* program=\n$/m,

@@ -65,9 +65,14 @@ export function agentCommand({ node, program, netns }: RemoteHost, directory: st
 /** Returns a command that prints the host's build of a system as JSON (see `inside/build.ts`). */
 export function buildInfoCommand({ node, program }: RemoteHost, request: object): string {
   const words = [node, `${program}${INSIDE}/build.js`, JSON.stringify(request)];
-  return `exec ${words.map(shellQuote).join(' ')}`;
+  return `exec ${words.map(quoteForLoginShell).join(' ')}`;
 }
 
 function inPosixShell(steps: readonly string[], shell = 'sh'): string {
-  return `exec ${shell} -c ${shellQuote(steps.join('; '))}`;
+  return `exec ${shell} -c ${quoteForLoginShell(steps.join('; '))}`;
+}
+
+/** Even within single quotes, fish interprets a backslash and csh an exclamation mark, so both are escaped outside them. */
+function quoteForLoginShell(word: string): string {
+  return `'${word.replaceAll(/['\\!]/g, String.raw`'\$&'`)}'`;
 }
