@@ -70,13 +70,6 @@ Consistency models apply to the transactional workloads, and \`kafka\`, \`total-
 A *caveat* marks where a check demands more than the vendor promises. \`hermes fuzz\` prints it with the verdict, and
 \`hermes hunt\` avoids whatever has one. The *crash faults* are ${CRASH_FAULTS}.`;
 
-/** The text that is already on the page, and is therefore not repeated. */
-interface Quoted {
-  readonly promises: Set<string>;
-  /** The system under which each caveat first appears. */
-  readonly caveats: Map<string, string>;
-}
-
 interface Caveat {
   /** The workloads or faults to which the caveat is limited. It is empty if the caveat always applies. */
   readonly condition: string;
@@ -90,7 +83,7 @@ export async function withPromises(page: string): Promise<string> {
 }
 
 async function renderPromises(): Promise<string> {
-  const quoted: Quoted = { promises: new Set(), caveats: new Map() };
+  const quoted = new Set<string>();
   const summarize = ({ modes }: System): string =>
     JSON.stringify(modes.map((mode) => [mode.name, summarizeChecks(mode), listCaveats(mode)]));
   const identical = [...Map.groupBy(await listSystems(), summarize).values()];
@@ -102,12 +95,12 @@ async function renderPromises(): Promise<string> {
 }
 
 /** Renders systems that have the same modes. Modes with the same checks share a line. */
-function renderSystems(same: readonly System[], quoted: Quoted): string {
+function renderSystems(same: readonly System[], quoted: Set<string>): string {
   const system = same[0] as System;
   const checks = [...Map.groupBy(system.modes, summarizeChecks).values()].map(
-    (modes) => `${nameModes(modes)}: ${describeChecks(modes[0] as Mode, quoted.promises)}`,
+    (modes) => `${nameModes(modes)}: ${describeChecks(modes[0] as Mode, quoted)}`,
   );
-  const items = [...checks, ...describeCaveats(system, quoted.caveats)];
+  const items = [...checks, ...describeCaveats(system)];
   return [`- **${same.map(nameSystem).join(', ')}**`, ...items].join('\n  - ');
 }
 
@@ -139,15 +132,13 @@ function describeChecks(mode: Mode, quoted: Set<string>): string {
 }
 
 /** Names the modes of a caveat only if some mode lacks it. */
-function describeCaveats(system: System, quoted: Map<string, string>): string[] {
+function describeCaveats(system: System): string[] {
   const uses = system.modes.flatMap((mode) => listCaveats(mode).map((each) => ({ ...each, mode })));
-  return [...Map.groupBy(uses, ({ condition, text }) => condition + text)].map(([key, same]) => {
+  return [...Map.groupBy(uses, ({ condition, text }) => condition + text).values()].map((same) => {
     const { condition, text } = same[0] as Caveat;
     const modes = same.map(({ mode }) => mode);
     const scope = modes.length < system.modes.length ? ` in ${nameModes(modes)}` : '';
-    const first = quoted.get(key);
-    if (first === undefined) quoted.set(key, nameSystem(system));
-    return `Caveat${scope}${condition}: ${first === undefined ? text : `as for ${first}`}`;
+    return `Caveat${scope}${condition}: ${text}`;
   });
 }
 
