@@ -4,7 +4,7 @@ import type { AttributedStep } from '../steps/schedules/call.ts';
 import type { Request } from '../steps/wire/decoder.ts';
 
 export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'isPolled'> {
-  /** The call has already returned, or a worker has already received its job. */
+  /** The call has already returned, or the step is that of a worker that has received its job. */
   readonly isLate: boolean;
 }
 
@@ -32,11 +32,11 @@ const TABLE = /\b(?:from|join|into|(?<!(?:do|for|key) )update) +([\w."`]+)/gi;
 export function getFootprint(steps: readonly AttributedStep[]): Footprint {
   const transactions: Transaction[] = [];
   const open = new Map<unknown, Transaction>();
-  let hasJobStarted = false;
+  const workers = new Set<string>();
   for (const { step, point, isPolled, isLate } of steps) {
-    hasJobStarted ||= isPolled;
     const { link, request, requests, isDurable } = step;
-    const here = { ...link.route, point, isPolled, isLate: isLate || hasJobStarted };
+    if (isPolled) workers.add(link.route.from);
+    const here = { ...link.route, point, isPolled, isLate: isLate || workers.has(link.route.from) };
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
     if (!open.has(link) && statements.length === 0 && !isDurable) continue;
     const transaction = open.get(link) ?? { statements: [], start: here };

@@ -6,13 +6,14 @@ import { findBookkeeping, type Footprint, getFootprint, withoutBookkeeping } fro
 import { listEarlyRaces, listFaults, listRaces } from './list-tasks.ts';
 import { listActions, listRounds, type Round, type RoundOptions } from './rounds.ts';
 
-/** A statement that ends with a semicolon is durable. A worker polls `jobs`, and `outbox` is used after the response. */
+/** A statement that ends with a semicolon is durable. `jobs` is polled, and `outbox` is used after the response. */
 function toFootprint(...statements: string[]): Footprint {
-  const link = { route: { from: 'api', to: 'db' } };
+  const [api, worker] = ['api', 'worker'].map((from) => ({ route: { from, to: 'db' } }));
   const steps = statements.map((text) => {
     const shape = text.replace(';', '');
     const kind = shape === 'COMMIT' ? 'commit' : shape.startsWith('SELECT') ? 'read' : 'write';
     const request = { kind, shape };
+    const link = shape.includes('worker') ? worker : api;
     return {
       point: shape,
       isPolled: shape.includes('jobs'),
@@ -111,6 +112,15 @@ test("a worker's write is kept even if it has the shape of the bookkeeping", () 
   const footprint = toFootprint('UPDATE tokens;', 'SELECT * FROM jobs', 'UPDATE tokens;');
   const { transactions } = withoutBookkeeping(footprint, ['UPDATE tokens']);
   expect(transactions).toEqual([footprint.transactions[1]]);
+});
+
+test('the poll of a worker does not make the steps of another service late', () => {
+  const { transactions } = toFootprint(
+    'UPDATE worker_jobs;',
+    'UPDATE tokens;',
+    'UPDATE worker_log;',
+  );
+  expect(transactions.map(({ start }) => start.isLate)).toEqual([true, false, true]);
 });
 
 test('the shards partition the pairs', () => {
