@@ -67,8 +67,8 @@ A system's first mode is its default.
 Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
 \`list-after-write\` to their own.
 
-A *caveat* marks where a check demands more than the vendor promises. \`hermes fuzz\` prints it with the verdict, and
-\`hermes hunt\` avoids whatever has one. The *crash faults* are ${CRASH_FAULTS}.`;
+\`hermes hunt\` avoids whatever has a [caveat](../guides/concepts.md#modes-promises-and-caveats).
+The *crash faults* are ${CRASH_FAULTS}.`;
 
 interface Caveat {
   /** The workloads or faults to which the caveat is limited. It is empty if the caveat always applies. */
