@@ -1,5 +1,6 @@
 /** Starts, exercises and checks each built-in target that is installed on this machine. */
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { IS_THOROUGH } from '../src/base/cases.case.ts';
@@ -36,6 +37,7 @@ function hasPython(): boolean {
 
 const targets = await listTargets();
 
+/** A contributor may lack a server. CI installs those that it needs, and fails if one of these tests is skipped. */
 function isInstalled(name: string): boolean {
   return targets.some((target) => target.name === name && target.path !== null);
 }
@@ -90,11 +92,13 @@ test.runIf(isInstalled('etcd'))(
 );
 
 test('prints installation instructions when a target is not installed', async () => {
+  // This PATH has a package manager, which hermes only looks for, but no server.
+  writeFileSync(join(dir, 'apt-get'), '', { mode: 0o755 });
   const env = { HERMES_STATE: join(dir, 'state'), PATH: dir };
   const { stdout } = await start(['fuzz', '--target', 'valkey', '--json', '--store', dir], env)
     .ended;
   expect(JSON.parse(stdout)).toMatchObject({
-    error: { hint: expect.stringMatching(/install.* valkey/) },
+    error: { hint: expect.stringMatching(/^apt-get install valkey-server,/) },
   });
 });
 
