@@ -37,12 +37,17 @@ const PASS = `timeLimit: 2, concurrency: 4, keys: 1,
   actions: { book: ({ http, key, id }) => http.post('/' + key + '/' + id).then(() => http.get('/peer')) },
   always: { same: ({ ok }) => new Set(ok.map(({ result }) => result)).size <= 1 }`;
 
-async function run(members: string, env: object, files: Record<string, string> = {}) {
+async function run(
+  members: string,
+  env: object,
+  files: Record<string, string> = {},
+  { command = 'node app.cjs', inherited = {} } = {},
+) {
   const directory = mkdtempSync(join(root, 'app-'));
-  const api = { command: 'node --env-file=.env app.cjs', instances: 2, env };
+  const api = { command, instances: 2, env };
   const source = `import { defineTest } from '${resolve('dist/src/api.js')}';
     export default defineTest({ processes: ${JSON.stringify({ api })}, faults: [], timeout: '60s', ${members} });`;
-  const all = { '.env': '', 'app.cjs': APPLICATION, 'app.hermes.ts': source, ...files };
+  const all = { 'app.cjs': APPLICATION, 'app.hermes.ts': source, ...files };
   for (const [name, text] of Object.entries(all))
     writeFileSync(join(directory, name), text, { mode: 0o600 });
   const args = [
@@ -53,7 +58,7 @@ async function run(members: string, env: object, files: Record<string, string> =
     '--store',
     join(directory, 'runs'),
   ];
-  const { code, stdout, stderr } = await start(args).ended;
+  const { code, stdout, stderr } = await start(args, inherited).ended;
   const output = (stderr + stdout).replaceAll(/\s+/g, ' ');
   expect(output).not.toContain(PASSWORD);
   return { code, output };
@@ -102,16 +107,33 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
     expect(output).toContain('that use TLS');
   });
 
-  test('follows .env', async () => {
-    const { output } = await run(BOOK, {}, { '.env': `SEATS_URL=${locate(`seller:${PASSWORD}`)}` });
-    expect(output).toMatch(RACE);
-    expect(output).toContain('SEATS_URL from .env was rewritten');
+  test('never exports a value from .env, and names the variable to set', async () => {
+    // The development database does not exist, so no call would succeed with its URL.
+    const files = {
+      '.env': `SEATS_URL=${locate(`seller:${PASSWORD}`)}_dev`,
+      'package.json': '{ "scripts": { "dev": "node --env-file=.env app.cjs" } }',
+    };
+    const env = { PGUSER: 'seller', PGPASSWORD: PASSWORD, PGDATABASE: 'shop' };
+    const command = `PGHOST=127.0.0.1 PGPORT=${getPort()} node app.cjs`;
+    const { code, output } = await run(PASS, env, files, { command });
+    expect(code, output).toBe(0);
+    expect(output).not.toMatch(/starting again|shop_dev/);
+    expect(/ weak .*/.exec(output)?.[0]).toContain(
+      `env: { SEATS_URL: 'postgres://USER@localhost:${getPort()}/TEST_DATABASE' }`,
+    );
   });
 
-  test('does not repeat a setup without a teardown to follow .env (nightly)', async () => {
+  test('follows an inherited variable (nightly)', async () => {
+    const inherited = { SEATS_URL: locate(`seller:${PASSWORD}`) };
+    const { output } = await run(BOOK, {}, {}, { inherited });
+    expect(output).toMatch(RACE);
+    expect(output).toContain('SEATS_URL from your environment was rewritten');
+  });
+
+  test('does not repeat a setup without a teardown to follow a variable (nightly)', async () => {
     const members = `setup: ({ http }) => http.post('/only-once'), ${PASS}`;
-    const files = { '.env': `SEATS_URL=${locate(`seller:${PASSWORD}`)}` };
-    const { code, output } = await run(members, {}, files);
+    const inherited = { SEATS_URL: locate(`seller:${PASSWORD}`) };
+    const { code, output } = await run(members, {}, {}, { inherited });
     expect(code, output).toBe(0);
     expect(output).toContain('"setup" would have to run again');
   });
@@ -122,9 +144,10 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
   });
 
   test('gives all instances the same address, and names what bypasses it', async () => {
-    const line = `SEATS_URL=${locate(`seller:${PASSWORD}`)}`;
+    const inherited = { SEATS_URL: locate(`seller:${PASSWORD}`) };
+    const files = { '.env.test': `SEATS_URL=${inherited.SEATS_URL}_test` };
     const env = { PEER: `postgres://localhost:${getPort()}`, SQLITE: '$DATA_DIR/jobs' };
-    const { code, output } = await run(PASS, env, { '.env': line, '.env.test': `${line}_test` });
+    const { code, output } = await run(PASS, env, files, { inherited });
     expect(code, output).toBe(0);
     expect(output).toContain(
       `not covered: api connects to 127.0.0.1:${getPort()} without the relay`,

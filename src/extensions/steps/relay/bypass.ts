@@ -1,6 +1,7 @@
 /** Describes a dependency that a process uses without the relay, and how to change that. It is pure. */
 import type { Obligation } from '../../../runner/obligations/obligation.ts';
 import { type Endpoint, formatEndpoint } from './addresses.ts';
+import type { Candidate } from './follow.ts';
 import type { Bypass } from './relay.ts';
 
 export interface DirectConnection {
@@ -8,17 +9,17 @@ export interface DirectConnection {
   readonly endpoint: Endpoint;
   /** The process of the test that listens there. */
   readonly peer?: string | undefined;
-  /** The variable that names the endpoint, and why it was not rewritten. */
-  readonly variable?: string | undefined;
-  readonly objection?: string | undefined;
+  /** A variable that names the endpoint and was not rewritten, and one that was. */
+  readonly skipped?: Candidate | undefined;
+  readonly rewritten?: string | undefined;
 }
 
 const EXAMPLES: Readonly<Record<number, string>> = {
-  3306: "DATABASE_URL: 'mysql://USER@127.0.0.1:3306/NAME'",
-  5432: "DATABASE_URL: 'postgres://USER@localhost:5432/NAME'",
+  3306: "DATABASE_URL: 'mysql://USER@127.0.0.1:3306/TEST_DATABASE'",
+  5432: "DATABASE_URL: 'postgres://USER@localhost:5432/TEST_DATABASE'",
   5672: "AMQP_URL: 'amqp://localhost:5672'",
   6379: "REDIS_URL: 'redis://localhost:6379'",
-  27_017: "MONGODB_URI: 'mongodb://localhost:27017/NAME?directConnection=true'",
+  27_017: "MONGODB_URI: 'mongodb://localhost:27017/TEST_DATABASE?directConnection=true'",
 };
 
 export function describeConnection(connection: DirectConnection): Bypass {
@@ -45,13 +46,25 @@ export function isLocal(endpoint: Endpoint): boolean {
   return 'path' in endpoint || ['127.0.0.1', '::1'].includes(endpoint.host);
 }
 
-function suggestRemedy({ endpoint, peer, variable, objection }: DirectConnection): string {
+function suggestRemedy({ endpoint, peer, skipped, rewritten }: DirectConnection): string {
   if (!isLocal(endpoint)) return 'run the dependency on localhost, and name it in "env"';
-  if (variable === undefined)
+  if (skipped !== undefined)
+    return `${skipped.variable} was not rewritten, because ${skipped.objection}; set a value for testing in env: { ${formatPlaceholder(skipped)} }`;
+  if (rewritten === undefined)
     return `pass the address in a variable that the application reads, as in env: { ${suggestVariable(endpoint, peer)} }`;
-  if (objection !== undefined)
-    return `${variable} was not rewritten, because ${objection}; set the value to test with in env: { ${variable}: '…' }`;
-  return `${variable} leads to the relay, so the application overrides it or discovers the server's own address; use a direct connection, such as MongoDB's directConnection=true, or "compose"`;
+  return `${rewritten} leads to the relay, so the application overrides it or discovers the server's own address; use a direct connection, such as MongoDB's directConnection=true, or "compose"`;
+}
+
+/** The variable's own value may name the development database, so the result cannot be pasted without editing it. */
+function formatPlaceholder({ variable, value, endpoint }: Candidate): string {
+  // A port is relayed only together with its host.
+  if (/^\d+$/.test(value))
+    return `${variable.replace(/PORT$/i, 'HOST')}: 'localhost', ${variable}: 'TEST_DATABASE_PORT'`;
+  const [, scheme] = /^([\w+:]+):\/\//.exec(value) ?? [];
+  if (scheme === undefined || scheme.startsWith('http') || 'path' in endpoint)
+    return `${variable}: 'TEST_SERVER_ADDRESS'`;
+  const user = value.includes('@') ? 'USER@' : '';
+  return `${variable}: '${scheme}://${user}localhost:${endpoint.port}/TEST_DATABASE'`;
 }
 
 function suggestVariable(endpoint: Endpoint, peer: string | undefined): string {

@@ -1,78 +1,54 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { parseEnv } from 'node:util';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../../../history/directory.case.ts';
-import { inspectProject, readDotenv } from '../../test-file/processes/env-files.ts';
 import type { Variables } from './addresses.ts';
-import { findObjection, leadsTo, listCandidates } from './follow.ts';
+import { describeConnection } from './bypass.ts';
+import { type Candidate, leadsTo, listCandidates } from './follow.ts';
 
-const root = testDirectory();
-const SHOP = 'DATABASE_URL=postgres://localhost/shop';
+const SHOP = { DATABASE_URL: 'postgres://localhost/shop' };
+const LINE = `DATABASE_URL=${SHOP.DATABASE_URL}`;
 
-function decide(files: Variables, inherited: Variables = {}, env: Variables = {}): string[] {
-  const directory = mkdtempSync(join(root, 'project-'));
-  mkdirSync(join(directory, 'src/config'), { recursive: true });
-  const all = { '.env': SHOP, 'src/app.js': "import 'dotenv/config';", ...files };
-  for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text);
-  const sources = {
-    command: 'npm start',
-    env,
-    inherited,
-    dotenv: readDotenv('npm start', directory),
-  };
-  const project = inspectProject('npm start', directory);
-  return listCandidates(sources).map(
-    (each) => findObjection(each, sources, project) ?? each.variable,
-  );
+function list(texts: Variables, inherited: Variables = {}, env: Variables = {}): Candidate[] {
+  const files = Object.entries(texts).map(([path, text]) => ({
+    path,
+    variables: parseEnv(text) as Variables,
+  }));
+  return listCandidates({ env, inherited, files });
 }
 
-test.each<[Variables, string]>([
-  [{}, 'DATABASE_URL'],
-  [{ '.env': 'DB_HOST=127.0.0.1\nDB_PORT=3306' }, 'DB_PORT'],
-  [{ '.env.example': `${SHOP}_x`, '.env.local': `${SHOP}\nDEBUG=1` }, 'DATABASE_URL'],
-  [{ '.env.test': `${SHOP}_test` }, '.env.test has a conflicting value'],
-  [{ '.env.test': 'DB_NAME=test' }, '.env.test has a conflicting value'],
-  [{ '.env.test': 'STORE=postgres://127.0.0.1/test' }, '.env.test has a conflicting value'],
+test.each<[Variables, Variables, string | undefined]>([
+  [{}, SHOP, undefined],
+  [{ '.env': `${LINE}\nDB_POOL=5`, '.env.example': `${LINE}_x` }, SHOP, undefined],
+  [{ '.env': `${LINE}_dev` }, SHOP, '.env has a conflicting value'],
+  [{ '../.env.test': `${LINE}_test` }, SHOP, '../.env.test has a conflicting value'],
   [
-    { 'package.json': '"node --env-file=src/config/ci.env"', 'src/config/ci.env': `${SHOP}_ci` },
-    'ci.env has',
+    { '.env': 'DB_HOST=db.example.com' },
+    { DB_HOST: 'localhost', DB_PORT: '1' },
+    '.env has a conflicting value',
   ],
-  [{ '.env': `${SHOP}\n${SHOP}_2` }, '.env has a conflicting value'],
-  [{ '.env': `${SHOP}#2` }, '.env has a conflicting value'],
-  [{ '.env': `${SHOP}_$STAGE` }, 'expanded'],
-  [{ '.env': 'SHARDS=localhost:1,localhost:2' }, 'several addresses'],
-  [
-    { 'src/app.js': '// No .env is read.\nconnect(process.env.DATABASE_URL ?? OTHER);' },
-    'nothing shows',
-  ],
-  [{ 'src/app.js': '', 'src/config/base.py': 'env_file=".env"' }, 'DATABASE_URL'],
-  [{ 'src/app.js': '', 'package.json': '"@prisma/client": "^6.1.0"' }, 'DATABASE_URL'],
-  [{ 'src/app.js': 'require("dotenv"); "postgres://me@localhost/shop"' }, 'DATABASE_URL'],
-  [{ 'src/config/.env': `${SHOP}_api` }, 'src/config/.env has'],
-  [{ 'src/config/db.js': "url ?? 'postgres://127.0.0.1/test'" }, 'db.js has another URL'],
-  [
-    {
-      'src/app.js': '',
-      'package.json': '"db:push": "dotenv prisma", "@prisma/client": "^7.0.0", "dotenv": "17"',
-      'prisma.config.ts': "import 'dotenv/config';",
-    },
-    'nothing shows',
-  ],
-])('decides on the project %j', (files, expected) => {
-  expect(decide(files)[0]).toContain(expected);
+  [{}, { SHARDS: 'localhost:1,localhost:2' }, 'it has several addresses'],
+  [{ '.env': LINE }, {}, 'hermes never exports a value from .env'],
+  [{ '.env': 'DB_HOST=localhost\nDB_PORT=1' }, {}, 'hermes never exports a value from .env'],
+])('decides on the files %j and the inherited variables %j', (files, inherited, objection) => {
+  expect(list(files, inherited)[0]).toMatchObject({ objection });
 });
 
-test('in production mode, follows only a port in .env', () => {
-  const env = { RAILS_ENV: 'production' };
-  expect(decide({}, {}, env)[0]).toContain('production mode');
-  expect(decide({ '.env': 'DB_HOST=localhost\nDB_PORT=1' }, {}, env)).toEqual(['DB_PORT']);
+test('omits a variable that the test sets', () => {
+  expect(list({ '.env': LINE }, SHOP, SHOP)).toEqual([]);
 });
 
-test('the environment overrides .env, and the test overrides both', () => {
-  const local = { DATABASE_URL: 'postgres://localhost/other' };
-  expect(decide({ 'src/app.js': '' }, local)).toEqual(['DATABASE_URL']);
-  expect(decide({}, { DATABASE_URL: 'postgres://db.example.com/shop' })).toEqual([]);
-  expect(decide({}, local, local)).toEqual([]);
+test.each([
+  [
+    'DATABASE_URL=postgres://me:secret@127.0.0.1:7000/shop_dev?application_name=x',
+    "DATABASE_URL: 'postgres://USER@localhost:7000/TEST_DATABASE'",
+  ],
+  ['REDIS_URL=redis://localhost:6379', "REDIS_URL: 'redis://localhost:6379/TEST_DATABASE'"],
+  ['PGHOST=localhost\nPGPORT=7000', "PGHOST: 'localhost', PGPORT: 'TEST_DATABASE_PORT'"],
+  ['DSN=host=localhost port=7000 dbname=shop_dev', "DSN: 'TEST_SERVER_ADDRESS'"],
+])('suggests a placeholder instead of %j', (text, expected) => {
+  const skipped = list({ '.env': text })[0] as Candidate;
+  const endpoint = { ...skipped.endpoint, host: '127.0.0.1' };
+  const { remedy } = describeConnection({ service: 'api', endpoint, skipped });
+  expect(remedy.split('in env: ')[1]).toBe(`{ ${expected} }`);
 });
 
 test.each([

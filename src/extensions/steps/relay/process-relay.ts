@@ -2,14 +2,13 @@
 import type { Socket } from 'node:net';
 import { basename, join } from 'node:path';
 import { joinList } from '../../../base/format.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { PreparedCluster } from '../../../cluster/runtime.ts';
 import { clusterDir } from '../../../cluster/state/state-directory.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
-import { inspectProject, type Project, readDotenv } from '../../test-file/processes/env-files.ts';
+import { readEnvFiles } from '../../test-file/processes/env-files.ts';
 import type { Instance } from '../../test-file/processes/instances.ts';
 import { createProgram, getMarker } from '../../test-file/processes/program.ts';
 import {
@@ -24,7 +23,7 @@ import {
 import type { Adjustments } from './adjustments.ts';
 import { describeConnection, describeSqlite, isLocal } from './bypass.ts';
 import { declineTls } from './decline-tls.ts';
-import { findObjection, leadsTo, listCandidates, mergeSources, type Sources } from './follow.ts';
+import { type Candidate, leadsTo, listCandidates, mergeSources, type Sources } from './follow.ts';
 import { Listeners, type Member } from './listeners.ts';
 import { PasswordFiles, type Replacement } from './password-file.ts';
 import { ProcessObserver } from './process-observer.ts';
@@ -43,8 +42,7 @@ export interface ProcessOptions {
 }
 
 interface Process extends Member, Sources {
-  /** The addresses in variables other than those of `env`. */
-  readonly candidates: readonly Mention[];
+  readonly candidates: readonly Candidate[];
   readonly requiresTls: boolean;
   readonly relayed: Mention[];
   rewritten?: Variables;
@@ -58,7 +56,6 @@ const REPEATED_SETUP = '"setup" would have to run again, and the test has no "te
 
 export class ProcessRelay implements Relay {
   readonly #options: RelayOptions & ProcessOptions;
-  readonly #projects = new Map<string, Project>();
   readonly #passwords = new PasswordFiles();
   #processes: readonly Process[] = [];
   #listeners: Listeners | undefined;
@@ -118,13 +115,13 @@ export class ProcessRelay implements Relay {
   listNotes(): string[] {
     if (this.#options.adjustments.isWithdrawn)
       return [`${WITHDRAWN}, so only the ports in "env" are relayed, and TLS is passed through`];
-    const notes = this.#processes.flatMap(({ service, relayed, env, inherited }) =>
+    const notes = this.#processes.flatMap(({ service, relayed, env }) =>
       relayed
         .filter(({ variable }) => !(variable in env))
-        .map(({ variable, endpoint }) => {
-          const source = variable in inherited ? 'your environment' : '.env';
-          return `${variable} from ${source} was rewritten, so that ${service} reaches ${formatEndpoint(endpoint)} through the relay`;
-        }),
+        .map(
+          ({ variable, endpoint }) =>
+            `${variable} from your environment was rewritten, so that ${service} reaches ${formatEndpoint(endpoint)} through the relay`,
+        ),
     );
     return [...new Set(notes)];
   }
@@ -162,7 +159,7 @@ export class ProcessRelay implements Relay {
     const sources = {
       env,
       inherited: process.env as Variables,
-      dotenv: readDotenv(command, directory),
+      files: readEnvFiles(command, directory),
     };
     const settings = Object.entries(env).map((entry) => entry.join('='));
     return {
@@ -188,7 +185,8 @@ export class ProcessRelay implements Relay {
       replacements.get(formatEndpoint(endpoint))?.[1];
     const merged = mergeSources(from);
     const env = omitAmbiguous(from.env, merged);
-    const mentions = [...listMentions(env, ownPorts), ...from.candidates.filter(isFollowed)];
+    const followed = from.candidates.filter((each) => !each.objection && isFollowed(each));
+    const mentions = [...listMentions(env, ownPorts), ...followed];
     for (const mention of mentions) {
       const { endpoint } = mention;
       if ('path' in endpoint && adjustments.isWithdrawn) continue;
@@ -228,20 +226,13 @@ export class ProcessRelay implements Relay {
     const added = new Set<string>();
     for (const [from, seen] of this.#listDirect())
       for (const each of from.candidates.filter(({ endpoint }) => leadsTo(endpoint, seen)))
-        if (!this.#findObjection(from, each) && adjustments.follow(from.service, each.variable))
+        if (!this.#findObjection(each) && adjustments.follow(from.service, each.variable))
           added.add(each.variable);
     if (added.size > 0) restart(`${joinList([...added])} can be relayed`);
   }
 
-  #findObjection(from: Process, mention: Mention): string | undefined {
-    const inspect = (): Project => inspectProject(from.command, this.#options.directory);
-    const objection = findObjection(
-      mention,
-      from,
-      getOrCreate(this.#projects, from.service, inspect),
-    );
+  #findObjection({ endpoint, objection }: Candidate): string | undefined {
     // A process of the test starts again without its data, but any other server keeps it.
-    const { endpoint } = mention;
     const isOwn = 'port' in endpoint && this.#processes.some(({ port }) => port === endpoint.port);
     return objection ?? (this.#hasSetupData && !isOwn ? REPEATED_SETUP : undefined);
   }
@@ -259,22 +250,20 @@ export class ProcessRelay implements Relay {
     const peer = this.#processes.find((each) => each.port === port);
     if (peer && (peer.service === service || spared.includes(peer.name))) return undefined;
     // Every process gets the ports of the others, which does not show that it reads them.
-    const named = [...candidates, ...relayed].find(
-      (each) => leadsTo(each.endpoint, endpoint) && !(peer && each.variable.endsWith('_PORT')),
+    const namesEndpoint = (each: Mention): boolean =>
+      leadsTo(each.endpoint, endpoint) && !(peer && each.variable.endsWith('_PORT'));
+    const skipped = candidates.find(
+      (each) => namesEndpoint(each) && !relayed.some(({ variable }) => variable === each.variable),
     );
     const fallback = adjustments.isWithdrawn
       ? WITHDRAWN
       : 'the connection was seen only after the start';
-    const objection =
-      named && !relayed.includes(named)
-        ? (this.#findObjection(from, named) ?? fallback)
-        : undefined;
     return describeConnection({
       service,
       endpoint,
       peer: peer?.name,
-      variable: named?.variable,
-      objection,
+      skipped: skipped && { ...skipped, objection: this.#findObjection(skipped) ?? fallback },
+      rewritten: relayed.find(namesEndpoint)?.variable,
     });
   }
 }

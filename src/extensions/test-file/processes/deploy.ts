@@ -1,7 +1,9 @@
 /** Runs the `processes` of a test on the local runtime, with the names and roles of services. */
+import { readlinkSync } from 'node:fs';
 import { redactAddresses, rememberLikelySecrets, rememberSecrets } from '../../../base/secrets.ts';
 import { createRuntime } from '../../../cluster/create-runtime.ts';
 import { probeLocalMachine } from '../../../cluster/local/machine-support.ts';
+import { findMarked } from '../../../cluster/local/process-tree.ts';
 import type { Target } from '../../../cluster/target.ts';
 import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
 import { PLAN_OPTIONS } from '../../../runner/options/option-table.ts';
@@ -10,7 +12,7 @@ import { type Deployment, deployLayout } from '../../../runner/setup/deployment.
 import { readEnvFiles } from './env-files.ts';
 import type { Instance } from './instances.ts';
 import { planLayout } from './layout.ts';
-import { createProgram } from './program.ts';
+import { createProgram, getMarker } from './program.ts';
 import { createProbe, requireFreePorts } from './readiness.ts';
 
 /** A command may compile the application first. */
@@ -27,7 +29,8 @@ export function withProcesses(
   isDatabase: boolean,
 ): Target {
   for (const { command, env = {} } of all) {
-    [{ command }, ...readEnvFiles(command, directory)].forEach(rememberLikelySecrets);
+    rememberLikelySecrets({ command });
+    rememberEnvFiles(command, directory);
     rememberSecrets(env);
     for (const value of Object.values(env)) if (value?.includes?.('://')) redactAddresses(value);
   }
@@ -37,11 +40,29 @@ export function withProcesses(
     program: (node) => createProgram(all, node, directory),
     async ready(node, signal) {
       await probes.get(node.name)?.(node, signal);
+      for (const each of listWorkingDirectories(getMarker(node))) rememberEnvFiles('', each);
       const isEndpoint = node.endpoints?.some(({ name }) => name === node.name);
       if (isDatabase && isEndpoint) await base.ready(node, signal);
     },
   };
   return withSpec(target, getSpec(base));
+}
+
+function rememberEnvFiles(command: string, directory: string): void {
+  for (const { variables } of readEnvFiles(command, directory)) rememberLikelySecrets(variables);
+}
+
+/** A script may start the application in a directory that the command does not name. */
+function listWorkingDirectories(marker: string): Set<string> {
+  const directories = findMarked(marker).flatMap((pid) => {
+    try {
+      return readlinkSync(`/proc/${pid}/cwd`);
+    } catch {
+      // The process has exited, or belongs to another user.
+      return [];
+    }
+  });
+  return new Set(directories);
 }
 
 export async function deployProcesses(
