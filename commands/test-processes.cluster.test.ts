@@ -3,7 +3,7 @@ import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { waitUntil } from '../src/base/timers.ts';
 import { start } from '../src/cli/start.case.ts';
@@ -55,11 +55,13 @@ let projects = 0;
 
 function save(members: string, files: Record<string, string> = {}) {
   const directory = join(root, String(++projects));
-  mkdirSync(directory);
   const source = `import { defineTest, Definite, kill, pause, restart } from '${resolve('dist/src/api.js')}';
     export default defineTest({ ...{ ${COUNTING} }, ${members} });`;
   const all = { 'counter.cjs': COUNTER, 'app.hermes.ts': source, ...files };
-  for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text);
+  for (const [name, text] of Object.entries(all)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
   const flags = ['--seed', '1', '--time-limit', '2', '--store', join(directory, 'runs')];
   return { directory, argv: ['fuzz', join(directory, 'app.hermes.ts'), ...flags] };
 }
@@ -283,4 +285,26 @@ test("each key has its own cookies and token, starts with the set-up's, and none
   const secret = Buffer.from('secret ').toString('hex');
   for (const file of globSync(join(stored, '**', '*.*')))
     expect(readFileSync(file, 'utf8'), file).not.toContain(secret);
+});
+
+test('stores no secret from the .env of a working directory, and none in base64', async () => {
+  const server = `
+    const { MAIL_API_KEY, SMS_AUTH_TOKEN } = process.env;
+    const encode = (text) => Buffer.from(text).toString('base64');
+    console.log('sending', MAIL_API_KEY, SMS_AUTH_TOKEN, encode('shop:' + SMS_AUTH_TOKEN), 'done');
+    require('node:http').createServer((_, response) => setTimeout(() => response.end(), 5)).listen(process.env.PORT);`;
+  const { code, output, stored } = await run(
+    `processes: { api: { command: 'sh start.sh' } }, faults: [],
+    actions: { add: ({ http, key }) => http.post('/' + key) },
+    always: { accepted: ({ failed }) => failed.length === 0 }`,
+    {
+      'start.sh': 'cd packages/api && exec node --env-file=.env --env-file=../.env server.cjs',
+      'packages/.env': 'SMS_AUTH_TOKEN=made-up-basic-93b1',
+      'packages/api/.env': 'MAIL_API_KEY=made-up-bearer-4f9a',
+      'packages/api/server.cjs': server,
+    },
+  );
+  expect(code, output).toBe(0);
+  const [log = ''] = globSync(join(stored, '**', 'api.log'));
+  expect(readFileSync(log, 'utf8')).toMatch(/sending \*{3} \*{3} \w{7}\*{3}\S{0,3} done/);
 });

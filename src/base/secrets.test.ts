@@ -162,3 +162,28 @@ test('the URL of a remote webhook is a secret', () => {
     '*** http://localhost:1/in',
   );
 });
+
+test('masks a known secret at every alignment in base64', () => {
+  const secret = 'made-up?>>base64~~';
+  rememberSecrets({ MAIL_API_KEY: secret });
+  for (const encoding of ['base64', 'base64url'] as const)
+    for (const before of ['', 'a', 'ab', 'shop:'])
+      for (const after of ['', '"}']) {
+        const text = Buffer.from(before + secret + after).toString(encoding);
+        expect(redact(text)).toMatch(/^.{0,7}\*{3}.{0,6}$/);
+      }
+});
+
+test.each([
+  String.raw`'Authorization: Basic %\r\n' +`,
+  "[ 'Authorization', 'Bearer %' ]",
+  '> proxy-authorization: Token %',
+  'Authorization: %',
+])('masks unknown credentials in the log line %s', (line) => {
+  expect(redactLog(line.replace('%', 'dW5rbm93bjp1bmtub3du=='))).toBe(line.replace('%', '***'));
+});
+
+test('leaves prose about authorization alone', () => {
+  const text = 'Basic authentication failed; authorization: permission required.';
+  expect(redactLog(text)).toBe(text);
+});

@@ -10,6 +10,8 @@ export const MASK = '***';
 /** The minimum length of a secret that is masked in free text. Shorter strings occur too often by coincidence. */
 const MIN_LENGTH = 4;
 const MIN_CREDENTIAL_LENGTH = 6;
+/** A shorter piece of base64 would match other text. */
+const MIN_BASE64_LENGTH = 7;
 /** Shorter names of members are part of a value's structure, even if they contain a trivial password such as `user`. */
 const MIN_MASKED_NAME_LENGTH = 16;
 
@@ -54,6 +56,10 @@ const MENTIONS_SECRET =
 /** Go's MySQL driver takes `user:password@tcp(host)/database`. */
 const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]?|unix)\()/g;
 
+/** The credentials in an `Authorization` header, unless they are a word, as in "Basic authentication failed". */
+const AUTHORIZATION =
+  /(\b(?:Basic|[Bb]earer) |[Aa]uthorization: (?:[\w-]+ )?)(?![A-Z]?[a-z]+\.?(?![\w+/.~:=-]))[\w+/.~:=*-]{8,}/g;
+
 /** The secrets of the configuration. They are few, so every text is searched for each of them. */
 const knownSecrets = new Set<string>();
 /** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
@@ -75,11 +81,11 @@ export function redact(text: string): string {
 }
 
 /**
- * Like `redact`, but also masks the values that a program prints under secret names. It may have read them from a source
- * that hermes cannot see.
+ * Like `redact`, but also masks the values that a program prints under secret names or in an `Authorization` header. It
+ * may have read them from a source that hermes cannot see.
  */
 export function redactLog(text: string): string {
-  return replaceAssignedSecrets(redact(text), () => MASK);
+  return replaceAssignedSecrets(redact(text), () => MASK).replaceAll(AUTHORIZATION, `$1${MASK}`);
 }
 
 /**
@@ -256,7 +262,19 @@ function maskSecret(match: string, prefix: string, secret: string): string {
 
 function remember(secret: string): void {
   if (secret.trim().length >= MIN_LENGTH)
-    for (const form of listForms(secret)) knownSecrets.add(form);
+    for (const form of [...listForms(secret), ...listBase64Forms(secret)]) knownSecrets.add(form);
+}
+
+/** Returns the characters that depend only on the secret, for each of its three alignments in a longer encoded text. */
+function listBase64Forms(secret: string): string[] {
+  const forms = [0, 1, 2].map((offset) => {
+    const bytes = [...Array<number>(offset).fill(0), ...new TextEncoder().encode(secret)];
+    const encoded = btoa(bytes.map((byte) => String.fromCodePoint(byte)).join(''));
+    return encoded.slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3));
+  });
+  return forms
+    .filter((form) => form.length >= MIN_BASE64_LENGTH)
+    .flatMap((form) => [form, form.replaceAll('+', '-').replaceAll('/', '_')]);
 }
 
 /** Returns a secret as it may appear in plain text, in a URL and in JSON. */

@@ -1,11 +1,13 @@
 /** Receives the steps of all relayed connections, and files each under the schedule or the keys that it belongs to. */
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Link, LinkListener, Route, Step } from './relay/link.ts';
 import type { Clock } from './clock.ts';
 import { beginsStep, limitText, type Message, nameShape } from './message.ts';
 import { ShapeCensus } from './traps/shape-census.ts';
+import { hideOpaqueValues } from './wire/masking.ts';
 
 /** Returns whether it takes the message, which it may then hold, and must trace itself. */
 export type Claimant = (message: Message) => boolean;
@@ -43,6 +45,8 @@ export class Tracer implements LinkListener {
   nowNs: () => number = () => 0;
   readonly #options: TracerOptions;
   readonly #mention: RegExp;
+  /** It captures a whole key, so that `split` yields the keys at the odd positions. */
+  readonly #keyName: RegExp;
   readonly #background = new Set<string>();
   readonly #traces = new Map<number, TraceLine[]>();
   readonly #texts = new WeakMap<Step, StepText>();
@@ -56,7 +60,9 @@ export class Tracer implements LinkListener {
 
   constructor(options: TracerOptions) {
     this.#options = options;
-    this.#mention = new RegExp(`${options.prefix.replaceAll(/\W/g, '\\W')}-(p?\\d+)`, 'g');
+    const prefix = options.prefix.replaceAll(/\W/g, '\\W');
+    this.#mention = new RegExp(`${prefix}-(p?\\d+)`, 'g');
+    this.#keyName = new RegExp(`(${prefix}-p?\\d+)`);
   }
 
   get isPassive(): boolean {
@@ -109,14 +115,14 @@ export class Tracer implements LinkListener {
     const { text, shape, kind } = step.request;
     const described = this.#texts.get(step) ?? {
       to: step.link.route.to,
-      text: limitText(text),
+      text: this.#format(text),
       shape: limitText(shape),
       ...(kind !== 'read' && kind !== 'begin' && { isWrite: true as const }),
       ...(step.isPushed === true && { isPushed: true as const }),
     };
     this.#texts.set(step, described);
     const replies = step.replies.map((reply) => reply.text).filter(Boolean);
-    if (step.unanswered === 0) described.reply ??= limitText(replies.join('; '));
+    if (step.unanswered === 0) described.reply ??= this.#format(replies.join('; '));
     return described;
   }
 
@@ -152,6 +158,14 @@ export class Tracer implements LinkListener {
   onClose(link: Link): void {
     if (link.isEncrypted) this.encrypted.add(link.route.to);
     this.links.delete(link);
+  }
+
+  /** Only the displayed text hides values. Shapes must not change, because stored schedules name their steps by them. */
+  #format(text: string): string {
+    const pieces = redact(text).split(this.#keyName);
+    return limitText(
+      pieces.map((piece, i) => (i % 2 === 1 ? piece : hideOpaqueValues(piece))).join(''),
+    );
   }
 
   #take(step: Step, side: Message['side'], chunk: Buffer): void {

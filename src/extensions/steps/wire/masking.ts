@@ -1,4 +1,4 @@
-/** Masks the parameters of steps by their names. The history masks the known secrets by their values as well. */
+/** Masks the parameters of steps by their names and their form. The history masks the known secrets by their values as well. */
 import { isSecretName, MASK } from '../../../base/secrets.ts';
 
 /** Tables, columns and keys with these words hold the sessions and tokens that an application generates itself. */
@@ -11,6 +11,14 @@ const PHP_MEMBER_NAME = /(?<![\w.-])([\w.-]+)(?:\\{0,7}";|\|)(?=[saOid]:\d)/g;
 /** A structured value is taken to extend to the end of the text. */
 const MEMBER_VALUE =
   /^(?:(\\*["'])[^]*?(?:(?<!\\)\1|$)|[{[][^]*|(?:(?:Basic|Bearer) )?[^\s&,;'"}\]]*)/;
+
+/** The characters of base64, base64url and hexadecimal text, also if it is escaped for JSON or a URL. */
+const ENCODED_TEXT = /[\w+/=%\\-]{16,}/g;
+const ENCODED_PART = /[a-z\d]+/gi;
+/** A number, or a name such as `createdAt`, `HGETALL` or `utf8`. */
+const READABLE_PART =
+  /^(?:\d{1,20}|(?:[a-z]{1,20}|[A-Z]{1,20}|[a-z]{0,20}(?:[A-Z][a-z]{1,20})+(?:ID|URL)?)\d{0,3})$/;
+const MIN_OPAQUE_LENGTH = 16;
 
 export function isSensitiveName(name: string): boolean {
   return isSecretName(name) || SENSITIVE_WORD.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'));
@@ -41,4 +49,19 @@ function maskPhpMembers(text: string): string {
 /** Masks the words that look generated, such as the id in `session_5f3a9c1e`. */
 export function maskIds(text: string): string {
   return text.replaceAll(/[a-z\d]{6,}/gi, (word) => (/\d|.{16}/.test(word) ? MASK : word));
+}
+
+/**
+ * Replaces each long opaque value with its length, because it may be a secret or encode one. The readable parts around it
+ * remain, such as the other segments of a path.
+ */
+export function hideOpaqueValues(text: string): string {
+  return text.replaceAll(ENCODED_TEXT, (run) => {
+    const parts = [...run.matchAll(ENCODED_PART)].filter(([part]) => !READABLE_PART.test(part));
+    if (parts.map(([part]) => part).join('').length < MIN_OPAQUE_LENGTH) return run;
+    const { index: start } = parts[0] as RegExpExecArray;
+    const { 0: last, index } = parts.at(-1) as RegExpExecArray;
+    const rest = run.slice(index + last.length).replace(/^=+$/, '');
+    return `${run.slice(0, start)}<${run.length - start - rest.length} bytes>${rest}`;
+  });
 }

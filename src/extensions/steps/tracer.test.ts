@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
+import type { StepText } from '../../checkers/steps/step-events.ts';
+import { REAL_CLOCK } from './clock.ts';
+import type { Step } from './relay/link.ts';
+import { Tracer } from './tracer.ts';
+
+const KEY = 'fuzz-0ezj-1-1fe38a80-10';
+const UUID = '3f2b8c1e-9a4d-4e7f-b6c5-0d1e2f3a4b5c';
+
+function describeStep(text: string): StepText {
+  const tracer = new Tracer({
+    prefix: KEY.replace(/-10$/, ''),
+    clock: REAL_CLOCK,
+    isUndisturbed: () => true,
+    isWorker: () => false,
+  });
+  const link = { route: { from: 'api', to: 'db' } };
+  const step = { link, request: { text, shape: text }, replies: [{ text }], unanswered: 0 };
+  return tracer.describe(step as unknown as Step);
+}
+
+test.each([
+  [
+    'LPUSH celery {"body": "W1tdLCB7InVzZXIiOiAiYWRhIn1d=="}',
+    'LPUSH celery {"body": "<30 bytes>"}',
+  ],
+  [`SET job-${KEY}-${UUID} 1999500017`, `SET job-${KEY}-<36 bytes> 1999500017`],
+  ['POST /v1/charges/ch_3Nq8xK2eZvKYlo2C1x9/refund', 'POST /v1/charges/ch_<19 bytes>/refund'],
+])('shows the opaque value in %s by its length, but keeps the shape', (text, shown) => {
+  expect(describeStep(text)).toMatchObject({ text: shown, reply: shown, shape: text });
+});
+
+test.each([
+  'SELECT "orderLineItems"."shippingAddressId", sha256(t0.x) FROM django_celery_beat_periodictask',
+  "UPDATE t SET at = '2027-01-01T15:25:00.123456Z', n = 9007199254740993 -- ER_LOCK_WAIT_TIMEOUT",
+  `GET /api/v2/organizations/${KEY}/subscriptions/1999500017?include=paymentMethods`,
+])('shows %s in full', (text) => {
+  expect(describeStep(text).text).toBe(text);
+});
+
+test('hides most of any random token', () => {
+  const source = random(TEST_SEED);
+  for (let i = 0; i < cases(1000); i++) {
+    const bytes = Buffer.from(
+      Array.from({ length: source.between(32, 99) }, () => source.below(256)),
+    );
+    const token = bytes.toString(source.pick(['base64', 'base64url', 'hex'] as const));
+    const [, hidden] = /<(\d+) bytes>/.exec(describeStep(`GET ${token}`).text) ?? [];
+    expect(Number(hidden), token).toBeGreaterThan(token.length / 2);
+  }
+});
