@@ -18,6 +18,7 @@ import {
   type EtcdResponse,
   Gateway,
   keyName,
+  readFreeQuota,
   runRange,
   decodeRange,
 } from './etcd/client.ts';
@@ -101,6 +102,7 @@ export function etcdClient(mode: string, access: Access): Target {
     ],
     // A compare-and-set carries two values, and `--max-request-bytes` is 1.5 MiB by default.
     maxValueBytes: 780_000,
+    freeBytes: (node, signal) => readFreeQuota(node, signal, access),
     storeWide: ['compact'],
     modes: MODES,
     failoverMs: 3_000,

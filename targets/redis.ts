@@ -24,6 +24,7 @@ import {
   deleteMatching,
   invoke,
   read,
+  readFreeMemory,
   request,
   flattenReply,
 } from './redis/operations.ts';
@@ -55,6 +56,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     needs: [{ program: server, package: server, version: ['--version'] }],
     operations: OPERATIONS,
     maxValueBytes: LARGE_VALUE_BYTES,
+    freeBytes: (node, signal) => withClient(node, signal, readFreeMemory),
     modes: [...MODES, NO_FAILOVER],
     inMode: (other) => withSentinel(name, other),
     usualNodes: 3,

@@ -50,6 +50,11 @@ export function holdsUserData(deployed: Deployed): boolean {
   return isUnmanaged(deployed) || deployed.services?.kubernetes?.existing === true;
 }
 
+/** Whether the nodes ran before the test and continue after it, as those of `--cluster` do too. */
+export function outlivesRun(deployed: Deployed): boolean {
+  return holdsUserData(deployed) || ATTACHED.includes(getRuntimeKind(deployed));
+}
+
 /** Whether hermes chooses the nodes of each run, and starts them from the target's programs. */
 export function ownsNodes(deployed: Deployed): boolean {
   return ![...ATTACHED, 'compose', 'kubernetes', 'processes', 'library'].includes(

@@ -14,6 +14,14 @@ export function plural(n: number, singular: string, many = `${singular}s`): stri
   return `${count(n)} ${n === 1 ? singular : many}`;
 }
 
+/** Formats a size such as `48 MB`. */
+export function formatBytes(bytes: number): string {
+  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
+  return bytes < 1e9
+    ? `${Number((bytes / 1e6).toPrecision(3))} MB`
+    : `${(bytes / 1e9).toFixed(1)} GB`;
+}
+
 const MINUTES_FROM_MS = 119_950;
 
 /** Formats a duration with three significant digits and a unit, such as `0.21 ms`, `48.3 s` or `3 min 20 s`. */

@@ -29,6 +29,11 @@ export interface Target<V = Value> {
    * which has two. Declaring it enables `--value-size` and the heavy rounds of `hermes hunt`.
    */
   readonly maxValueBytes?: number | undefined;
+  /**
+   * Returns the bytes that the node can still store before it rejects writes or evicts data, or undefined or Infinity
+   * if it has no limit. On nodes that the run did not start, `--value-size` uses at most half of the smallest result.
+   */
+  freeBytes?(node: NodeInfo, signal: AbortSignal): Promise<number | undefined>;
   /** Replaces the defaults of the flags with these names, unless the workload does. */
   readonly defaults?: Readonly<Partial<Record<'keys' | 'opsPerKey' | 'concurrency', number>>>;
   /** Returns a sentence for each part of a workload that the client cannot perform. `mix` holds the planned weights. */

@@ -1,6 +1,6 @@
 /** Formats the table of `hermes runs`. */
 import { truncate } from '../base/truncate.ts';
-import { plural } from '../base/format.ts';
+import { formatBytes, plural } from '../base/format.ts';
 import type { StoredRunSummary } from '../kv/replay/stored-runs.ts';
 import { aligned } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
@@ -39,11 +39,3 @@ export function dayAndTime(iso: string): string {
 }
 
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
-
-/** Formats a size such as `48 MB`. */
-export function formatBytes(bytes: number): string {
-  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
-  return bytes < 1e9
-    ? `${Number((bytes / 1e6).toPrecision(3))} MB`
-    : `${(bytes / 1e9).toFixed(1)} GB`;
-}

@@ -150,6 +150,24 @@ export function call(
   return gateway.call(method, body, signal).finally(() => gateway.close());
 }
 
+/**
+ * Returns what is left of the member's quota, which limits the size of its database file, including old revisions. Before
+ * etcd 3.6, only the metrics report the quota.
+ */
+export async function readFreeQuota(
+  node: NodeInfo,
+  signal: AbortSignal,
+  { tls }: Access,
+): Promise<number | undefined> {
+  const http = new HttpClient(node, tls);
+  const response = http.send({ method: 'GET', path: '/metrics', headers: {} }, signal);
+  const metrics = await response.then(readBody).finally(() => http.close());
+  const metric = (name: string): number =>
+    Number(new RegExp(`^${name} (.+)`, 'm').exec(metrics)?.[1] ?? 0);
+  const quota = metric('etcd_server_quota_backend_bytes');
+  return quota > 0 ? quota - metric('etcd_mvcc_db_total_size_in_bytes') : undefined;
+}
+
 function errorMessage(body: string): string | undefined {
   try {
     const { message, error } = JSON.parse(body) as ErrorBody;

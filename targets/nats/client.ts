@@ -58,6 +58,11 @@ export const MODES: readonly Mode[] = [
   },
 ];
 
+interface AccountInfo {
+  readonly storage: number;
+  readonly limits: { readonly max_storage: number };
+}
+
 /** The largest replication factor that JetStream supports. */
 const MAX_REPLICAS = 5;
 const LEADER_TIMEOUT_MS = 1_500;
@@ -82,6 +87,14 @@ export function natsClient(
     operations: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'send', 'poll'],
     // `max_payload` is 1 MiB by default, and includes the headers.
     maxValueBytes: 1_000_000,
+    async freeBytes(node, signal) {
+      const { storage, limits } = await withStreams(node, signal, (connection) =>
+        requestJson<AccountInfo>(connection, '$JS.API.INFO', undefined),
+      );
+      // Every replica of a message counts against the limit of the account.
+      const factor = replicas ?? Math.min(node.endpoints?.length ?? MAX_REPLICAS, MAX_REPLICAS);
+      return limits.max_storage > 0 ? (limits.max_storage - storage) / factor : undefined;
+    },
     modes: MODES,
     forOperations(operations) {
       const needsConsumer = operations.includes('dequeue') || operations.includes('enqueue');

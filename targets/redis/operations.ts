@@ -115,6 +115,14 @@ function throwIfError(client: Commands, reply: RespReply): RespReply {
   throw REJECTED.has(reply.code) ? new Definite(message) : new Error(message);
 }
 
+/** Returns the memory that is left below `maxmemory`, or Infinity if the server has no limit. */
+export async function readFreeMemory(client: Commands): Promise<number> {
+  const [info = ''] = flattenReply(await request(client, ['INFO', 'memory']));
+  const field = (name: string): number =>
+    Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1] ?? 0);
+  return field('maxmemory') > 0 ? field('maxmemory') - field('used_memory') : Infinity;
+}
+
 /** Flattens a reply into its strings and integers. */
 export function flattenReply(reply: RespReply): readonly string[] {
   if (reply.type === 'array') return reply.items.flatMap(flattenReply);

@@ -100,6 +100,19 @@ describe.runIf(findProgram({ program: SERVER, package: SERVER }))('redis', () =>
     expect(await read()).toEqual({ type: 'ok', value: 7 });
   });
 
+  test.each<[string, () => number, () => number]>([
+    ['a replica that the URL does not name', () => sentinel, () => replica],
+    ['the member of the cluster that has the slot', () => members[0] ?? 0, () => members[1] ?? 0],
+  ])('reads the free memory of %s', async (_, addressed, limited) => {
+    const { target, nodes } = await loadUrl({ address: url([addressed()]) });
+    const read = async (): Promise<number | undefined> => target.freeBytes?.(nodes[0], signal);
+    await expect.poll(read, POLL).toBe(Infinity);
+    await send(limited(), 'CONFIG SET maxmemory 50000000');
+    onTestFinished(async () => void (await send(limited(), 'CONFIG SET maxmemory 0')));
+    await expect.poll(read, POLL).toBeLessThan(50_000_000);
+    expect(await read()).toBeGreaterThan(40_000_000);
+  });
+
   test('uses the database of the URL, and reads from the replica in that mode', async () => {
     const read = await writeAndRead(`${url([replica, primary])}/3`, 'replica');
     await expect.poll(read, POLL).toEqual({ type: 'ok', value: 7 });

@@ -16,12 +16,14 @@ import {
   awaitReplica,
   type Commands,
   deleteMatching,
+  flattenReply,
   invoke,
   read,
+  readFreeMemory,
   request,
   type RunCommands,
 } from '../redis/operations.ts';
-import { rethrowCertificateAlert } from '../shared/dial-tls.ts';
+import { type Address, rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { findLeader } from '../shared/writable-node.ts';
 import { Discovery, keyName } from './redis/discovery.ts';
@@ -52,6 +54,7 @@ export default function redis(given: UrlSettings, mode = 'primary'): Target {
     name: 'redis',
     operations: OPERATIONS,
     maxValueBytes: LARGE_VALUE_BYTES,
+    freeBytes: (node, signal) => readFreeBytes(node, settings, signal),
     modes: MODES,
     inMode: (other) => redis(settings, other),
     ready: (node, signal) => ready(node, settings, mode, signal).catch(rethrowCertificateAlert),
@@ -94,6 +97,32 @@ async function leader(
     throw new Error(`${node.name} is not the primary`);
   };
   return named?.name ?? findLeader(openPrimary, nodes);
+}
+
+/** The run's keys are stored on one primary, also in Redis Cluster, and on its replicas, whose limits may be lower. */
+function readFreeBytes(
+  node: NodeInfo,
+  settings: UrlSettings,
+  signal: AbortSignal,
+): Promise<number> {
+  const readReplica = async (to?: Address): Promise<number> => {
+    const timeout = AbortSignal.timeout(REFERRAL_TIMEOUT_MS);
+    const { client, role } = await new Discovery(node, settings).open(node, timeout, to);
+    const use = async (): Promise<number> =>
+      to === undefined && role !== 'replica' ? Infinity : readFreeMemory(client);
+    return closeOnFailure(client, timeout, use).finally(() => client.close());
+  };
+  return withPrimary(node, settings, signal, async (primary) => {
+    const free = await readFreeMemory(primary);
+    const [info = ''] = flattenReply(await primary.request(['INFO', 'replication']));
+    const named = Array.from(
+      info.matchAll(/^slave\d+:ip=([^,]+),port=(\d+)/gm),
+      ([, host = '', port]) => readReplica({ host, port: Number(port) }),
+    );
+    // A replica may announce an address that this machine cannot reach.
+    const replicas = [readReplica(), ...named].map((each) => each.catch(() => Infinity));
+    return Math.min(free, ...(await Promise.all(replicas)));
+  });
 }
 
 /** A node is ready when it responds and its primary accepts writes, which may require a connected replica. */

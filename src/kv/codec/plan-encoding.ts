@@ -8,6 +8,10 @@ export function encodingForPlan(
   { elementBytes = 0, numbered }: Pick<Workload, 'elementBytes' | 'numbered'>,
 ): Omit<ValueEncoding, 'keyPrefix'> {
   if (payloads !== undefined)
-    return { elementBytes: elementBytes > 0 ? payloads.bytes : 0, valueBytes: 0 };
+    return {
+      elementBytes: elementBytes > 0 ? payloads.bytes : 0,
+      valueBytes: 0,
+      integers: { elementBytes, numbered },
+    };
   return { elementBytes, valueBytes, ...(numbered === true && { numbered }) };
 }

@@ -21,6 +21,16 @@ const value = (text: string | null): Result => ({
 const op = (f: string, v: Value = null): Op => ({ f, key: 3, value: v });
 
 describe('value encoding', () => {
+  test('keeps lists of integers short beside lists of payloads', () => {
+    const both = { ...plain, elementBytes: 6, integers: { elementBytes: 3, numbered: true } };
+    expect(toCommand(op('append', 7), both)).toMatchObject({ value: encodeValue('007', 0) });
+    expect(toOutcome(op('append', 7), { type: 'integer', value: 6n }, both)).toMatchObject({
+      result: 2,
+    });
+    expect(decodeValue(b('007008'), both)).toEqual([7, 8]);
+    expect(decodeValue(b('v7_abc'), both)).toEqual(['v7_abc']);
+  });
+
   test.each([0, 1, -1, 42, 2 ** 53, -(2 ** 53), 'a', 'käse', '', { b64: '/w==' }])('%j', (v) => {
     expect(decodeValue(encodeValue(v, 0), plain)).toEqual(v);
   });

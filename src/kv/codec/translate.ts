@@ -26,6 +26,8 @@ export interface ValueEncoding {
   readonly elementBytes: number;
   /** Whether elements are numbers, padded to `elementBytes` with leading zeros. */
   readonly numbered?: boolean | undefined;
+  /** The encoding of the lists of integers in a run whose other lists have payloads. */
+  readonly integers?: Pick<ValueEncoding, 'elementBytes' | 'numbered'>;
   /** The length to which written values are padded, or 0 for no padding. */
   readonly valueBytes: number;
 }
@@ -58,7 +60,11 @@ export function toCommand(op: Op, encoding: ValueEncoding): StringCommand {
     case 'getset':
       return { f: 'getset', key, value: bytes(op.value) };
     case 'append':
-      return { f: 'append', key, value: encodeElement(op.value, encoding) };
+      return {
+        f: 'append',
+        key,
+        value: encodeElement(op.value, selectList(encoding, typeof op.value === 'number')),
+      };
     case 'delete':
       return { f: 'delete', key };
     default:
@@ -88,9 +94,8 @@ export function toOutcome(op: Op, result: Result, encoding: ValueEncoding): Outc
     }
     case 'integer': {
       const n = Number(result.value);
-      if (op.f === 'append')
-        return { type: 'ok', value: op.value, result: n / encoding.elementBytes };
-      return { type: 'ok', value: op.value, result: n };
+      const { elementBytes } = selectList(encoding, typeof op.value === 'number');
+      return { type: 'ok', value: op.value, result: op.f === 'append' ? n / elementBytes : n };
     }
   }
 }
@@ -129,6 +134,10 @@ function decodeJson(bytes: Bytes): Value | undefined {
   }
 }
 
+function selectList(encoding: ValueEncoding, hasIntegers: boolean): ValueEncoding {
+  return hasIntegers && encoding.integers ? { ...encoding, ...encoding.integers } : encoding;
+}
+
 function encodeElement(value: Value, { numbered, elementBytes }: ValueEncoding): Bytes {
   const isNumbered = numbered === true && typeof value === 'number';
   return encodeValue(isNumbered ? String(value).padStart(elementBytes, '0') : value, 0);
@@ -139,7 +148,11 @@ export function decodeValue(bytes: Bytes | null, encoding: ValueEncoding, op?: O
   const isList =
     encoding.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
   if (bytes === null) return isList ? [] : null;
-  if (isList) return decodeElements(bytes, encoding);
+  if (isList)
+    return decodeElements(
+      bytes,
+      selectList(encoding, /\d/.test(String.fromCodePoint(bytes[0] ?? 0))),
+    );
   const json = decodeJson(bytes);
   if (json !== undefined) return json;
   const paddingStart =

@@ -76,6 +76,11 @@ export function replicaTarget(
     name: options.protocol,
     operations: protocol?.operations ?? [],
     maxValueBytes: MAX_BULK_BYTES,
+    async freeBytes(node, signal) {
+      const status = await queryJson(node, ['HERMES', 'STATUS'], signal);
+      const { maxMemoryBytes = 0, usedMemoryBytes = 0 } = status as Record<string, number>;
+      return maxMemoryBytes > 0 ? maxMemoryBytes - usedMemoryBytes : undefined;
+    },
     frames: FRAME_FORMAT,
     program: (node, start) => replicaProgram(node, start, options, identity),
     ready: async (node, signal) => {

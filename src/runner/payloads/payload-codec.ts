@@ -21,6 +21,12 @@ const HEADER = /^v(-?\d{1,16})_/;
 /** Matches the description of a damaged payload in JSON. */
 export const DAMAGE = /damaged value: [^"]*/;
 
+/** Returns the payloads in a value or in its nested lists, whether or not they are damaged. */
+export function listPayloads(value: Value): string[] {
+  if (Array.isArray(value)) return value.flatMap(listPayloads);
+  return typeof value === 'string' && HEADER.test(value) ? [value] : [];
+}
+
 export class PayloadCodec {
   readonly #seed: number;
   readonly #sizes: PayloadSizes;
@@ -32,11 +38,12 @@ export class PayloadCodec {
     this.#sizes = sizes;
   }
 
-  /** Replaces each integer with its payload. */
-  readonly encode = (value: Value): Value => {
-    if (Array.isArray(value)) return value.map(this.encode);
+  /** Replaces each integer with its payload, unless `admit` declines that. */
+  readonly encode = (value: Value, admit?: (id: number, bytes: number) => boolean): Value => {
+    if (Array.isArray(value)) return value.map((each: Value) => this.encode(each, admit));
     if (typeof value === 'string') this.#verbatim.add(value);
-    return Number.isSafeInteger(value) ? this.#generate(value as number) : value;
+    if (typeof value !== 'number' || !Number.isSafeInteger(value)) return value;
+    return admit?.(value, this.#measure(value)) === false ? value : this.#generate(value);
   };
 
   /** Reverses `encode`. A damaged payload becomes a description, which the checkers report as a value that was never written. */
@@ -55,12 +62,19 @@ export class PayloadCodec {
 
   /** The alphabet needs no escaping in JSON, SQL or URLs. */
   #generate(id: number): string {
-    const { bytes, mixed } = this.#sizes;
-    const label = `payload ${this.#seed} ${id}`;
     const header = `v${id}_`;
-    const length = Math.max(0, (mixed ? drawSize(random(label), bytes) : bytes) - header.length);
+    const length = Math.max(0, this.#measure(id) - header.length);
     const hash = createHash('shake256', { outputLength: Math.ceil((length * 3) / 4) });
-    return header + hash.update(label).digest('base64url').slice(0, length);
+    return header + hash.update(this.#label(id)).digest('base64url').slice(0, length);
+  }
+
+  #measure(id: number): number {
+    const { bytes, mixed } = this.#sizes;
+    return mixed ? drawSize(random(this.#label(id)), bytes) : bytes;
+  }
+
+  #label(id: number): string {
+    return `payload ${this.#seed} ${id}`;
   }
 }
 

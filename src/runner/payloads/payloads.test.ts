@@ -12,6 +12,7 @@ import { recordInMemory } from '../../history/recorder.ts';
 import { buildHeader } from '../plan/history-header.ts';
 import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../setup/user-modules.ts';
+import { PayloadBudget } from './payload-budget.ts';
 import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
 import { addDamage, excuseExhaustion } from '../run/payload-verdict.ts';
 import { withPayloads } from './with-payloads.ts';
@@ -114,6 +115,71 @@ describe('a client with payloads', () => {
         { type: 'damaged-value', why: expect.stringContaining('byte 40 of 100'), operations: [2] },
       ]),
     });
+  });
+});
+
+describe('a budget', () => {
+  function open(limitBytes: number, invoke: Client['invoke'], listLength?: number) {
+    const meter = { budget: new PayloadBudget({ valuesInFlight: 1, listLength }), hasRead: false };
+    meter.budget.limitBytes = limitBytes;
+    const target = { connect: async () => ({ invoke }) } as unknown as Target;
+    return { meter, opened: withPayloads(target, 1, SIZES, meter).connect({} as NodeInfo, signal) };
+  }
+
+  test('bounds all revisions, and never changes the outcome of a compare-and-set', async () => {
+    const operation = fc.tuple(fc.nat(2), fc.boolean(), fc.nat(5), fc.nat(5));
+    await fc.assert(
+      fc.asyncProperty(
+        fc.nat(3000),
+        fc.array(operation, { size: 'medium' }),
+        async (limit, operations) => {
+          const stored = new Map<number, Value>();
+          const reference = new Map<number, number>();
+          let bytes = 0;
+          const client = await open(limit, async ({ f, key, value }) => {
+            const [expected, next] = f === 'cas' ? (value as Value[]) : [stored.get(key), value];
+            if (expected !== stored.get(key)) throw new Definite('mismatch');
+            stored.set(key, next as Value);
+            if (typeof next === 'string') bytes += next.length;
+          }).opened;
+          for (const [key, isCas, expected, next] of operations) {
+            const op = isCas
+              ? { f: 'cas', key, value: [expected, next] }
+              : { f: 'write', key, value: next };
+            const error = await client.invoke(op, signal).then(
+              () => '',
+              ({ message }: Error) => message,
+            );
+            if (error.startsWith('no space')) continue;
+            expect(error).toBe(isCas && reference.get(key) !== expected ? 'mismatch' : '');
+            if (error === '') reference.set(key, next);
+          }
+          expect(bytes).toBeLessThanOrEqual(limit / 2);
+        },
+      ),
+    );
+  });
+
+  test('gives payloads to all elements of a list or to none', async () => {
+    const sent: string[] = [];
+    const record: Client['invoke'] = async ({ value }) => void sent.push(JSON.stringify(value));
+    const client = await open(2000, record, 3).opened;
+    for (const value of [1, 2, 3])
+      for (const key of [7, 8])
+        await client.invoke({ f: 'txn', key: 0, value: [['append', key, value]] }, signal);
+    expect(sent.map((text) => text.length > 100)).toEqual([true, false, true, false, true, false]);
+  });
+
+  test('does not count the echo of a write as a read', async () => {
+    const { meter, opened } = open(1000, async ({ value }) => ({
+      type: 'ok',
+      value: value ?? encode(5),
+    }));
+    const client = await opened;
+    await client.invoke({ f: 'write', key: 0, value: 5 }, signal);
+    expect(meter.hasRead).toBe(false);
+    await client.invoke({ f: 'read', key: 0, value: null }, signal);
+    expect(meter.hasRead).toBe(true);
   });
 });
 

@@ -41,6 +41,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   usualNodes: 'number?',
   usualWorkload: 'string?',
   maxValueBytes: 'number?',
+  freeBytes: 'function?',
   defaults: 'numbers?',
   warnings: 'function?',
   modes: 'list?',

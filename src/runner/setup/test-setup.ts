@@ -17,6 +17,7 @@ import { CLIENT_OPERATIONS, withClientProgram } from './client-program.ts';
 import { resolveWorkload } from './resolve-workload.ts';
 import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
 import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
+import { guardSpace, type SpaceReserve } from '../run/space-guard.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
@@ -120,6 +121,7 @@ async function createSetup(
   const built = await buildContext(request, resolved);
   const warnings = [...(built.warnings ?? []), ...warnOfNoPayloads(request, built)];
   const context = { ...built, warnings, ...given({ upgrade }) };
+  const reserve: SpaceReserve = {};
   return {
     request,
     context,
@@ -163,9 +165,10 @@ async function createSetup(
       const replacement: RuntimeOptions['upgrade'] =
         next && (usesImages ? { image: next.path } : { target: createTarget(next) });
       const log = join(options.logDir, 'clients.log');
+      const guard = guardSpace(plan, context, runTarget, reserve);
       const clientTarget =
         plan.client === undefined
-          ? withPayloads(runTarget, plan.seed, plan.workload.payloads)
+          ? withPayloads(runTarget, plan.seed, plan.workload.payloads, guard)
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
       const settings = { ...options, run, sharedWith, upgrade: replacement };
       const flags = { ...clusterFlags, ...given(request) };
@@ -183,7 +186,7 @@ async function createSetup(
           const attached = await Promise.all(
             extensions.map(async (each) => each.attach?.(attachment)),
           );
-          return attached.flatMap((each) => each ?? []);
+          return [...attached, guard].flatMap((each) => each ?? []);
         },
         open: (target, beforeStart, signal) =>
           deployment.open(plan, target, { ...settings, beforeStart, signal }),

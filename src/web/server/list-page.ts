@@ -1,7 +1,6 @@
 /** Renders the page that lists the store's hunts and runs. */
-import { count, plural } from '../../base/format.ts';
+import { count, formatBytes, plural } from '../../base/format.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
-import { formatBytes } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';

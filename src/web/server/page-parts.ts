@@ -1,6 +1,6 @@
 /** The style, script and run summaries shared by the pages of `hermes serve`. */
-import { count } from '../../base/format.ts';
-import { dayAndTime, formatBytes } from '../../report/run-list-text.ts';
+import { count, formatBytes } from '../../base/format.ts';
+import { dayAndTime } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { page } from '../../report/html/page.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';

@@ -1,7 +1,6 @@
 /** Renders the page of a run directory: its verdict or progress, its files, and buttons to download or remove it. */
-import { count, duration, plural } from '../../base/format.ts';
+import { count, duration, formatBytes, plural } from '../../base/format.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
-import { formatBytes } from '../../report/run-list-text.ts';
 import { formatRunDate } from '../../report/html/verdict-section.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import type { RunProgress } from './live-run.ts';

@@ -1,0 +1,134 @@
+/** `--value-size` leaves the data of a running store intact, and leaves the store able to take writes. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { start } from '../src/cli/start.case.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import { freePorts, LOOPBACK } from '../src/cluster/ports.ts';
+import { findProgram } from '../src/cluster/target/find-program.ts';
+import { RespClient } from '../src/cluster/target/resp-client.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+import { flattenReply } from '../targets/redis/operations.ts';
+
+const root = testDirectory();
+const state = usePrivateStateDirectory();
+afterAll(() => state.remove());
+
+const SMALL_VALUES = 'continued with small values';
+
+function isInstalled(program: string): boolean {
+  return findProgram({ program, package: program }) !== undefined;
+}
+
+function serve(program: string, args: string): void {
+  const path = findProgram({ program, package: program }) as string;
+  const server = spawn(path, args.split(' '), { cwd: root, stdio: 'ignore' });
+  const exited = once(server, 'exit');
+  onTestFinished(async () => void (server.kill('SIGKILL') && (await exited)));
+}
+
+async function fuzz(flags: string): Promise<{ code: number | null; output: string }> {
+  const argv = ['fuzz', ...flags.split(' '), '--store', join(root, 'runs')];
+  const { code, stdout, stderr } = await start(argv).ended;
+  return { code, output: (stderr + stdout).replaceAll(/\s+/g, ' ') };
+}
+
+async function startRedis(maxmemory: string) {
+  const [port] = await freePorts(LOOPBACK, 1);
+  const limit = `--maxmemory ${maxmemory} --maxmemory-policy allkeys-lru`;
+  serve('redis-server', `--bind ${LOOPBACK} --port ${port} ${limit}`);
+  const send = async (...args: string[]): Promise<string> => {
+    const client = await RespClient.open(
+      { host: LOOPBACK, port: Number(port) },
+      AbortSignal.timeout(5000),
+    );
+    return flattenReply(await client.request(args).finally(() => client.close())).join();
+  };
+  await expect.poll(() => send('SETNX', 'mine', '1'), { timeout: 20_000 }).toBe('1');
+  return { send, flags: `--address redis://${LOOPBACK}:${port} --seed 1` };
+}
+
+async function startEtcd(): Promise<{ url: string; flags: string }> {
+  const [port, peerPort] = await freePorts(LOOPBACK, 2);
+  const url = `http://${LOOPBACK}:${port}`;
+  const urls = `--listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://${LOOPBACK}:${peerPort}`;
+  serve('etcd', `--data-dir etcd-${port} --quota-backend-bytes 4000000 ${urls}`);
+  return { url, flags: `--address etcd://${LOOPBACK}:${port}` };
+}
+
+async function readDatabaseBytes(url: string): Promise<number> {
+  const response = await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}' });
+  return Number(((await response.json()) as { dbSize: string }).dbSize);
+}
+
+test.runIf(isInstalled('redis-server'))('Redis evicts no key if no payload fits', async () => {
+  const { send, flags } = await startRedis('30mb');
+  const { code, output } = await fuzz(`${flags} --ops 60 --value-size 4000000`);
+  expect([code, output]).toEqual([
+    2,
+    expect.stringContaining('No large value was written and read'),
+  ]);
+  expect(await send('KEYS', '*')).toBe('mine');
+});
+
+test.runIf(isInstalled('redis-server'))(
+  'without a limit, the total is printed first (nightly)',
+  async () => {
+    const { flags } = await startRedis('0');
+    const { code, output } = await fuzz(
+      `${flags} --ops 200 --mix read=1,write=1 --value-size 10000`,
+    );
+    expect(code, output).toBe(0);
+    expect(output).toMatch(/may write about 1 MB .* valid/);
+  },
+);
+
+test.runIf(isInstalled('etcd'))('etcd keeps half of its quota', async () => {
+  const { url, flags } = await startEtcd();
+  const { code, output } = await fuzz(`${flags} --seed 1 --ops 200 --value-size 20000`);
+  expect([code, output]).toEqual([0, expect.stringContaining(SMALL_VALUES)]);
+  expect(await readDatabaseBytes(url)).toBeLessThan(2_000_000);
+});
+
+test.runIf(isInstalled('etcd'))(
+  'the runs of a batch share that half, also with lists (nightly)',
+  async () => {
+    const { url, flags } = await startEtcd();
+    const { output } = await fuzz(
+      `${flags} --seeds 1..8 --workload list-append --ops 200 --value-size 1000`,
+    );
+    expect(output).toContain('No large value was written and read');
+    // The small values of the later runs take some space too.
+    expect(await readDatabaseBytes(url)).toBeLessThan(2_600_000);
+  },
+);
+
+test.runIf(isInstalled('nats-server'))(
+  'NATS stays within the limit of the account (nightly)',
+  async () => {
+    const [port] = await freePorts(LOOPBACK, 1);
+    const account = 'accounts { A { jetstream { max_file: 10MB }, users: [{ user: a }] } }';
+    writeFileSync(
+      join(root, 'nats.conf'),
+      `jetstream { store_dir: nats }\n${account}\nno_auth_user: a`,
+    );
+    serve('nats-server', `-c nats.conf -a ${LOOPBACK} -p ${port}`);
+    const { code, output } = await fuzz(
+      `--address nats://${LOOPBACK}:${port} --seed 1 --workload log --ops 500 --value-size 50000`,
+    );
+    expect([code, output]).toEqual([0, expect.stringContaining(SMALL_VALUES)]);
+  },
+);
+
+test('a running cluster of the built-in store has its limit read (nightly)', async () => {
+  await start(['cluster', 'up', '--nodes', '3', '--runtime', 'process']).ended;
+  onTestFinished(async () => void (await start(['cluster', 'down']).ended));
+  // The revisions of one such list could take over a terabyte.
+  const lists = '--workload append --ops-per-key 350000 --value-size 20';
+  const { code, output } = await fuzz(
+    `--cluster default --nemesis none --seed 1 --ops 200 ${lists}`,
+  );
+  expect([code, output]).toEqual([2, expect.stringContaining('half of the free space of hermes')]);
+});

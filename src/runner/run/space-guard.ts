@@ -1,0 +1,140 @@
+/** Keeps the payloads of a run from filling a store that outlives it, and reports what that has cost the run. */
+import { outlivesRun } from '../../base/deployment-facts.ts';
+import { count, formatBytes } from '../../base/format.ts';
+import { withTimeout } from '../../base/timers.ts';
+import type { System } from '../../cluster/system.ts';
+import type { Target } from '../../cluster/target.ts';
+import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { Workload } from '../clients/workload.ts';
+import type { Evidence, Obligation } from '../obligations/obligation.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { RunControls, RunExtension } from './run-extension.ts';
+import { PayloadBudget } from '../payloads/payload-budget.ts';
+import { MIXED_MEAN_BYTES } from '../payloads/payload-codec.ts';
+import { type PayloadMeter, WRITES } from '../payloads/with-payloads.ts';
+
+/** The runs of a batch share this, because each could otherwise take half of what the earlier ones have left. */
+export interface SpaceReserve {
+  /** Half of the space that was free before the first run. */
+  bytes?: number;
+}
+
+const TIMEOUT_MS = 5000;
+/** The initial check of the client must leave most of a small budget to the workload. */
+const INITIAL_CHECK_SHARE = 0.25;
+const LARGE_VALUES = 'large values';
+
+/** Returns the guard that a run needs, if any. The context decides, because a stored plan may be replayed on other nodes. */
+export function guardSpace(
+  plan: Plan,
+  context: PlanContext,
+  target: Target,
+  reserve: SpaceReserve,
+): SpaceGuard | undefined {
+  const { workload, subject } = context;
+  const { payloads, valueBytes } = plan.workload;
+  // Without payloads, the built-in store and the adapters of workloads may pad the values.
+  const mayPad =
+    valueBytes > 0 && (subject.protocol !== undefined || workload.adapter !== undefined);
+  const hasLargeValues = payloads !== undefined || mayPad;
+  return hasLargeValues && outlivesRun(context)
+    ? new SpaceGuard(plan, workload, target, reserve)
+    : undefined;
+}
+
+class SpaceGuard implements RunExtension, PayloadMeter {
+  readonly budget: PayloadBudget;
+  hasRead = false;
+  readonly #plan: Plan;
+  readonly #target: Target;
+  readonly #reserve: SpaceReserve;
+  #limitBytes = Infinity;
+  #run: RunControls | undefined;
+
+  constructor(plan: Plan, workload: Workload, target: Target, reserve: SpaceReserve) {
+    this.#plan = plan;
+    this.#target = target;
+    this.#reserve = reserve;
+    const { txnLength = 1, opsPerKey } = plan.workload;
+    this.budget = new PayloadBudget({
+      valuesInFlight: plan.clients.count * txnLength,
+      listLength: workload.needs.includes('append') ? opsPerKey : undefined,
+    });
+  }
+
+  async prepare({ infos = [] }: System): Promise<void> {
+    // Padding has a fixed size, so it cannot be limited during the run.
+    if (this.#plan.workload.payloads === undefined) return;
+    const free = Math.min(...(await Promise.all(infos.map((node) => this.#readFreeBytes(node)))));
+    if (free === Infinity) return;
+    this.#reserve.bytes ??= free / 2;
+    this.#limitBytes = Math.max(0, Math.min(free / 2, free - this.#reserve.bytes));
+    this.budget.limitBytes = INITIAL_CHECK_SHARE * this.#limitBytes;
+  }
+
+  start(run: RunControls): void {
+    this.#run = run;
+    // The initial check of the client is not part of the history.
+    this.hasRead = false;
+    this.budget.hasDeclined = false;
+    this.budget.limitBytes = this.#limitBytes;
+    if (this.#limitBytes !== Infinity) return;
+    const { system, ops } = this.#plan;
+    const total = `${formatBytes(estimateBytes(this.#plan))} in ${count(ops)} operations`;
+    run.announce([
+      `warning this run may write about ${total}, and it is unknown whether ${system} has that much space`,
+    ]);
+  }
+
+  conclude(done: () => void): void {
+    const text = `the run continued with small values, because ${this.#describeLimit()}`;
+    if (this.budget.hasDeclined && this.hasRead) this.#run?.emit({ type: 'note', text });
+    done();
+  }
+
+  listObligations(): Obligation[] {
+    if (this.#plan.workload.payloads === undefined) return [];
+    const { hasDeclined } = this.budget;
+    const cause = hasDeclined ? `, because ${this.#describeLimit()}` : '';
+    return [
+      {
+        name: LARGE_VALUES,
+        level: 'requested',
+        reason: 'nothing-to-check',
+        problem: `No large value was written and read${cause}`,
+        remedy: hasDeclined
+          ? 'lower --value-size or --concurrency, or give the store more space'
+          : 'raise --ops, and check that --mix includes writes and reads',
+      },
+    ];
+  }
+
+  listEvidence(): Evidence[] {
+    return [{ name: LARGE_VALUES, isMet: this.hasRead }];
+  }
+
+  /** A node may be down or deny the request, and the other nodes then decide. */
+  async #readFreeBytes(node: NodeInfo): Promise<number> {
+    const read = async (): Promise<number | undefined> =>
+      this.#target.freeBytes?.(node, AbortSignal.timeout(TIMEOUT_MS));
+    const bytes = await withTimeout(TIMEOUT_MS, read(), () => new Error('timeout')).catch(
+      () => undefined,
+    );
+    return bytes === undefined || Number.isNaN(bytes) ? Infinity : Math.max(0, bytes);
+  }
+
+  #describeLimit(): string {
+    const bytes = formatBytes(this.#limitBytes);
+    return `payloads may use only ${bytes}, at most half of the free space of ${this.#plan.system}`;
+  }
+}
+
+function estimateBytes({ ops, workload }: Plan): number {
+  const { payloads, valueBytes, mix, txnLength = 1 } = workload;
+  const sum = (names: readonly string[]): number => names.reduce((n, f) => n + (mix[f] ?? 0), 0);
+  // A user's workload may have other names in its mix.
+  const share = sum(WRITES) / sum(Object.keys(mix)) || 1;
+  const bytes = payloads?.bytes ?? valueBytes;
+  return ops * share * txnLength * (payloads?.mixed ? Math.min(bytes, MIXED_MEAN_BYTES) : bytes);
+}
