@@ -1,5 +1,6 @@
 /** Plans the bugs of `--bug`, and the settings that they need in order to appear. */
 import { UserError } from '../../base/user-error.ts';
+import { GENERATORS } from '../../nemesis/schedules/generators.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -23,8 +24,11 @@ export function withBugDefaults(request: PlanRequest, bugs: readonly InjectableB
   const mix = needs.find(
     (run) => run.mix !== undefined && run.workload === needs[0]?.workload,
   )?.mix;
+  // Kinds of faults only narrow the default schedule (`default-faults.ts`), but a generator replaces it.
+  const generator = needs.find(({ nemesis = '' }) => nemesis in GENERATORS)?.nemesis;
   return {
     ...request,
+    nemesis: request.nemesis ?? (generator === undefined ? undefined : [generator]),
     nodes: request.nodes ?? first('nodes'),
     keys: request.keys ?? first('keys'),
     opsPerKey: request.opsPerKey ?? first('opsPerKey'),
