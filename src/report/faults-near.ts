@@ -1,4 +1,5 @@
 /** Finds the faults that were active around an anomaly. */
+import type { Anomaly } from '../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { type FaultInterval, listFaultIntervals } from '../history/fault-intervals.ts';
 import { asFaults } from '../history/jepsen-faults.ts';
@@ -13,12 +14,14 @@ const MAX_FAULTS = 3;
 
 /**
  * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). They are ranked by their
- * distance from the wrong `response`, and those that started after it come last.
+ * distance from the wrong `response`, and those that started after it come last. If an element was lost, they are ranked
+ * by their distance from `lastSeenNs` instead, and those that were healed before it come last.
  */
 export function faultsNear(
   history: History,
   times: readonly number[],
   response?: Pick<HistoryEvent, 'time' | 'node'>,
+  lastSeenNs?: number,
 ): string[] {
   // Without timestamps, the distance between a fault and an operation is unknown.
   if (times.every((time) => time === 0)) return [];
@@ -34,13 +37,39 @@ export function faultsNear(
     span.fromNs > time
       ? Number.MAX_VALUE
       : (NEAR_NS + Math.max(0, time - (span.healedNs ?? time))) / factor(span);
+  const distanceFromLoss = ({ fromNs, healedNs }: FaultInterval, seenNs: number): number =>
+    (healedNs ?? Infinity) < seenNs - NEAR_NS ? Number.MAX_VALUE : Math.max(0, fromNs - seenNs);
+  const rank = (span: FaultInterval): number =>
+    lastSeenNs === undefined ? distance(span) : distanceFromLoss(span, lastSeenNs);
   const nemesis = asFaults(history.nemesis);
   const nodes = listNodes({ ...history, nemesis });
   return listFaultIntervals(nemesis)
     .filter(isNear)
-    .toSorted((x, y) => distance(x) - distance(y))
+    .toSorted((x, y) => rank(x) - rank(y))
     .slice(0, MAX_FAULTS)
     .map((span) => describeSpan(span, nodes));
+}
+
+/**
+ * Returns the time at which a lost element was last known to exist: its last read on the node that lacks it, or else its
+ * acknowledgment. The response that proves the loss may be a final read, which comes long after the cause.
+ */
+export function findLastSeenNs(
+  { events }: History,
+  { type, key, detail }: Anomaly,
+  known: HistoryEvent | undefined,
+  response: HistoryEvent | undefined,
+): number | undefined {
+  if (type !== 'lost' || known === undefined || response === undefined) return undefined;
+  const lastRead = events.findLast(
+    (event) =>
+      event.type === 'ok' &&
+      event.key === key &&
+      event.node === response.node &&
+      Array.isArray(event.value) &&
+      event.value.includes(detail?.['element']),
+  );
+  return Math.max(known.time, lastRead?.time ?? 0);
 }
 
 function listNodes({ header, nemesis }: History): readonly NodeName[] {

@@ -255,6 +255,32 @@ test('ranks a recent fault of the responding node before nearer faults of other 
   expect(rank([24e9], 'n1')).toEqual(['n3']);
 });
 
+test.each([
+  ['its acknowledgment', [], [2, 20, 30]],
+  ['its last read', [7], [30, 40, 2]],
+])('ranks the faults of a lost element from %s on', (_, read, expected) => {
+  const recorded = parseTestHistory(`
+    0 invoke append 7
+    0 ok append 7
+    1 invoke read
+    1 ok read ${JSON.stringify(read)}
+    1 invoke read
+    1 ok read []`);
+  const seconds = [2.1, 2.2, 25, 25.1, 50, 50.1];
+  const history = {
+    header: { ...recorded.header, checks: ['set'], model: 'append-list' },
+    events: recorded.events.map((event, i) => ({ ...event, time: (seconds[i] as number) * 1e9 })),
+    nemesis: [2, 20, 30, 40].flatMap((id) =>
+      [nemesis('start kill', id * 1e9), nemesis('stop kill', (id + 1) * 1e9)].map((event) => ({
+        ...event,
+        value: { ...event.value, id },
+      })),
+    ),
+  };
+  const starts = textOf(history).matchAll(/kill one \{n1\} from (\d+)000\./g);
+  expect(Array.from(starts, ([, start]) => Number(start))).toEqual(expected);
+});
+
 test('uses the affected nodes that a fault reports only at its end', () => {
   const described = (f: string, time: number, links: [string, string][]) => ({
     ...nemesis(f, time, links),

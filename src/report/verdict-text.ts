@@ -14,7 +14,7 @@ import type {
 } from '../checkers/verdict.ts';
 import { explainWeakness } from '../checkers/weak.ts';
 import type { History } from '../history/event.ts';
-import { faultsNear } from './faults-near.ts';
+import { faultsNear, findLastSeenNs } from './faults-near.ts';
 import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
 import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
@@ -252,7 +252,9 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
   if (isNonlinearizable(anomaly) && anomaly.form !== undefined)
     lines.push(...labelled(['anomaly', anomaly.form]));
   const culprit = operations.find(({ marked }) => marked)?.call;
-  const near = faultsNear(history, times, culprit && { ...culprit.invoke, ...culprit.end });
+  const response = culprit && { ...culprit.invoke, ...culprit.end };
+  const lastSeenNs = findLastSeenNs(history, anomaly, operations[0]?.call.end, response);
+  const near = faultsNear(history, times, response, lastSeenNs);
   lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'faults near' : '', text])));
   return [...lines, ...stepsSection(anomaly), ''];
 }
