@@ -35,14 +35,18 @@ export interface Support {
   readonly limits?: Readonly<Record<string, string>>;
 }
 
+/** The remedy for nodes that share this machine's loopback. A run replaces it if the machine has no namespaces. */
+export const USE_NETNS = 'use --runtime netns';
+
 /** The reasons why packet faults are unavailable when nodes share one network stack. */
 const LOOPBACK_PACKET_SUPPORT: Omit<PacketSupport, 'disconnect'> = {
-  loss: 'packets cannot be dropped on loopback; use --runtime netns',
-  netem: 'loopback cannot shape the packets of a single link; use --runtime netns',
+  loss: `packets cannot be dropped on loopback; ${USE_NETNS}`,
+  netem: `loopback cannot shape the packets of a single link; ${USE_NETNS}`,
   rate: 'all nodes share the loopback interface',
   copies: 'all nodes share the loopback interface',
 };
 
+const NO_RESETS = 'resetting their connections needs a kernel with INET_DIAG_DESTROY';
 const NO_DISKS = "this runtime cannot reach the nodes' disks";
 
 /** Returns, for every kind of fault, true or the reason why it is unsupported. */
@@ -61,14 +65,16 @@ export function computeCapabilities(
     links === 'proxy' ||
     (target.ports === undefined
       ? 'the link proxy is disabled (--links direct)'
-      : `the nodes of ${name} connect to each other directly${kernel === undefined ? '; use --runtime netns to partition them' : ''}`);
+      : `the nodes of ${name} connect to each other directly`);
+  const viaProxy = (remedy: string): true | string => proxy === true || `${proxy}; ${remedy}`;
+  const noNamespaces = typeof packets === 'string' ? packets : USE_NETNS;
   const { link, ...linkShapes } = linkCapabilities(features, proxy);
   const program = target.program !== undefined || 'hermes did not start the nodes';
   const support: Readonly<Record<Requirement, true | string>> = {
     program,
     shutdown: hasControllers === true ? 'pods stop gracefully with delete and rollout' : program,
-    cut: kernel === undefined ? proxy : true,
-    reset: kernel?.disconnect === true ? true : proxy,
+    cut: kernel !== undefined || viaProxy(noNamespaces),
+    reset: kernel?.disconnect === true || viaProxy(kernel === undefined ? noNamespaces : NO_RESETS),
     loss: features.loss,
     link,
     messages: target.frames === undefined ? `${name} does not describe its message framing` : proxy,

@@ -79,7 +79,10 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('effects', listEffects(results)),
     ...labelRows(
       'skipped',
-      results.skipped.map(({ kind, reason }) => `${kind}: ${reason}`),
+      Array.from(
+        Map.groupBy(results.skipped, ({ reason }) => reason),
+        ([reason, entries]) => `${entries.map(({ kind }) => kind).join(', ')}: ${reason}`,
+      ),
     ),
     // The measure leaves out the nodes that a fault affects, which for an application are the only ones.
     ['outage', results.isTest ? undefined : describeOutage(results)],

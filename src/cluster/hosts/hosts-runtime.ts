@@ -40,7 +40,10 @@ export async function hostsRuntime(
       why: 'all hosts support network namespaces',
     };
   const reason = `no network namespaces on ${first.name}: ${first.reason}`;
-  return { runtime: createHostsRuntime(hosts, reason), why: reason };
+  return {
+    runtime: createHostsRuntime(hosts, `${reason}. ${first.fix.replace(/\.$/, '')}`),
+    why: reason,
+  };
 }
 
 /** The reason why packet faults are unavailable for plain processes on remote hosts. */

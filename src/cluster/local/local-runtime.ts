@@ -45,6 +45,6 @@ export async function bestRuntime(): Promise<{ runtime: Runtime; why: string }> 
 let cachedProbe: Promise<NetnsProbe> | undefined;
 
 /** Probes network namespaces once per process. */
-function netnsProbe(): Promise<NetnsProbe> {
+export function netnsProbe(): Promise<NetnsProbe> {
   return (cachedProbe ??= probeNetns());
 }

@@ -12,6 +12,8 @@ export interface OwedFault {
   readonly nodes?: readonly NodeName[];
   /** Whether the user named the fault, named only the schedule that drew it, or left the choice to hermes. */
   readonly origin: 'named' | 'drawn' | 'default';
+  /** If the runtime cannot inject the fault, the reason and the remedy. */
+  readonly unsupported?: string;
 }
 
 export interface FaultEffect {
@@ -20,6 +22,8 @@ export interface FaultEffect {
   readonly nodes?: readonly NodeName[];
   readonly error?: string | undefined;
 }
+
+const TRY_AGAIN = 'try a longer --time-limit, another seed, or --allow-missing-faults';
 
 type Shaped = Pick<Fault, 'kind' | 'shape'>;
 
@@ -51,12 +55,17 @@ export function findMissingFaults(
     byName.map(([name, same]) => toObligation(name, same)),
     evidence,
   );
-  return [...Map.groupBy(unmet, ({ level }) => level).values()].flatMap((group) => {
-    const missing = group.map(({ name }) => name);
-    const error = effects.find((each) => missing.includes(each.kind) && each.error)?.error;
-    const problem = describeMissing(missing, group[0]?.level === 'requested', error);
-    return group.map((each) => ({ ...each, problem, detail: { missing } }));
-  });
+  const unsupported = unmet.filter(({ remedy }) => remedy !== TRY_AGAIN);
+  const attempted = unmet.filter(({ remedy }) => remedy === TRY_AGAIN);
+  const ineffective = [...Map.groupBy(attempted, ({ level }) => level).values()].flatMap(
+    (group) => {
+      const missing = group.map(({ name }) => name);
+      const error = effects.find((each) => missing.includes(each.kind) && each.error)?.error;
+      const problem = describeMissing(missing, group[0]?.level === 'requested', error);
+      return group.map((each) => ({ ...each, problem, detail: { missing } }));
+    },
+  );
+  return [...unsupported, ...ineffective];
 }
 
 export interface BatchVerdict {
@@ -83,12 +92,13 @@ function matches({ kind, nodes }: OwedFault, effect: FaultEffect): boolean {
 
 function toObligation(name: string, same: readonly OwedFault[]): Obligation {
   const isRequested = same.some(({ origin }) => origin !== 'default');
+  const unsupported = same.find((each) => each.unsupported)?.unsupported;
   return {
     name,
     level: isRequested ? 'requested' : 'default',
     reason: 'fault-not-applied',
-    problem: describeMissing([name], isRequested),
-    remedy: 'try a longer --time-limit, another seed, or --allow-missing-faults',
+    problem: unsupported ? `no ${name} could be injected` : describeMissing([name], isRequested),
+    remedy: unsupported ?? TRY_AGAIN,
   };
 }
 

@@ -8,9 +8,9 @@ import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.t
 import { explainRestartRisk } from './fitted-faults.ts';
 import type { FaultPlanning, PlanContext } from './plan-context.ts';
 import type { InjectableBug } from './subject.ts';
-import { isThirdParty } from '../../base/deployment-facts.ts';
+import { isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 
-/** The default kinds of faults. Those that the runtime does not support are omitted. */
+/** The default kinds of faults. Those that the runtime does not support are listed as skipped. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
 
 /** The default faults for a single durable node. */
@@ -37,7 +37,14 @@ export function selectDefaultFaults(
       options.external,
     );
   const optional = all.filter(({ swarm }) => !swarm).map((each) => ({ ...each, asked: false }));
-  return { ...select(mix), words: formatNemesis(mix), wanted: select(optional).usable };
+  const { usable, skipped } = select(mix);
+  const isUsual = names === undefined && bugs.every(({ run }) => run?.nemesis === undefined);
+  return {
+    usable,
+    skipped: [...(isUsual ? listUnsupportedDefaults(context, nodes) : []), ...skipped],
+    words: formatNemesis(mix),
+    wanted: select(optional).usable,
+  };
 }
 
 /**
@@ -89,7 +96,7 @@ function adaptToSingleNode(
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */
 function defaultMix(
   bugs: readonly InjectableBug[],
-  { capabilities, subject, services, extensions }: PlanContext,
+  context: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice[] {
   const requiredFaults = bugs.flatMap(({ run }) =>
@@ -99,6 +106,37 @@ function defaultMix(
     const faultNames = requiredFaults.filter((text) => text !== 'none');
     return parseNemesis(faultNames.length === 0 ? ['none'] : faultNames);
   }
+  const kinds = listDefaults(context, nodes).filter(
+    (word) => context.capabilities[getKind(word)] === true,
+  );
+  const choices = parseNemesis(kinds.length === 0 ? ['none'] : kinds);
+  // Some shapes of a supported kind may still be forbidden on Kubernetes.
+  return context.services?.kubernetes
+    ? choices.map((each) => ({ ...each, asked: false }))
+    : choices;
+}
+
+function listUnsupportedDefaults(
+  context: PlanContext,
+  nodes: readonly NodeName[],
+): SelectedFaults['skipped'] {
+  // The user knows that a system which hermes does not start gets no faults.
+  if (isUnmanaged(context)) return [];
+  return listDefaults(context, nodes)
+    .map(getKind)
+    .flatMap((kind) => {
+      const reason = context.capabilities[kind];
+      // No runtime can alter the messages of a target that does not describe them.
+      const isApplicable = kind !== 'messages' || context.subject.target.frames !== undefined;
+      return typeof reason === 'string' && isApplicable ? { kind, reason } : [];
+    });
+}
+
+/** Returns the default faults as `--nemesis` words, whether or not the runtime supports them. */
+function listDefaults(
+  { subject, services, extensions }: PlanContext,
+  nodes: readonly NodeName[],
+): readonly string[] {
   const defaults =
     nodes.length > 1
       ? DEFAULT_NEMESIS.filter((kind) =>
@@ -107,13 +145,10 @@ function defaultMix(
       : subject.volatile === true
         ? ['pause:all']
         : SINGLE_NODE_NEMESIS;
-  if (services?.kubernetes !== undefined) {
-    // What a cluster forbids is not obvious, so it is listed as skipped instead of being omitted.
-    const words = [...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)), 'delete'];
-    return parseNemesis(words).map((choice) => ({ ...choice, asked: false }));
-  }
-  const kinds = defaults.filter(
-    (word) => capabilities[word.split(':', 1)[0] as FaultKind] === true,
-  );
-  return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
+  if (services?.kubernetes === undefined) return defaults;
+  return [...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)), 'delete'];
+}
+
+function getKind(word: string): FaultKind {
+  return word.split(':', 1)[0] as FaultKind;
 }

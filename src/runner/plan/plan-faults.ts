@@ -5,9 +5,9 @@ import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 import type { Plan } from './plan.ts';
 import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
-import { planFailover, planNemesis } from './plan-nemesis.ts';
+import { MAINTENANCE, planFailover, planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
+import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
 
 export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
@@ -35,7 +35,22 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const isExcluded = ({ kind, origin }: OwedFault): boolean =>
     origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
   const remaining = owed.filter((each) => !isExcluded(each));
+  const isDefault = request.nemesis?.every((word) => word === MAINTENANCE) ?? true;
+  if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
+    remaining.push(...oweUnsupportedPartition(context));
   return { words, faults, owed: remaining, skipped: schedule.skipped, untilHealed };
+}
+
+/**
+ * Many bugs of replication need a partition, so a pass is weak if the runtime cannot inject one. That does not apply if
+ * the user's own definition of the system rules partitions out on every machine.
+ */
+export function oweUnsupportedPartition(context: PlanContext): OwedFault[] {
+  const { capabilities, services, subject } = context;
+  const isRuledOut =
+    isUnmanaged(context) || services?.processes || subject.target.unable?.partition;
+  if (capabilities.partition === true || isRuledOut) return [];
+  return [{ kind: 'partition', origin: 'default', unsupported: capabilities.partition }];
 }
 
 function hasKind(faults: readonly Fault[], kind: string): boolean {

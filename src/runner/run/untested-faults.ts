@@ -15,15 +15,17 @@ const RESTARTS: ReadonlySet<FaultKind> = new Set([
   'restart',
 ]);
 
-/** Returns the supported kinds that never took effect, after the services that never restarted although others did. */
+/** Returns the supported or owed kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(
-  { services }: Plan,
+  { services, owedFaults = [] }: Plan,
   faults: readonly FaultRecord[],
   capabilities: Capabilities,
 ): string[] {
   const effective = faults.filter(({ bitten }) => bitten);
   const kinds = COMMON_KINDS.filter(
-    (kind) => capabilities[kind] === true && !effective.some(({ fault }) => fault.kind === kind),
+    (kind) =>
+      (capabilities[kind] === true || owedFaults.some((owed) => owed.kind === kind)) &&
+      !effective.some(({ fault }) => fault.kind === kind),
   );
   const restarted = effective.flatMap(({ fault, nodes, counters }) =>
     RESTARTS.has(fault.kind) || 'killed' in counters ? nodes : [],

@@ -17,6 +17,7 @@ import { CLIENT_OPERATIONS, withClientProgram } from './client-program.ts';
 import { resolveWorkload } from './resolve-workload.ts';
 import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
 import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
+import { withNetworkRemedy } from './network-remedy.ts';
 import { guardSpace, type SpaceReserve } from '../run/space-guard.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
@@ -237,7 +238,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     modes,
     ...(modes.some(({ name }) => name === clusterFlags.mode) && { mode: clusterFlags.mode }),
     subject,
-    capabilities: deployment.capabilities,
+    capabilities: await withNetworkRemedy(deployment.capabilities, request, subject),
     workload: workload.value,
     extensions: resolved.extensions,
     nemeses: new Map([...nemeses].map(([path, { value }]) => [path, value])),
