@@ -17,6 +17,12 @@ runs:
       shell: bash
       working-directory: ${{ github.action_path }}
       run: npm ci --include=dev
+    # Ubuntu 24.04 denies unprivileged users the namespaces that partitions need. A self-hosted machine outlives the job,
+    # so it keeps that protection, and hermes reports any fault that it cannot inject there.
+    - name: Allow user namespaces
+      if: runner.environment == 'github-hosted' && runner.os == 'Linux'
+      shell: bash
+      run: sudo -n sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 || echo '::warning::hermes may be unable to inject partitions'
     - name: Hunt
       id: hunt
       shell: bash

@@ -6,7 +6,9 @@ import { parse } from 'yaml';
 
 function runSteps(file, job, more) {
   const recipe = parse(readFileSync(new URL(`../docs/${file}`, import.meta.url), 'utf8'));
-  for (const { run } of recipe.jobs[job].steps) if (run !== undefined) runStep(run, more);
+  // The steps for GitHub's own runners change the settings of the machine.
+  const steps = recipe.jobs[job].steps.filter((step) => !step.if?.includes('github-hosted'));
+  for (const { run } of steps) if (run !== undefined) runStep(run, more);
 }
 
 function runStep(script, more) {

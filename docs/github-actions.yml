@@ -21,6 +21,11 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
+      # Ubuntu 24.04 denies unprivileged users the namespaces that partitions need. A self-hosted machine outlives the job,
+      # so it keeps that protection, and hermes reports any fault that it cannot inject there.
+      - name: Allow user namespaces
+        if: runner.environment == 'github-hosted' && runner.os == 'Linux'
+        run: sudo -n sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0 || echo '::warning::hermes may be unable to inject partitions'
       # This step exits with 1 if a run is invalid, and with 2 if its verdict is unknown.
       - name: Run
         run: npx --no -- hermes fuzz --runs "$RUNS" --junit hermes.xml
