@@ -15,7 +15,13 @@ import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { describeSize } from '../../search/trials/explicit-plan.ts';
 import { commandLines, groupLines, listSteps, STATUSES } from './group-lines.ts';
-import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';
+import {
+  adviceLines,
+  describeTime,
+  explainHunt,
+  huntCommand,
+  huntHeadline,
+} from './hunt-summary.ts';
 import {
   describeUnexplained,
   diagnosisHeadline,
@@ -32,7 +38,8 @@ const STYLE = [
 ].join('\n');
 
 export function huntPage(result: HuntResult): string {
-  const { system, seed, groups, why, files, notes } = result;
+  const { system, seed, groups, files, notes } = result;
+  const why = explainHunt(result);
   const { word, tone } = verdictSign(result.valid);
   const date = formatRunDate(result.startedAt.replaceAll(/[-:]|\.\d+/g, ''));
   const subject = [`hunt of ${system}`, `seed ${seed}`, date].filter(Boolean).join(' · ');

@@ -1,5 +1,5 @@
 /** Describes a hunt as a whole, in the words that the terminal, the HTML page and the JUnit file share. */
-import { count, formatElapsed, plural } from '../../base/format.ts';
+import { capitalize, count, formatElapsed, plural } from '../../base/format.ts';
 import type { GroupStatus, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { countUseful } from '../../search/hunt/hunt-tally.ts';
 import { type Line, withText } from '../text.ts';
@@ -8,7 +8,7 @@ import { STATUSES } from './group-lines.ts';
 /** Summarizes the outcome, such as `3 distinct failures (2 new, 1 known) in 96 runs`. */
 export function huntHeadline(result: HuntResult): string {
   const { groups } = result;
-  const runs = plural(totalRuns(result), 'run');
+  const runs = `${plural(totalRuns(result), 'run')}${result.weak ? ' (weak)' : ''}`;
   if (groups.length === 0) return `no failures in ${runs}`;
   // A diagnosis counts failed runs as failures, so the groups then need another name.
   const noun = result.diagnosis === undefined ? 'failure' : 'signature';
@@ -17,6 +17,11 @@ export function huntHeadline(result: HuntResult): string {
   return statuses.length === 1
     ? `${counts[0]} ${noun}${groups.length === 1 ? '' : 's'} in ${runs}`
     : `${count(groups.length)} distinct ${noun}s (${counts.join(', ')}) in ${runs}`;
+}
+
+/** Returns the sentence that says why the verdict is unknown or the pass is weak, if it is. */
+export function explainHunt({ why, weakReason }: HuntResult): string | undefined {
+  return why ?? (weakReason && `${capitalize(weakReason)}.`);
 }
 
 function totalRuns({ runs }: HuntResult): number {

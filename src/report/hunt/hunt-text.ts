@@ -16,7 +16,7 @@ import {
   listRecipes,
   STATUSES,
 } from './group-lines.ts';
-import { adviceLines, huntCommand, huntHeadline } from './hunt-summary.ts';
+import { adviceLines, explainHunt, huntCommand, huntHeadline } from './hunt-summary.ts';
 import { formatLines, singleLine } from './safe-lines.ts';
 
 /** Without `--verbose`, further groups get only their signature and count. */
@@ -30,7 +30,8 @@ export const TONE_STYLES = { good: 'green', bad: 'red', doubt: 'yellow', soft: '
 export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: boolean }): string {
   const paint = painter(wantsColor(process.stdout, process.env));
   const { word, tone } = verdictSign(result.valid);
-  const { groups, diagnosis, files, why, interrupted } = result;
+  const { groups, diagnosis, files, interrupted } = result;
+  const why = explainHunt(result);
   const needsDetail = (group: FailureGroup): boolean =>
     group.status !== 'known' && listRecipes(group, result).length === 0;
   const detailed = verbose ? groups : groups.filter(needsDetail).slice(0, MAX_DETAILED_GROUPS);

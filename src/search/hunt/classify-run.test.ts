@@ -47,6 +47,24 @@ test('an unknown verdict is suspect if the cluster did not recover, and otherwis
   expect(classify({ valid: 'unknown', reason: 'budget' })).toBe('unknown verdict (budget)');
 });
 
+test('a run without responses is suspect, unless its client may lack an operation', () => {
+  const unanswered = (successes: number, served: string[], plan = {}) => {
+    const run = {
+      plan: { ...PLAN, clients: {}, ...plan },
+      verdict: {
+        valid: 'unknown',
+        reason: 'no-response',
+        detail: { operations: ['txn with writes'] },
+      },
+      history: { events: Array(successes).fill({ type: 'ok', f: 'read' }), nemesis: [] },
+      faults: [],
+    };
+    return classifyRun(run as unknown as FinishedRun, { knobs: [], known: [], served }).class;
+  };
+  expect([unanswered(0, []), unanswered(5, ['txn'])]).toEqual(['suspect', 'suspect']);
+  expect([unanswered(5, ['read']), unanswered(0, [], { sim: {} })]).toEqual(['wasted', 'wasted']);
+});
+
 test('a caveat excuses an anomaly unless the user expects a guarantee, but never a crash', () => {
   const verdict = invalid('lost', 'lost', 'crash');
   expect(classify(verdict, { caveat: 'It may.' })).toEqual([

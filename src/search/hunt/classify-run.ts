@@ -65,15 +65,24 @@ export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-recovered',
   'not-served',
   'livelock',
+  'no-response',
 ]);
 
 /** No caveat about consistency excuses these anomalies. */
 const CRASHES: ReadonlySet<string> = new Set(['crash', 'panic']);
 
-/** `knobs` lists the settings that the hunt drew for the run, and `known` the signatures that the user accepts. */
+export interface RunContext {
+  /** The knob values that the hunt chose for this round, as server arguments or protocol options. */
+  readonly knobs: readonly string[];
+  /** The signatures of `--known`. */
+  readonly known: readonly string[];
+  /** The operations that have succeeded in earlier runs. */
+  readonly served?: readonly string[];
+}
+
 export function classifyRun(
   run: FinishedRun,
-  { knobs, known }: Readonly<Record<'knobs' | 'known', readonly string[]>>,
+  { knobs, known, served = [] }: RunContext,
 ): ClassifiedRun {
   const { plan, verdict, history, faults, leaderChanges } = run;
   if (verdict.valid === 'unknown' && verdict.checker === 'preflight')
@@ -81,7 +90,7 @@ export function classifyRun(
   if (
     verdict.valid === 'unknown' &&
     verdict.reason !== NOT_ATOMIC &&
-    !SUSPECT_REASONS.has(verdict.reason)
+    !isSuspect(verdict, run, served)
   )
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
   const noProgress = explainNoProgress(run);
@@ -121,6 +130,22 @@ export function classifyRun(
     ...given({ diskSteps: run.diskSteps }),
     ...(plan.suite && { reached: countReached(verdict) }),
   };
+}
+
+/** If the system serves other operations, one that has never succeeded is more likely missing from the client. */
+function isSuspect(
+  { reason, detail }: Unknown,
+  { plan, history }: FinishedRun,
+  served: readonly string[],
+): boolean {
+  if (reason !== 'no-response') return SUSPECT_REASONS.has(reason);
+  // The simulator and a test file have their own checks of liveness, and an action may fail by design.
+  if (plan.sim !== undefined || plan.workload.isTest) return false;
+  const unanswered = (detail?.['operations'] ?? []) as readonly string[];
+  return (
+    listSuccesses(history).length === 0 ||
+    unanswered.some((operation) => served.includes(operation.replace(/ .*/, '')))
+  );
 }
 
 function countReached({ properties = [] }: Verdict): Record<string, number> {
@@ -191,8 +216,10 @@ function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   });
 }
 
-function toSuspicion({ reason, why }: Unknown, { caveat }: Plan): RunFailure {
-  return { signature: reason, status: 'suspect', why, ...given({ caveat }) };
+function toSuspicion({ reason, why }: Unknown, plan: Plan): RunFailure {
+  const { caveat } = plan;
+  const sentences = [why, ...describePayloads(plan).map((sizes) => `The run used ${sizes}.`)];
+  return { signature: reason, status: 'suspect', why: sentences.join(' '), ...given({ caveat }) };
 }
 
 function unique(items: readonly string[]): string[] {

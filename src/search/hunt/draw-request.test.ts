@@ -15,6 +15,7 @@ import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
+  hasFaults,
   listFirstRounds,
   type Round,
   withoutDiskFaults,
@@ -228,8 +229,21 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       .flat()
       .map(({ workload, mode, nemesis }) => `${workload} ${mode} ${nemesis?.join()}`);
     expect(runs.slice(0, pairs.length).toSorted()).toEqual(pairs.toSorted());
-    expect(runs[pairs.length]).toContain('steps');
   });
+
+  test.each([true, false])(
+    'inject faults and maintenance into the first cluster (shared: %s)',
+    async (isolatesRuns) => {
+      const { space } = await draw({ system }, 0);
+      const rounds = listFirstRounds(1, { ...space, isolatesRuns });
+      const [opening, second] = rounds.filter(hasFaults).map(([first]) => first);
+      const [{ mode, nodes, args, nemesis }] = rounds[0] as Round;
+      expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
+      expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
+      expect(nemesis).toEqual(isolatesRuns ? ['none'] : opening?.nemesis);
+      expect(second?.nemesis).toEqual(['steps']);
+    },
+  );
 
   test('have distinct workloads, whose commands give the same cluster and faults', async () => {
     const { space, context } = await draw({ system }, 0);
@@ -259,7 +273,8 @@ test('the first faults use the extreme knobs, repeat crashes and follow store-wi
   const { space, context } = await draw({ system: 'etcd', args: ['--snapshot-count=77'] }, 0);
   const firsts = listFirstRounds(1, space)
     .map(([first]) => first)
-    .filter(({ nemesis }) => nemesis?.[0] !== 'none');
+    .filter(({ nemesis }) => nemesis?.[0] !== 'none')
+    .slice(1);
   expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
   expect(firsts.shift()).toMatchObject({ nemesis: ['sweep', 'kill'], valueBytes: 100_000 });
   expect(firsts.pop()).toMatchObject({

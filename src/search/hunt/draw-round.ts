@@ -36,6 +36,8 @@ const CONTENDED = {
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
 const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
+const OPENING_FAULTS = ['kill', 'partition', 'pause'];
+const MIN_OPENING_S = 5;
 const DISK_FAULTS = ['power', 'disk', 'corrupt'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
@@ -47,7 +49,7 @@ const CATCH_UP = ['sweep', 'kill'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
-/** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
+/** Returns the first rounds: every workload in every mode at full contention without faults, and each basic fault. */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
   if (space.suiteFaults !== undefined)
@@ -76,10 +78,34 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const catchUp = tolerates(mode, CATCH_UP) && { nemesis: CATCH_UP };
   const flags = { ...given({ nodes }), valueBytes: HEAVY_SIZES[0], ...catchUp };
   const heavy = drawHeavyRound(seed, withFlags(defaults, flags));
-  const rounds = [...contended, ...steps, ...listBasicRounds(random(seed), space, mode, nodes)];
-  // If every run starts a cluster, the contended rounds of the other modes take minutes.
-  const position = space.isolatesRuns ? contended.length + steps.length : workloads.length;
-  return heavy === undefined ? rounds : rounds.toSpliced(position, 0, heavy);
+  const opening = drawOpening(
+    random(seed).split('opening'),
+    withFlags(defaults, given({ nodes })),
+    mode,
+  );
+  // The first cluster must get faults, and only a shared one outlives its first round.
+  const first = space.isolatesRuns ? [...contended, ...opening] : [...opening, ...contended];
+  const basic = listBasicRounds(random(seed), space, mode, nodes);
+  return [...first, ...steps, ...(heavy ? [heavy] : []), ...basic];
+}
+
+export function hasFaults([{ nemesis }]: Round): boolean {
+  return nemesis?.[0] !== 'none';
+}
+
+/** Draws the first round with faults. It is short, and its default settings let it reuse the cluster of a contended round. */
+function drawOpening(source: Random, space: SearchSpace, mode: ModeChoice): Round[] {
+  const kind = OPENING_FAULTS.find((each) => mode.faults.includes(each));
+  if (kind === undefined) return [];
+  const minS = space.isolatesRuns ? MIN_ROUND_S : MIN_OPENING_S;
+  const fixed = withFlags(space, {
+    nemesis: ['sweep', kind, ...(space.hasMaintenance ? [MAINTENANCE] : [])],
+    timeLimitS: Math.max(minS, Math.ceil((4 * space.failoverMs) / 1000)),
+    // A key that is retired early keeps a lost write visible until the final reads.
+    opsPerKey: 10,
+  });
+  const first = withoutStoreWide(drawFirst(source.next(), source, fixed), fixed);
+  return [addWorkloads(source, first, fixed)];
 }
 
 /**

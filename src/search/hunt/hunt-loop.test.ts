@@ -44,12 +44,13 @@ interface Scenario {
   readonly jobs?: number;
   /** Whether the failed runs are diagnosed. All trials pass. */
   readonly diagnoses?: boolean;
+  readonly workloads?: readonly object[];
 }
 
 /** Hunts for ten minutes. A run or a trial takes 20 s, and shrinking takes 60 s. */
 async function runLoop(
   runs: readonly (ClassifiedRun | Error)[],
-  { shrinks, shared = false, jobs = 1, diagnoses = false }: Scenario = {},
+  { shrinks, shared = false, jobs = 1, diagnoses = false, workloads = [WORKLOAD] }: Scenario = {},
 ) {
   const started: { kind: string; atS: number; task: Task }[] = [];
   const perform = async (task: Task) => {
@@ -75,7 +76,7 @@ async function runLoop(
     simulated: false,
     failoverMs: 1000,
     nodeCounts: [],
-    workloads: [WORKLOAD],
+    workloads,
     knobs: {},
     storeWide: [],
   };
@@ -104,6 +105,19 @@ test('without failures, runs with distinct seeds fill the budget', async () => {
   const { tally, started } = await runLoop([]);
   expect([tally.runs.passed, started.at(-1)?.atS]).toEqual([29, 560]);
   expect(new Set(started.map(({ task }) => task.kind === 'run' && task.seed)).size).toBe(29);
+});
+
+test('a system that starts slowly gets faults between its first rounds without them', async () => {
+  const workloads = ['a', 'b', 'c'].map((name) => ({ ...WORKLOAD, name }));
+  const { started } = await runLoop([], { workloads });
+  const styles = started.map(({ task }) => task.kind === 'run' && task.requests[0].nemesis?.[0]);
+  expect(styles.slice(0, 5)).toEqual(['sweep', 'none', 'sweep', 'none', 'none']);
+});
+
+test('gives up if no operation ever gets a response', async () => {
+  const failures = [{ signature: 'no-response', status: 'suspect', why: '' }];
+  const suspect = { ...COUNTED, class: 'suspect', operations: 0, failures };
+  expect((await runLoop(Array(30).fill(suspect))).started).toHaveLength(6);
 });
 
 test('shrinking waits for the end, tries another example if it must, and returns the time that it does not use', async () => {

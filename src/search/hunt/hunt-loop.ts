@@ -13,6 +13,7 @@ import type { SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
+  hasFaults,
   listFirstRounds,
   type Round,
   withoutDiskFaults,
@@ -22,7 +23,6 @@ import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import {
   addTallies,
   betterShrunk,
-  countUseful,
   EMPTY_TALLY,
   getGroupKey,
   MAX_EXAMPLES,
@@ -60,7 +60,7 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
 /** The time that is reserved for shrinking each group, and the largest share of the budget that shrinking gets. */
 const SHRINK_MS = { simulated: 5_000, exact: 300_000 };
 const MAX_SHRINK_SHARE = 0.3;
-/** The hunt gives up if it starts with this many wasted rounds, because its flags or its client are probably wrong. */
+/** The hunt gives up if it starts with this many rounds that test nothing, because its flags or its client are probably wrong. */
 const MAX_WASTED_AT_START = 6;
 /** The hunt also gives up after this many successive rounds that end with an error, as they do if Docker hangs. */
 const MAX_SUCCESSIVE_ERRORS = 10;
@@ -100,6 +100,8 @@ export class HuntLoop {
   readonly #spentMs = { run: 0, shrink: 0, trial: 0 };
   /** Ends the loop's current wait. */
   #wake = (): void => {};
+  /** How much longer the first rounds without faults have taken than those with faults were planned to take. */
+  #faultlessLeadMs = 0;
   #drawnRounds = 0;
   #finishedRounds = 0;
   #hasFinalWaste = false;
@@ -196,7 +198,9 @@ export class HuntLoop {
     const [first] = waiting;
     if (first !== undefined && leftMs > this.#shortestRunMs && (leftMs <= reservedMs || mustEnd))
       return this.#shrink(...first, leftMs / rounds, stop);
-    if (leftMs <= this.#shortestRunMs || mustEnd) return undefined;
+    // A waiting round without faults may be shorter than any run so far.
+    const minMs = this.#firstRounds.every(hasFaults) ? this.#shortestRunMs : 0;
+    if (leftMs <= minMs || mustEnd) return undefined;
     const roundMs = Math.max(ROUND_MS, 2 * space.failoverMs);
     const limitMs = Math.min(
       roundMs,
@@ -215,7 +219,7 @@ export class HuntLoop {
     if (groups.length >= MAX_GROUPS)
       this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
     const isBroken = this.#hasFinalWaste || this.#finishedRounds >= MAX_WASTED_AT_START;
-    const isHopeless = isBroken && countUseful(runs) === 0;
+    const isHopeless = isBroken && runs.passed + runs.failed + coverage.operations === 0;
     return groups.length >= MAX_GROUPS || isHopeless || coverage.gaveUp !== undefined;
   }
 
@@ -253,7 +257,7 @@ export class HuntLoop {
     const seed = random(`${stream} ${this.#drawnRounds++}`).next();
     const { request: previous, rounds = 0 } = this.#warm ?? {};
     this.#warm = undefined;
-    const first = this.#firstRounds.shift();
+    const first = this.#takeFirstRound();
     const drawn = first ?? drawRound(seed, space, previous);
     // Whether an image that is built declares a volume is known only once it runs.
     const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
@@ -265,9 +269,19 @@ export class HuntLoop {
     const requests = fitFailover(seed, usable, space, this.#reactionMs);
     // The data of a heavy round is removed together with its cluster.
     const fresh = drawn.length === 1 && isHeavy(drawn[0]);
+    const startMs = this.elapsedMs;
     const outcome = await this.#perform({ seed, requests, limitMs, fresh }, stop);
+    if (!hasFaults(drawn)) this.#faultlessLeadMs += this.elapsedMs - startMs;
     if (outcome?.warm === true && !fresh && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
       this.#warm = { request: drawn[0], rounds: rounds + 1 };
+  }
+
+  /** Rounds without faults are short, but a system that starts slowly could spend the whole budget on them. */
+  #takeFirstRound(): Round | undefined {
+    const index = this.#faultlessLeadMs > 0 ? this.#firstRounds.findIndex(hasFaults) : 0;
+    const [round] = this.#firstRounds.splice(Math.max(0, index), 1);
+    if (round && hasFaults(round)) this.#faultlessLeadMs -= (round[0].timeLimitS ?? 0) * 1000;
+    return round;
   }
 
   /** Runs an example alone on a new cluster, if some new failure has occurred only on shared ones. */
@@ -312,6 +326,7 @@ export class HuntLoop {
       dir,
       saturated,
       known: [...known],
+      served: Object.keys(this.tally.coverage.features.operation ?? {}),
       earlierSteps: this.tally.coverage.diskSteps,
     };
     const workloads = requests.map(({ workload }) => workload).join(', ');

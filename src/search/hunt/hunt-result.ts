@@ -2,6 +2,7 @@
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
+import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 
@@ -16,6 +17,9 @@ export interface HuntResult {
   readonly valid: Verdict['valid'];
   /** The reason for an unknown verdict, and what to try. */
   readonly why?: string;
+  /** Set if the hunt passed although the runtime could not inject partitions. */
+  readonly weak?: true;
+  readonly weakReason?: string;
   /** The system and its version, such as `etcd 3.4.23`. */
   readonly system: string;
   readonly runtime: string;
@@ -45,7 +49,7 @@ export interface HuntResult {
 }
 
 /**
- * How a run counts. A `failed` run is invalid, and a `suspect` one did not recover after its faults were healed. A
+ * How a run counts. A `failed` run is invalid, and a `suspect` one did not recover or stopped responding. A
  * `wasted` run tested nothing, for example because its cluster did not start or almost no operation succeeded.
  */
 export type RunClass = 'passed' | 'failed' | 'suspect' | 'wasted';
@@ -53,7 +57,7 @@ export type RunClass = 'passed' | 'failed' | 'suspect' | 'wasted';
 /**
  * - `new`: a bug that fails the hunt.
  * - `unpromised`: a violation of a guarantee that the vendor does not give. `caveat` says why.
- * - `suspect`: the cluster did not recover, which hermes cannot prove to be a bug.
+ * - `suspect`: the cluster did not recover or stopped responding, which hermes cannot prove to be a bug.
  * - `known`: `--known` lists the signature.
  */
 export type GroupStatus = 'new' | 'unpromised' | 'suspect' | 'known';
@@ -141,6 +145,8 @@ export interface Coverage {
   readonly needsFaults?: boolean;
   /** The kinds of faults that the user named, each of which must take effect in some run. Older results lack them. */
   readonly namedFaults?: readonly string[];
+  /** The default faults that the runtime could not inject, and without which a pass is weak. Older results lack them. */
+  readonly unsupportedFaults?: readonly OwedFault[];
   /** The number of runs that a pass needs, if it is not the usual one. */
   readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { hunt } from '../../report/hunt/hunt.case.ts';
+import { huntPage } from '../../report/hunt/hunt-page.ts';
+import { formatHunt } from '../../report/hunt/hunt-text.ts';
 import type { ClassifiedRun, CountedRun } from './classify-run.ts';
 import type { GroupStatus } from './hunt-result.ts';
 import { addTallies, EMPTY_TALLY, tallyRun } from './hunt-tally.ts';
@@ -136,4 +138,31 @@ test('the runs without faults with which a hunt begins cannot make it pass', () 
       }),
     ).valid;
   expect([decide(0, true), decide(10, true), decide(0, false)]).toEqual(['unknown', true, true]);
+});
+
+test('a pass is weak until some shard has injected the partitions that another could not', () => {
+  const unsupportedFaults = [
+    { kind: 'partition', origin: 'default', unsupported: 'use Docker' },
+  ] as const;
+  const shard = (part: number, run: CountedRun, more = {}) => {
+    const tally = sum(times(10, run));
+    const conclusion = conclude({ ...tally, coverage: { ...tally.coverage, ...more } });
+    return hunt({ ...conclusion, shard: { part, of: 2 } });
+  };
+  const weak = shard(1, PASSED, { unsupportedFaults });
+  const weakness = {
+    valid: true,
+    weak: true,
+    weakReason: 'no partition could be injected (use Docker)',
+  };
+  expect(weak).toMatchObject(weakness);
+  expect(formatHunt(weak, { verbose: false })).toMatch(
+    /\(weak\)\n +No partition could be injected/,
+  );
+  expect(huntPage(weak)).toContain('No partition could be injected (use Docker).');
+  // The results of earlier versions have no unsupported faults.
+  expect(mergeHunts([shard(2, PASSED), weak], [])).toMatchObject(weakness);
+  const partitioned = shard(2, { ...PASSED, features: { fault: ['partition:one'] } });
+  for (const results of [[weak, partitioned], [weak]])
+    expect(mergeHunts(results, [])).not.toHaveProperty('weak');
 });

@@ -138,6 +138,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     ...given({
       needsFaults: a.needsFaults ?? b.needsFaults,
       namedFaults: a.namedFaults ?? b.namedFaults,
+      unsupportedFaults: a.unsupportedFaults ?? b.unsupportedFaults,
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,

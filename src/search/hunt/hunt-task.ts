@@ -6,7 +6,7 @@ import type { Workload } from '../../runner/clients/workload.ts';
 import type { CutRun, Recipe } from '../diagnosis/recipe.ts';
 import type { TrialResult } from '../trials/classify-trial.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { ClassifiedRun, WastedRun } from './classify-run.ts';
+import type { ClassifiedRun, RunContext, WastedRun } from './classify-run.ts';
 import type { Round } from './draw-round.ts';
 import type { Example, Shrunk } from './hunt-result.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -28,7 +28,7 @@ export interface HuntTools extends ShrinkTools {
   writeReport(dir: string): Promise<unknown>;
 }
 
-export interface RunTask extends Pick<FuzzRunOptions, 'earlierSteps'> {
+export interface RunTask extends RunContext, Pick<FuzzRunOptions, 'earlierSteps'> {
   readonly kind: 'run';
   readonly seed: number;
   readonly requests: Round;
@@ -36,10 +36,6 @@ export interface RunTask extends Pick<FuzzRunOptions, 'earlierSteps'> {
   readonly fresh: boolean;
   /** The time after which adaptive faults end. */
   readonly limitMs: number;
-  /** The knob values that the hunt chose for this round, as server arguments or protocol options. */
-  readonly knobs: readonly string[];
-  /** The signatures of `--known`. */
-  readonly known: readonly string[];
   readonly settings: Pick<FuzzRunOptions, 'check' | 'logPatterns'>;
   /** The hunt's directory, in which the run is recorded. */
   readonly dir: string;

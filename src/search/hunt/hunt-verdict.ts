@@ -2,10 +2,11 @@
 import { plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
+import type { Obligation } from '../../runner/obligations/obligation.ts';
 import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
-export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
+export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why' | 'weak' | 'weakReason'>;
 
 const STATUS_ORDER: readonly GroupStatus[] = ['new', 'unpromised', 'suspect', 'known'];
 
@@ -19,14 +20,19 @@ const MIN_FAULTS = 10;
  */
 const SIGNIFICANCE = 0.01;
 
-export function conclude(tally: Tally): Conclusion {
+/** `gap` says why the tally is incomplete, which prevents a pass. */
+export function conclude(tally: Tally, gap?: string): Conclusion {
   const rank = ({ status }: FailureGroup): number => STATUS_ORDER.indexOf(status);
   const groups = tally.groups
     .map((group) => ({ ...group, common: findCommon(group, tally) }))
     .sort((a, b) => rank(a) - rank(b) || a.firstMs - b.firstMs);
   if (groups.some(({ status }) => status === 'new')) return { valid: false, ...tally, groups };
-  const why = explainUnknown(tally);
-  return { ...(why === undefined ? { valid: true } : { valid: 'unknown', why }), ...tally, groups };
+  const why = explainUnknown(tally) ?? gap;
+  if (why !== undefined) return { valid: 'unknown', why, ...tally, groups };
+  const unmet = findUnmetFault(tally.coverage.unsupportedFaults ?? [], tally.coverage);
+  const weakness =
+    unmet && ({ weak: true, weakReason: `${unmet.problem} (${unmet.remedy})` } as const);
+  return { valid: true, ...weakness, ...tally, groups };
 }
 
 function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally): string[] {
@@ -62,7 +68,7 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   if (groups.some(({ status }) => status === 'unpromised'))
     return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
-    return 'In some runs, the system did not recover after the faults were healed. Read the logs, or accept the signatures with --known.';
+    return 'In some runs, the system stopped responding, or did not recover after the faults were healed. Read the logs, or accept the signatures with --known.';
   if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
   return counted < minRuns
@@ -70,21 +76,25 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     : explainMissingFaults(coverage);
 }
 
-function explainMissingFaults({
-  namedFaults = [],
-  features,
-}: Tally['coverage']): string | undefined {
+function explainMissingFaults(coverage: Tally['coverage']): string | undefined {
+  const owed = coverage.namedFaults?.map((kind): OwedFault => ({ kind, origin: 'named' }));
+  const missing = findUnmetFault(owed ?? [], coverage);
+  return (
+    missing &&
+    `${missing.problem}. Allow more time with --for or longer runs with --time-limit, or request other faults.`
+  );
+}
+
+function findUnmetFault(
+  owed: readonly OwedFault[],
+  { features }: Tally['coverage'],
+): Obligation | undefined {
   // A feature has the form `kind:shape`, and the shape of a custom fault is its name.
   const effects = Object.keys(features.fault ?? {}).map((feature) => ({
     kind: feature.replace(/^custom:|:.*/s, ''),
     bitten: true,
   }));
-  const owed = namedFaults.map((kind): OwedFault => ({ kind, origin: 'named' }));
-  const [missing] = findMissingFaults(owed, effects);
-  return (
-    missing &&
-    `${missing.problem}. Allow more time with --for or longer runs with --time-limit, or request other faults.`
-  );
+  return findMissingFaults(owed, effects)[0];
 }
 
 function asSentence(text: string): string {

@@ -12,7 +12,7 @@ import { HUNT_FILES, HUNT_FORMAT, type HuntProgress, type HuntResult } from './h
 import { countUseful } from './hunt-tally.ts';
 import { addRecipes } from './add-recipes.ts';
 import { conclude } from './hunt-verdict.ts';
-import { surveySystem } from './search-space.ts';
+import { listSkippedFaults, surveySystem } from './search-space.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -20,7 +20,7 @@ import type { Shard } from '../../runner/setup/shard.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import { canRunInParallel, isSimulated } from '../../base/deployment-facts.ts';
+import { canRunInParallel, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
 import { checkStoreWritable, createHuntDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
@@ -64,6 +64,8 @@ const VIEW_INTERVAL_MS = 250;
 /** The result is saved this often, so that a hunt that is killed loses little. */
 const SAVE_INTERVAL_MS = 10_000;
 const MAX_DEFAULT_JOBS = 16;
+const SHARING_NOTE =
+  'every run started a new cluster; runs can share one if the target keeps their data apart and declares isolatesRuns';
 
 /** Returns the result so far if the hunt is stopped. Throws a `UserError` if the flags allow no run. */
 export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntResult> {
@@ -71,11 +73,18 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
   const request = { ...options.request, ...given({ caseShard: shard }) };
   checkStoreWritable(store);
   const setup = await prepareTest(request);
-  const { space: whole, skipped } = await surveySystem(setup, options.budgetMs);
+  const {
+    space: whole,
+    skipped: surveyed,
+    unsupportedFaults,
+  } = await surveySystem(setup, options.budgetMs);
   const space = request.exact ? limitToGuests(whole, random(seed)) : whole;
   // Planning one run reports invalid flags before anything starts.
   const trial = drawRequest(seed, space);
-  const { owedFaults = [] } = makePlan(trial, seed, (await prepareTest(trial)).context);
+  const plan = makePlan(trial, seed, (await prepareTest(trial)).context);
+  const { owedFaults = [] } = plan;
+  const isSurveyed = request.nemesis === undefined || space.test !== undefined;
+  const skipped = isSurveyed ? surveyed : [...surveyed, ...listSkippedFaults(plan)];
   const isDrawn = request.nemesis === undefined && trial.nemesis !== undefined;
   const namedFaults = owedFaults.flatMap(({ kind, origin }) =>
     origin === 'named' && !isDrawn ? kind : [],
@@ -91,6 +100,9 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     !space.simulated &&
     request.nemesis === undefined &&
     space.workloads.some(({ modes }) => modes.some(({ faults }) => faults.length > 0));
+  const { module, target } = setup.context.subject;
+  const couldShare =
+    module && target.isolatesRuns === undefined && ownsNodes(setup.context) && !space.test;
   const startedAt = new Date();
   const dir = await createHuntDirectory(store, { seed, startedAt });
   const files = { dir, result: join(dir, HUNT_FILES.result), report: join(dir, HUNT_FILES.report) };
@@ -124,6 +136,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
         skipped,
         needsFaults,
         namedFaults,
+        ...(unsupportedFaults.length > 0 && { unsupportedFaults }),
         ...(space.test && { minRuns: MIN_TEST_RUNS }),
       },
     });
@@ -151,6 +164,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
         ...loop.notes,
         ...(loop.diagnosis?.notes ?? []),
         ...(isMostlyWasted && firstWasted !== undefined ? [firstWasted] : []),
+        ...(couldShare && conclusion.why?.includes('--for') ? [SHARING_NOTE] : []),
       ],
     };
   };

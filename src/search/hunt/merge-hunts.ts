@@ -13,7 +13,7 @@ export function mergeHunts(
   results: readonly HuntResult[],
   problems: readonly string[],
 ): HuntResult {
-  const { shard, why: _, ...first } = results[0] as HuntResult;
+  const { shard, why: _, weak: __, weakReason: ___, ...first } = results[0] as HuntResult;
   const mismatch = results.find(
     (each) => each.system !== first.system || each.shard?.of !== shard?.of,
   );
@@ -36,15 +36,13 @@ export function mergeHunts(
       : []),
     ...problems,
   ];
-  const conclusion = conclude(results.reduce(addTallies, EMPTY_TALLY));
+  const gap = gaps.length > 0 ? 'Not every shard has a result.' : undefined;
   const diagnoses = results.flatMap(({ diagnosis }) => diagnosis ?? []);
   const max = (field: 'budgetMs' | 'durationMs'): number =>
     Math.max(...results.map((each) => each[field]));
   return {
     ...first,
-    ...conclusion,
-    ...(conclusion.valid === true &&
-      gaps.length > 0 && { valid: 'unknown', why: 'Not every shard has a result.' }),
+    ...conclude(results.reduce(addTallies, EMPTY_TALLY), gap),
     ...(diagnoses.length > 0 && { diagnosis: mergeDiagnoses(diagnoses) }),
     budgetMs: max('budgetMs'),
     durationMs: max('durationMs'),

@@ -8,6 +8,9 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
+import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { listMaintenance, planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -32,6 +35,7 @@ import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-fac
 export interface Survey {
   readonly space: SearchSpace;
   readonly skipped: readonly Skipped[];
+  readonly unsupportedFaults: readonly OwedFault[];
 }
 
 /** A system without modes has the single mode `undefined`. */
@@ -87,6 +91,16 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       'Name one with --workload, or remove --mix and --expect.',
     );
   const nodeCounts = isConfigurable ? listNodeCounts(request, context) : [];
+  // A single node, or a mode that promises nothing under partitions, would get none on any runtime.
+  const capable = {
+    ...context,
+    capabilities: { ...context.capabilities, partition: true as const },
+  };
+  const wantsPartitions =
+    request.nemesis === undefined &&
+    candidates.some(({ mode }) =>
+      surveyFaults(mode, request, capable).faults.includes('partition'),
+    );
   return {
     space: {
       fixed: request,
@@ -103,6 +117,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       hasMaintenance: listMaintenance(context).length > 0,
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
+    unsupportedFaults: wantsPartitions ? oweUnsupportedPartition(context) : [],
   };
 }
 
@@ -133,7 +148,12 @@ function surveyTest(
       ...given({ budgetMs }),
     },
   };
-  return { space, skipped: [] };
+  const unsupportedFaults = plan.owedFaults?.filter(({ unsupported }) => unsupported) ?? [];
+  return { space, skipped: listSkippedFaults(plan), unsupportedFaults };
+}
+
+export function listSkippedFaults({ skipped }: Pick<Plan, 'skipped'>): Skipped[] {
+  return skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason }));
 }
 
 /** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
@@ -242,7 +262,7 @@ function surveyFaults(
     ...(isNamed && mode && { name: mode.name }),
     promises: mode?.promises ?? [],
     faults: faults.usable.map(({ kind }) => kind),
-    skipped: faults.skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason })),
+    skipped: listSkippedFaults(faults),
   };
 }
 

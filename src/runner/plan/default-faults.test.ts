@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import rmw from '../../../workloads/rmw.ts';
+import { computeCapabilities } from '../../cluster/capabilities.ts';
+import type { Target } from '../../cluster/target.ts';
+import { surveySystem } from '../../search/hunt/search-space.ts';
+import { combineRuns } from '../fuzz-batch.ts';
+import { findMissingFaults } from '../obligations/owed-faults.ts';
+import { resolveSubject } from '../setup/resolve-subject.ts';
+import type { TestSetup } from '../setup/test-setup.ts';
+import { makePlan } from './make-plan.ts';
+import type { PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+const REASON = 'the nodes of etcd connect to each other directly; use --runtime netns';
+const etcd = await resolveSubject({ system: 'etcd' });
+
+/** Returns the context of etcd on plain processes. */
+function createContext(runtime = 'process', members: Partial<Target> = {}): PlanContext {
+  const target = { ...etcd.target, ...members };
+  return {
+    version: '0',
+    commit: '',
+    runtime,
+    system: 'etcd',
+    operations: target.operations,
+    usualNodes: 3,
+    modes: etcd.modes,
+    subject: { ...etcd, target },
+    capabilities: computeCapabilities(target, 'direct', {}),
+    workload: rmw,
+    extensions: [],
+    nemeses: new Map(),
+  };
+}
+
+test('unsupported default faults are listed, and only the partition is owed', () => {
+  const { skipped, owedFaults = [] } = makePlan({}, 1, createContext());
+  expect(skipped).toEqual(['partition', 'disconnect'].map((kind) => ({ kind, reason: REASON })));
+  expect(findMissingFaults(owedFaults, [{ kind: 'kill', bitten: true }])).toMatchObject([
+    { level: 'default', problem: 'no partition could be injected', remedy: REASON },
+    { level: 'default', problem: 'pause never took effect' },
+  ]);
+  const faults = ['kill', 'pause'].map((kind) => ({ kind, bitten: true }));
+  const run = { valid: true, owedFaults, faults } as never;
+  expect(combineRuns([run, run], true)).toEqual({ valid: true, toothless: ['partition'] });
+});
+
+test.each<[string, boolean, PlanRequest, PlanContext]>([
+  ['the default faults', true, {}, createContext()],
+  ['a single node', false, { nodes: 1 }, createContext()],
+  ['named faults', false, { nemesis: ['kill'] }, createContext()],
+  ['a named schedule', false, { nemesis: ['fitted'] }, createContext()],
+  ['nodes that hermes did not start', false, {}, createContext('address db:2379')],
+  [
+    'a target that declines them',
+    false,
+    {},
+    createContext('netns', { unable: { partition: 'no' } }),
+  ],
+])('with %s, runs and hunts owe partitions: %s', async (_, isOwed, request, context) => {
+  const expected = isOwed ? [{ kind: 'partition', origin: 'default', unsupported: REASON }] : [];
+  const { owedFaults = [] } = makePlan(request, 1, context);
+  expect(owedFaults.filter(({ kind }) => kind === 'partition')).toEqual(expected);
+  const setup = { request, context, extensions: [] } as Partial<TestSetup> as TestSetup;
+  expect((await surveySystem(setup)).unsupportedFaults).toEqual(expected);
+});
