@@ -146,14 +146,18 @@ export function driverConforms(kind: ClusterKind): void {
       const { listen, service, addresses } = await member('n2');
       const dialPeer = (): Promise<string> =>
         ask('n1', `dial ${listen.host} ${(service ?? listen).port}`);
-      const before = await ask('n1');
+      const { host, port } = await member('n1');
+      const askDirectly = (): Promise<string> => request({ name: 'n1', host, port }, 'hello');
+      const before = await (restartsMembers ? ask('n1') : askDirectly());
       await inject(system, { id: 2, kind: 'kill', nodes: ['n1'] });
       expect((await member('n1')).state).toBe('down');
       expect(await ask('n1')).toSatisfy((now) => (restartsMembers ? now !== before : now === ''));
+      if (!restartsMembers) await expect(askDirectly()).rejects.toThrow('ECONNREFUSED');
       if (addresses.length > 0)
         await inject(system, { id: 3, kind: 'partition', links: [['n1', 'n2']] });
       expect(await undo(system, 2)).toMatchObject({ counters: { killed: 1, restarted: 1 } });
       expect([before, '']).not.toContain(await ask('n1'));
+      if (!restartsMembers) expect(await askDirectly()).toBe(await ask('n1'));
       expect(await member('n1')).toMatchObject({ state: 'running', starts: 2 });
       if (addresses.length > 0) {
         expect(await dialPeer()).toBe('');

@@ -33,6 +33,8 @@ export interface Driver {
   signal(node: NodeName, signal: Signal): Promise<boolean>;
   /** Forwards a client's connection to a member's port. It is omitted if members listen on this machine's loopback. */
   forward?(client: Socket, node: NodeName, port: number): void;
+  /** Returns whether a running member has opened a port. Without it, `forward` is used as soon as the member has started. */
+  isListening?(node: NodeName, port: number): Promise<boolean>;
   /**
    * Runs a command with NET_ADMIN in a member's network namespace, even if the member is paused or down, and returns
    * its stdout. On failure, throws an error that includes stderr.

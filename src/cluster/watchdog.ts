@@ -1,25 +1,36 @@
 /**
  * The last resort for cleaning up a cluster. A shell waits for this process to exit and then kills the registered
- * process groups. It covers what a SIGKILL of the supervisor would leave behind: processes that do not watch their
- * stdin, and processes paused by a fault.
+ * process groups and marked processes. It covers what a SIGKILL of the supervisor would leave behind: processes that do
+ * not watch their stdin, daemons, and processes paused by a fault.
  */
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { waitAtMost } from '../base/timers.ts';
 
-/** A POSIX shell script that maintains a list of process groups and kills those still listed when its input closes. */
+/**
+ * A POSIX shell script that maintains a list of process groups (negative numbers) and marks, and kills those still listed
+ * when its input closes. The search is repeated, because a process may start another one before it is killed.
+ */
 const SCRIPT = `
-groups=
-while read -r op pid; do
+entries=
+while read -r op changed; do
   others=
-  for group in $groups; do
-    [ "$group" = "$pid" ] || others="$others $group"
+  for entry in $entries; do
+    [ "$entry" = "$changed" ] || others="$others $entry"
   done
-  groups=$others
-  [ "$op" = add ] && groups="$groups $pid"
+  entries=$others
+  [ "$op" = add ] && entries="$entries $changed"
 done
-for group in $groups; do
-  kill -s KILL -- "-$group" 2>/dev/null
+for entry in $entries; do
+  case $entry in
+    -*) kill -s KILL -- "$entry" 2>/dev/null ;;
+    *) set -- "$@" -e "$entry" ;;
+  esac
+done
+[ $# -gt 0 ] && for round in 1 2 3; do
+  for pid in $(grep -lswF "$@" /proc/[0-9]*/limits /proc/[0-9]*/environ | cut -d / -f 3); do
+    kill -s KILL "$pid" 2>/dev/null
+  done
 done
 `;
 
@@ -68,8 +79,17 @@ export function spawnGroup(
   child.stdin?.on('error', () => {});
   const { pid } = child;
   if (pid === undefined) return child;
-  watchdog.send(`add ${pid}`);
-  return child.once('exit', () => watchdog.send(`drop ${pid}`));
+  watchdog.send(`add -${pid}`);
+  return child.once('exit', () => watchdog.send(`drop -${pid}`));
+}
+
+/** Makes sure that no process with one of these marks outlives this process, until the returned function is called. */
+export function guardMarks(marks: readonly string[]): () => void {
+  const watchdog = (groups ??= new Watchdog(SCRIPT));
+  // The shell would split or expand any other mark, and its parts would match unrelated processes.
+  const words = marks.filter((mark) => /^\w[\w=/.-]*$/.test(mark));
+  for (const word of words) watchdog.send(`add ${word}`);
+  return () => words.forEach((word) => watchdog.send(`drop ${word}`));
 }
 
 /** Kills the groups that are still running. It is called just before this process exits. */

@@ -101,6 +101,10 @@ class HostsDriver implements Driver {
     forward(client, [() => this.#dial(node, port)]);
   }
 
+  async isListening(node: NodeName, port: number): Promise<boolean> {
+    return this.#host(node).machine.isListening(node, port);
+  }
+
   erase(node: NodeName): Promise<void> {
     return this.#host(node).machine.erase(node);
   }

@@ -19,6 +19,7 @@ import { driverConforms } from '../driver.case.ts';
 import { resolveRuntime } from '../runtimes.ts';
 import { clusterNames } from '../state/state-directory.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
+import { expectDaemonsReached } from '../local/daemons.case.ts';
 import { expectRootDropped } from '../local/drop-root.case.ts';
 import { type Machines, machinesSkipReason, startMachines } from './machines.case.ts';
 
@@ -119,6 +120,14 @@ driverConforms({
   leftovers: () => onHosts(HOSTS),
   unavailable: reason,
 });
+
+test.skipIf(reason !== undefined).each(['process', 'netns'])(
+  '%s: faults and the cleanup reach a daemon on a host (nightly)',
+  async (name) => {
+    await expectDaemonsReached((await resolveRuntime(name, { hosts: ['m1'] })).runtime);
+    await expect.poll(() => onHosts(HOSTS), { timeout: 60_000 }).toEqual([]);
+  },
+);
 
 describe.skipIf(reason !== undefined)(
   `hosts${reason === undefined ? '' : ` (skipped: ${reason})`}`,

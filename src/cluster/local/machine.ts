@@ -3,18 +3,26 @@
  * namespace. Namespaces require that this process was started with `unshareCommand`, and they disappear with it.
  */
 import { mkdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Command, Driver, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
+import type { Command, Driver, Emit, Exit, MemberSpec, Placement, Signal } from '../driver.ts';
 import { NETNS } from '../netns/addresses.ts';
-import { addNodes, createNetwork, insideNode, removeNode } from '../netns/create-network.ts';
+import {
+  addNodes,
+  createNetwork,
+  getNamespaceFile,
+  insideNode,
+  removeNode,
+} from '../netns/create-network.ts';
 import { type IptablesName, netnsSite } from '../netns/site.ts';
 import { prepareMounts } from '../netns/unshare.ts';
 import { freePorts, LOOPBACK, PEER_PORT } from '../ports.ts';
 import { removeTree } from '../state/data-directory.ts';
 import { NodeProcess } from './node-process.ts';
+import { parseTcpSockets } from './open-files.ts';
 
 /** How long a member may take to exit gracefully. */
 const GRACE_MS = 500;
@@ -74,6 +82,15 @@ export class Machine implements Driver {
     return changed;
   }
 
+  /** It does not connect, because a server may treat an empty connection as an error. Only Linux reveals the answer. */
+  async isListening(node: NodeName, port: number): Promise<boolean> {
+    const read = (table: string): Promise<string> =>
+      readFile(`/proc/${this.process(node).pid}/net/${table}`, 'utf8').catch(() => '');
+    const tables = (await read('tcp')) + (await read('tcp6'));
+    const sockets = parseTcpSockets(tables);
+    return tables === '' || sockets.some((each) => each.isListening && each.localPort === port);
+  }
+
   async exec(node: NodeName, argv: readonly string[], input = ''): Promise<string> {
     const { iptables } = this.options;
     if (iptables === undefined) throw new Error(`${node} has no network namespace of its own`);
@@ -103,12 +120,12 @@ export class Machine implements Driver {
 
   protected process(node: NodeName): NodeProcess {
     const log = join(this.options.logDir, `${node}.log`);
-    const create = (): NodeProcess =>
-      new NodeProcess(node, log, (exit) => {
-        this.#report(node);
-        this.emit({ type: 'exit', ...exit });
-      });
-    return getOrCreate(this.processes, node, create);
+    const namespace = this.options.iptables && getNamespaceFile(node);
+    const onExit = (exit: Exit): void => {
+      this.#report(node);
+      this.emit({ type: 'exit', ...exit });
+    };
+    return getOrCreate(this.processes, node, () => new NodeProcess(node, log, onExit, namespace));
   }
 
   /** Returns the prefix of a member's command line. It execs the program, so the pid is preserved. */

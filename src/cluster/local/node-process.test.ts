@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lastLines, NodeProcess, processState } from './node-process.ts';
-import { findDescendants, formatMarkCommand, MARKER_VARIABLE } from './process-tree.ts';
+import { findDescendants, MARKER_VARIABLE } from './process-tree.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
 const PARENT = `require('node:child_process').spawn(process.execPath, ['-e', '${CHILD}'], { detached: true }); ${CHILD}`;
@@ -23,6 +23,19 @@ test('pauses and kills descendants that are in other process groups', async () =
   await expect.poll(() => processState(child)).not.toBe('T');
   await node.kill();
   await expect.poll(() => processState(child)).toMatch(/^Z?$/);
+});
+
+test('a program receives variables whose names a shell would drop', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const exited = Promise.withResolvers();
+  const node = new NodeProcess('n1', join(dir, 'n1.log'), exited.resolve);
+  await node.start(['printenv', 'node.role'], {
+    command: '',
+    args: [],
+    env: { 'node.role': 'data' },
+  });
+  expect(await exited.promise).toMatchObject({ log: ['data'] });
 });
 
 test('a program that keeps running after SIGTERM gets SIGINT before it is killed', async () => {
@@ -45,7 +58,7 @@ test.runIf(process.platform === 'linux').each([
   const exited = Promise.withResolvers();
   const node = new NodeProcess('n1', join(dir, 'n1.log'), exited.resolve);
   const daemon = `trap 'kill $!; echo TERM; exit' TERM; sleep 60 & echo ready; wait`;
-  const script = `${formatMarkCommand(dir)}; (setsid env -i /bin/sh -c "$0" &); exec sleep 60`;
+  const script = '(setsid env -i /bin/sh -c "$0" &); exec sleep 60';
   const env = { [MARKER_VARIABLE]: dir };
   await node.start([shell, '-c', script, daemon], { command: '', args: [], env });
   await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);

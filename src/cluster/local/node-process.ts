@@ -1,24 +1,27 @@
 /**
- * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
- * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
+ * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants and
+ * daemons. Its stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
  */
 import type { ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Command, Exit, ProcessState } from '../driver.ts';
 import { runTool } from '../netns/tool.ts';
-import { spawnGroup } from '../watchdog.ts';
+import { guardMarks, spawnGroup } from '../watchdog.ts';
 import { sleep, waitUntil } from '../../base/timers.ts';
 import { prepareSpawn } from './drop-root.ts';
+import { NodeCensus } from './node-census.ts';
 import {
+  createMarkPrefix,
   findDescendants,
-  findMarked,
   findParents,
+  listMarks,
   MARKER_VARIABLE,
   readProc,
+  readStat,
 } from './process-tree.ts';
 
 const POLL_INTERVAL_MS = 2;
@@ -28,6 +31,8 @@ const STATE_TIMEOUT_MS = 1_000;
 const REAP_TIMEOUT_MS = 5_000;
 /** A daemon may keep its data outside of the run, so it gets enough time for a clean shutdown. */
 const DAEMON_GRACE_MS = 3_000;
+/** The limit matters only if a process that hermes may not signal keeps starting others. */
+const MAX_SIGNAL_ROUNDS = 10;
 const TAIL_LINES = 20;
 const TAIL_BYTES = 16_384;
 
@@ -38,15 +43,21 @@ export class NodeProcess {
   readonly logFile: string;
   readonly #onExit: (exit: Exit) => void;
   #child: ChildProcess | undefined;
-  #marker: string | undefined;
-  /** The descendants of a marked program that have been killed. */
+  readonly #census: NodeCensus;
+  #marker: string = randomUUID();
+  /** The command line of a test file's process, which is a user's shell command and brings its own marker. */
+  #userCommand: readonly string[] | undefined;
+  #releaseMarks: () => void = () => {};
+  /** The killed processes that a restart must wait for. */
   readonly #killed = new Set<number>();
   #daemonsStopped: Promise<void> = Promise.resolve();
   #paused = false;
   #expected = false;
   #stoppingGroup: number | undefined;
 
-  constructor(node: NodeName, logFile: string, onExit: (exit: Exit) => void) {
+  /** `namespace` is the file of the node's own network namespace, if it has one. */
+  constructor(node: NodeName, logFile: string, onExit: (exit: Exit) => void, namespace?: string) {
+    this.#census = new NodeCensus(namespace);
     this.node = node;
     this.logFile = logFile;
     this.#onExit = onExit;
@@ -65,17 +76,24 @@ export class NodeProcess {
   /** `argv` is the program's command line, after any prefix that enters the node's namespace. */
   async start(argv: readonly string[], program: Command): Promise<void> {
     if (this.#child !== undefined) throw new Error(`${this.node} is already running`);
-    const { argv: line, options, account } = prepareSpawn(argv, program);
+    const ownMarker = program.env?.[MARKER_VARIABLE];
+    this.#marker = ownMarker ?? this.#marker;
+    this.#userCommand = ownMarker === undefined ? undefined : argv;
+    const env = { ...program.env, [MARKER_VARIABLE]: this.#marker };
+    const { argv: line, options, account } = prepareSpawn(argv, { ...program, env });
     mkdirSync(dirname(this.logFile), { recursive: true });
     const log = openSync(this.logFile, 'a');
     // A program that logs to /dev/stderr reopens the file, which only its owner may do.
     if (account !== undefined) fchownSync(log, account.uid >>> 0, account.gid >>> 0);
-    const child = spawnGroup(line, { ...options, stdio: ['pipe', log, log] });
+    this.#releaseMarks = guardMarks(listMarks(this.#marker));
+    const child = spawnGroup([...createMarkPrefix(this.#marker), ...line], {
+      ...options,
+      stdio: ['pipe', log, log],
+    });
     closeSync(log);
     this.#expected = false;
     this.#paused = false;
     this.#child = child;
-    this.#marker = program.env?.[MARKER_VARIABLE];
     if (program.stdin !== undefined) child.stdin?.write(program.stdin);
     this.#gone = new Promise((resolve) => {
       child.once('exit', (code, signal) => this.#onChildExit(code, signal, resolve));
@@ -88,8 +106,12 @@ export class NodeProcess {
   }
 
   async hold(paused: boolean): Promise<boolean> {
-    if (this.#child === undefined || !this.#signal(paused ? 'SIGSTOP' : 'SIGCONT')) return false;
+    const pids = this.#signal(paused ? 'SIGSTOP' : 'SIGCONT');
+    if (pids.length === 0) return false;
     this.#paused = paused;
+    const polling = { intervalMs: POLL_INTERVAL_MS, timeoutMs: STATE_TIMEOUT_MS };
+    // The other threads of a process keep running until one of them has received the signal.
+    await waitUntil(async () => !this.#paused || !(await isAnyInState(pids, /[RSI]/)), polling);
     return this.#waitForState((state) => (state === 'T') === paused);
   }
 
@@ -130,15 +152,15 @@ export class NodeProcess {
     const awaitExit = (timeoutMs: number): Promise<boolean> =>
       waitUntil(hasExited, { ...EXIT_POLLING, timeoutMs });
     this.#stoppingGroup = pid;
-    if (this.#marker === undefined) sendSignal(-pid, 'SIGTERM');
-    else void terminateTree(pid, child.spawnargs, () => this.#stoppingGroup !== pid);
+    if (this.#userCommand === undefined) sendSignal(-pid, 'SIGTERM');
+    else void terminateTree(pid, this.#userCommand, () => this.#stoppingGroup !== pid);
     if (!(await awaitExit(graceMs))) {
       sendSignal(-pid, 'SIGINT');
       await awaitExit(graceMs / 2);
     }
     this.#stoppingGroup = undefined;
     if (this.#child === child) {
-      this.#signal('SIGKILL', []);
+      this.#signal('SIGKILL', () => []);
       await this.#gone;
     } else if (this.#child === undefined) this.#killRest(pid);
     return true;
@@ -158,20 +180,25 @@ export class NodeProcess {
     });
   }
 
-  /** Sends a signal to the process group, to any descendants in other groups, and to `daemons`. */
-  #signal(signal: NodeJS.Signals, daemons: readonly number[] = this.#findMarked()): boolean {
+  /** Sends a signal to the process group, the descendants and the daemons. Returns the pids that received it. */
+  #signal(signal: NodeJS.Signals, listOthers = () => this.#census.list(this.#marker)): number[] {
     const { pid } = this;
-    if (pid === undefined) return false;
-    const descendants = [...findDescendants(pid), ...daemons];
-    const sent = sendSignal(-pid, signal);
-    for (const each of descendants) sendSignal(each, signal);
-    if (signal === 'SIGKILL' && this.#marker !== undefined)
-      for (const each of descendants) this.#killed.add(each);
-    return sent;
-  }
-
-  #findMarked(): number[] {
-    return this.#marker === undefined ? [] : findMarked(this.#marker);
+    if (pid === undefined) return [];
+    const tree = [pid, ...findDescendants(pid)];
+    const pids = new Set([...tree, ...listOthers()]);
+    sendSignal(-pid, signal);
+    const signalled = [...pids].filter((each) => sendSignal(each, signal));
+    // A process may have started another one between the search and its own signal.
+    for (let round = 1; signal !== 'SIGCONT' && round < MAX_SIGNAL_ROUNDS; round++) {
+      const added = listOthers().filter((each) => !pids.has(each));
+      if (added.length === 0) break;
+      for (const each of added) pids.add(each);
+      signalled.push(...added.filter((each) => sendSignal(each, signal)));
+    }
+    // The workers of a target's server hold no lock file, so they need not delay its restart.
+    for (const each of signal === 'SIGKILL' ? signalled : [])
+      if (this.#userCommand !== undefined || !tree.includes(each)) this.#killed.add(each);
+    return signalled;
   }
 
   #onChildExit(code: number | null, signal: string | null, resolve: () => void): void {
@@ -187,12 +214,14 @@ export class NodeProcess {
   /** The children of an exited node must not outlive it. */
   #killRest(pid: number): void {
     sendSignal(-pid, 'SIGKILL');
-    this.#daemonsStopped = this.#daemonsStopped.then(() => this.#stopDaemons());
+    this.#daemonsStopped = this.#daemonsStopped
+      .then(() => this.#stopDaemons())
+      .then(this.#releaseMarks);
   }
 
   async #stopDaemons(): Promise<void> {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGKILL'] as const) {
-      const pids = this.#findMarked();
+      const pids = this.#census.list(this.#marker);
       if (pids.length === 0) return;
       // A server stops its own workers in the right order.
       const workers = signal === 'SIGKILL' ? [] : pids.flatMap(findDescendants);
@@ -223,11 +252,15 @@ async function terminateTree(
   isCancelled: () => boolean,
 ): Promise<void> {
   const parents = [...findParents(root)];
+  const startTimes = new Map(
+    [root, ...parents.map(([pid]) => pid)].map((pid) => [pid, readStat(pid).startTime]),
+  );
   // The shell that runs the command forwards nothing, unless the command has replaced it.
   const isShell = (await readCommandLine(root)).startsWith(argv.slice(0, 2).join(' '));
   const terminate = async (pid: number): Promise<void> => {
     if (isCancelled()) return;
-    sendSignal(pid, 'SIGTERM');
+    // A process may have exited long before its parent, and its pid may have been reused.
+    if (readStat(pid).startTime === startTimes.get(pid)) sendSignal(pid, 'SIGTERM');
     const children = parents.filter(([, parent]) => parent === pid);
     if (children.length > 0 && !(pid === root && isShell))
       await waitUntil(async () => !(await isAnyAlive([pid])), { ...EXIT_POLLING, isCancelled });
@@ -243,19 +276,19 @@ async function readCommandLine(pid: number): Promise<string> {
 
 /** Returns the kernel's state code for a process, such as `T` for stopped, or an empty string if it has exited. */
 export async function processState(pid: number): Promise<string> {
-  if (process.platform === 'linux') {
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-    // The state follows the command name, which is in parentheses and may contain any character.
-    return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
-  }
+  if (process.platform === 'linux') return readStat(pid).state;
   return (await runTool(['ps', '-o', 'stat=', '-p', String(pid)]).catch(() => ''))
     .trim()
     .slice(0, 1);
 }
 
-async function isAnyAlive(pids: readonly number[]): Promise<boolean> {
+function isAnyAlive(pids: readonly number[]): Promise<boolean> {
+  return isAnyInState(pids, /[^Z]/);
+}
+
+async function isAnyInState(pids: readonly number[], pattern: RegExp): Promise<boolean> {
   const states = await Promise.all(pids.map(processState));
-  return states.some((state) => state !== '' && state !== 'Z');
+  return states.some((state) => pattern.test(state));
 }
 
 /** Signals a process, or a group if `pid` is negative. Returns false if it does not exist. */

@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { findTool } from '../netns/tool.ts';
 
-/** If a program's environment has this variable, its value identifies even the descendants that have become daemons. */
+/** The value of this variable identifies the processes of a node, even those that have become daemons. */
 export const MARKER_VARIABLE = 'HERMES_PROCESS';
 
 /**
@@ -38,14 +39,23 @@ function childrenFromPs(): (pid: number) => readonly number[] {
 }
 
 /**
- * Returns a shell command that marks the shell's descendants in a second way, because servers such as Redis and nginx
- * overwrite their environment. The limit on file locks is inherited, and Linux does not enforce it (getrlimit(2)).
- * Unlike a cgroup, it needs no privileges. The option is -x in bash, and -w in dash.
+ * Returns a command prefix that marks a program and its descendants in a second way, because Patroni filters the
+ * environment and PostgreSQL overwrites it. The limit on file locks is inherited, and Linux does not enforce it
+ * (getrlimit(2)). Unlike a cgroup, it needs no privileges. The prefix execs the program, so the pid is preserved.
  */
-export function formatMarkCommand(marker: string): string {
-  if (process.platform !== 'linux') return ':';
+export function createMarkPrefix(marker: string): string[] {
+  if (!/^Max file locks +\S+ +unlimited/m.test(readProc('self/limits'))) return [];
   const limit = toLockLimit(marker);
-  return `{ ulimit -S -x ${limit} || ulimit -S -w ${limit}; } 2>/dev/null`;
+  const prlimit = findTool('prlimit');
+  if (prlimit !== undefined) return [prlimit, `--locks=${limit}:`, '--'];
+  // A shell is the second choice, because it may drop variables such as `discovery.type`. The option depends on the shell.
+  const script = `{ ulimit -S -x ${limit} || ulimit -S -w ${limit}; } 2>/dev/null; exec "$@"`;
+  return ['/bin/sh', '-c', script, 'sh'];
+}
+
+/** Returns the words by which a marked process can be recognized in its `limits` or `environ` file. */
+export function listMarks(marker: string): [limit: string, variable: string] {
+  return [String(toLockLimit(marker)), `${MARKER_VARIABLE}=${marker}`];
 }
 
 function toLockLimit(marker: string): number {
@@ -58,10 +68,19 @@ export function findMarked(marker: string): number[] {
 }
 
 export function hasMarker(pid: number, marker: string): boolean {
+  const [limit, variable] = listMarks(marker);
   return (
-    readProc(`${pid}/limits`).includes(` ${toLockLimit(marker)} `) ||
-    readProc(`${pid}/environ`).includes(`${MARKER_VARIABLE}=${marker}\0`)
+    readProc(`${pid}/limits`).includes(` ${limit} `) ||
+    readProc(`${pid}/environ`).includes(`${variable}\0`)
   );
+}
+
+/** Reads /proc/PID/stat. The start time distinguishes a process from a later one with the same pid. */
+export function readStat(pid: number): { state: string; parent: number; startTime: string } {
+  const stat = readProc(`${pid}/stat`);
+  // The fields follow the command name, which is in parentheses and may contain any character.
+  const [state = '', parent = 0, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return { state, parent: Number(parent), startTime: rest[17] ?? '' };
 }
 
 export function listPids(): number[] {

@@ -14,7 +14,11 @@ import { runTool } from './tool.ts';
  * preserved.
  */
 export function insideNode(node: NodeName): string[] {
-  return ['nsenter', `--net=/run/netns/${node}`, '--'];
+  return ['nsenter', `--net=${getNamespaceFile(node)}`, '--'];
+}
+
+export function getNamespaceFile(node: NodeName): string {
+  return `/run/netns/${node}`;
 }
 
 /** Creates the bridge, and the namespaces of the nodes. Throws `ToolError` on failure. */

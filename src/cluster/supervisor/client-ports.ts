@@ -6,7 +6,7 @@
  */
 import type { Server } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
-import { findPortOwner, LOOPBACK, releasePorts, tryListen } from '../ports.ts';
+import { findPortOwner, freePorts, LOOPBACK, releasePorts, tryListen } from '../ports.ts';
 
 const FIRST_BASE = 7_100;
 const LAST_BASE = 9_900;
@@ -50,9 +50,18 @@ export async function reservePorts(
   );
 }
 
-/** Listens on the requested port or, if it is in use, on any free one. */
-export async function reservePort(requested: number): Promise<Server> {
-  const server = (await tryListen(requested)) ?? (await tryListen(0));
+/** Returns whether a search for free ports takes this port as the base of a block. */
+export function guardsBlock(port: number): boolean {
+  return port % BLOCK === 0;
+}
+
+/**
+ * Listens on a port of the block at `base`, or else on any free one. Beyond the block, a port that seems free may be
+ * that of another cluster's node, which is down.
+ */
+export async function reservePort(base: number, offset: number): Promise<Server> {
+  const requested = offset < BLOCK ? await tryListen(base + offset) : undefined;
+  const server = requested ?? (await tryListen((await freePorts(LOOPBACK, 1))[0] as number));
   if (server === undefined) throw new Error(`no free port on ${LOOPBACK}`);
   return server;
 }

@@ -14,9 +14,9 @@ import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { NodePackets } from '../netns/node-packets.ts';
-import { releasePorts } from '../ports.ts';
+import { portOf, releasePorts } from '../ports.ts';
 import { reservePort, reservePorts } from './client-ports.ts';
-import { portOf } from '../ports.ts';
+import { ForwardedPort } from './forwarded-port.ts';
 import { LinkFaults } from './link-faults.ts';
 import { createMember, describeMembers, type Member, toNodeInfos } from './members.ts';
 import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
@@ -33,6 +33,8 @@ export class Cluster {
   basePort = 0;
   /** Called whenever a member starts again, whatever the cause. */
   onRestart: (node: NodeName) => void = () => {};
+  /** Called if the cluster cannot continue. */
+  onLost: (reason: string) => void = () => {};
   readonly #config: SupervisorConfig;
   readonly #stopping: AbortSignal;
   readonly #packets: NodePackets;
@@ -41,6 +43,7 @@ export class Cluster {
   /** Serializes the changes of the membership. */
   readonly #mutex = new KeyedMutex();
   readonly #servers: Server[] = [];
+  readonly #forwardedPorts = new Map<NodeName, readonly ForwardedPort[]>();
   /** The protocol id of the next new member. Ids are never reused. */
   #nextId: number;
   /** The cluster identity that the members use (`NodeInfo.cluster`). */
@@ -82,7 +85,19 @@ export class Cluster {
     if (event.type !== 'state') return;
     const hasStarted = member.state === 'down' && event.state !== 'down';
     Object.assign(member, { state: event.state, pid: event.pid });
+    for (const port of this.#forwardedPorts.get(member.node) ?? [])
+      if (event.state === 'down') port.close();
+      else if (hasStarted) this.#reopen(member.node, port);
     if (hasStarted && ++member.starts > 1) this.onRestart(member.node);
+  }
+
+  /** Clients must not send their requests to whatever process has taken the port in the meantime. */
+  #reopen(node: NodeName, port: ForwardedPort): void {
+    port
+      .reopen(async (number) => this.driver.isListening?.(node, number).catch(() => true) ?? true)
+      .catch(({ message }: Error) =>
+        this.onLost(`a port of ${node} was taken while it was down: ${message}`),
+      );
   }
 
   /** Applies the active packet faults to a member's new network. Returns whether any of them involves it. */
@@ -191,15 +206,19 @@ export class Cluster {
           `this cluster has used all ${MAX_NODES} node names.`,
           'Names are never reused. Rejoin a node that left, or start a new cluster.',
         );
-      const node = nodeName(this.#nextId++);
-      const server = await reservePort(this.basePort + this.#nextId);
+      const id = this.#nextId++;
+      const node = nodeName(id);
+      const count = 1 + (this.#config.ports?.length ?? 0);
+      const servers: Server[] = [];
       try {
-        await this.#create(new Map([[node, [server]]]));
+        for (let i = 1; i <= count; i++)
+          servers.push(await reservePort(this.basePort, id * count + i));
+        await this.#create(new Map([[node, servers]]));
         const info = findNode(this.infos, node);
         await this.start(node, buildNodeCommands(target, info, this.founders));
         return info;
       } catch (error) {
-        server.close();
+        for (const server of servers) server.close();
         await this.#remove(node).catch(() => {});
         throw error;
       }
@@ -263,6 +282,12 @@ export class Cluster {
       this.#members.set(node, createMember(spec, placements));
       for (const server of servers)
         server.on('connection', (socket) => driver.forward?.(socket, node, portOf(server)));
+      // A pod may serve while its member counts as down, because Kubernetes reports its state late.
+      if (driver.forward !== undefined && this.#config.layout?.kubernetes === undefined)
+        this.#forwardedPorts.set(
+          node,
+          servers.map((server) => new ForwardedPort(server)),
+        );
     }
     const nodes = this.#current().map(({ node }) => node);
     const links = nodes.flatMap((from) => nodes.map((to): Link => [from, to]));

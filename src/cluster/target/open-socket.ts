@@ -15,6 +15,11 @@ export function openSocket(
     const fail = (error: Error): void => {
       signal.removeEventListener('abort', onAbort);
       socket.destroy();
+      // A server that is down has no Unix socket, which is no problem with a file.
+      error.message = error.message.replace(
+        /^connect ENOENT/,
+        'connection refused: nothing listens on',
+      );
       reject(error);
     };
     const onAbort = (): void => fail(timeoutError());

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import type { System } from '../../../cluster/system.ts';
 import { promisify } from 'node:util';
-import { formatMarkCommand, MARKER_VARIABLE } from '../../../cluster/local/process-tree.ts';
+import { MARKER_VARIABLE } from '../../../cluster/local/process-tree.ts';
 import { withoutRoot } from '../../../cluster/target/node-commands.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { Program } from '../../../cluster/target/program.ts';
@@ -28,11 +28,10 @@ export function createProgram(
   const own = Object.entries(env).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, expand(value)] as const],
   );
-  const marker = getMarker(node);
   return {
     command: '/bin/sh',
-    args: ['-c', `${formatMarkCommand(marker)}; ${PROLOGUE} ${command}`, node.name, directory],
-    env: { ...provided, ...Object.fromEntries(own), [MARKER_VARIABLE]: marker },
+    args: ['-c', `${PROLOGUE} ${command}`, node.name, directory],
+    env: { ...provided, ...Object.fromEntries(own), [MARKER_VARIABLE]: getMarker(node) },
   };
 }
 
