@@ -80,6 +80,20 @@ describe('service', () => {
     );
   });
 
+  test.each([
+    ['no node responded', [], 410],
+    ['a response was in flight', [120], 390],
+    ['a node kept responding', [150, 250, 300, 420, 480], 120],
+  ])('measures the outage of a pause of all nodes if %s', (_, times, gapMs) => {
+    const events = [50, ...times, 510, 900].flatMap((ms) => [
+      event(ms - 1, 'invoke', 'n1'),
+      event(ms, 'ok', 'n1'),
+    ]);
+    const record = fault(1, 'pause', 100, 500, ['n1']);
+    const all = { ...record, fault: { ...record.fault, shape: 'all' } };
+    expect(measureAvailability(events, [all], []).faults[1]?.gapMs).toBe(gapMs);
+  });
+
   test("measures recovery from the end of a fault to the last node's first response", () => {
     const events = [
       event(10, 'invoke', 'n1'),

@@ -63,7 +63,7 @@ export function measureAvailability(
   const gaps = findGaps(events);
   const liveGaps = [
     ...gaps.filter((gap) => !faults.some((fault) => stopsProcess(fault, gap))),
-    ...faults.flatMap((fault) => totalOutage(fault, events)),
+    ...faults.flatMap((fault) => totalOutage(fault, events) ?? []),
   ];
   const longest = longestOf(liveGaps);
   return {
@@ -132,19 +132,30 @@ function measureFault(
 }
 
 /**
- * Returns the outage of a fault that stops every node, which no client of a running node can measure. It lasts from the
- * start of the fault until the first response after its end.
+ * Returns the outage of a fault that stops every node, which no client of a running node can measure. It is the longest
+ * time without any response between the start of the fault and the first response after its end.
  */
 function totalOutage(
   { fault, startNs, endNs }: FaultRecord,
   events: readonly HistoryEvent[],
-): Gap[] {
+): Gap | undefined {
   const stopsAll = ['kill', 'pause'].includes(fault.kind) && fault.shape === 'all';
-  if (!stopsAll || startNs === undefined || endNs === undefined) return [];
-  const response = events.find((event) => event.time > endNs && isResponse(event.f, event));
-  const { node, time = 0 } = response ?? events.findLast((event) => event.node !== undefined) ?? {};
-  if (node === undefined) return [];
-  return [{ node, fromNs: startNs, toNs: Math.max(time, endNs), open: response === undefined }];
+  if (!stopsAll || startNs === undefined || endNs === undefined) return undefined;
+  let longest: Gap | undefined;
+  let fromNs = startNs;
+  const measure = (node: NodeName, toNs: number, open: boolean): void => {
+    if (longest === undefined || toNs - fromNs > length(longest))
+      longest = { node, fromNs, toNs, open };
+    fromNs = toNs;
+  };
+  for (const event of events) {
+    if (event.time <= startNs || event.node === undefined || !isResponse(event.f, event)) continue;
+    measure(event.node, event.time, false);
+    if (fromNs > endNs) return longest;
+  }
+  const { node, time = 0 } = events.findLast((event) => event.node !== undefined) ?? {};
+  if (node !== undefined) measure(node, Math.max(time, endNs), true);
+  return longest;
 }
 
 function stopsProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap): boolean {

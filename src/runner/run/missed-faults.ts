@@ -1,0 +1,40 @@
+/**
+ * Notices a kill or a pause that has not stopped the system, as happens if a node's command only controls a server that
+ * runs elsewhere. It requires an operation that nothing else can explain.
+ */
+import type { System } from '../../cluster/system.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+/** A client may serve reads from a cache or a prefetch buffer, but it cannot acknowledge these by itself. */
+const UPDATES = new Set(['write', 'cas', 'getset', 'add', 'append', 'delete', 'enqueue', 'send']);
+const MICRO_UPDATES = new Set(['w', 'append']);
+
+/** Receives the clients' events while a fault is in force, and returns the evidence once the fault has proved ineffective. */
+export type MissDetector = (event: HistoryEvent) => string | undefined;
+
+/** Returns a detector for a fault whose injection has just been confirmed, if it must prevent every update. */
+export function createMissDetector(
+  { fault, nodes }: FaultRecord,
+  { infos: [first] = [] }: Pick<System, 'infos'>,
+): MissDetector | undefined {
+  if (!['kill', 'pause'].includes(fault.kind) || getShapeSpec(fault)?.rolling) return undefined;
+  // A fault reaches every process of a container, which a restart policy or Kubernetes may then start again.
+  if (first === undefined || first.service !== undefined) return undefined;
+  // A client may be redirected to any node that still runs.
+  if (![first, ...first.peers].every(({ name }) => nodes.includes(name))) return undefined;
+  const invokers = new Set<HistoryEvent['process']>();
+  return (event) => {
+    // The response to an earlier invocation may have been in flight, and the action of a test file may use any service.
+    if (event.type === 'invoke' && event.id === undefined) invokers.add(event.process);
+    if (event.type !== 'ok' || !invokers.has(event.process) || !isUpdate(event)) return undefined;
+    const state = fault.kind === 'kill' ? 'down' : 'paused';
+    return `a client of ${event.node} completed an update while all nodes were ${state}, so the server must be running elsewhere, such as in a container`;
+  };
+}
+
+function isUpdate({ f, value }: HistoryEvent): boolean {
+  if (f !== 'txn' || !Array.isArray(value)) return UPDATES.has(f);
+  return value.some((micro) => MICRO_UPDATES.has(micro?.[0]));
+}
