@@ -120,7 +120,8 @@ export default class ClusterUpCommand extends ChangeCommand {
     });
     const nodes = flags.nodes ?? target.usualNodes ?? 3;
     const basePort = flags['base-port'];
-    const request = { ...chosen, name, nodes, basePort, links, target };
+    const timeScale = Number(flags['time-scale']);
+    const request = { ...chosen, name, nodes, basePort, links, target, timeScale };
     return this.show(`cluster ${name}`, ({ onPhase, signal }) =>
       startCluster(request, onPhase, signal),
     );

@@ -44,6 +44,8 @@ export interface ClusterSystemOptions {
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
   readonly clientTimeoutMs: number | undefined;
+  /** Multiplies the time that a node has to restart. */
+  readonly timeScale?: number;
   /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
   readonly teardown?: () => Promise<readonly string[]>;
 }
@@ -249,7 +251,7 @@ export class ClusterSystem implements System {
    */
   async #undo(id: number): Promise<FaultReport> {
     const { kind, awaitsRestart = true, awaitsServices } = this.#activeFaults.get(id) ?? {};
-    const { client, target } = this.#options;
+    const { client, target, timeScale = 1 } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
     this.#activeFaults.delete(id);
@@ -268,7 +270,7 @@ export class ClusterSystem implements System {
     );
     // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
     const timeout = new AbortController();
-    this.at(this.nowNs() + RESTART_TIMEOUT_MS * 1e6, () => timeout.abort());
+    this.at(this.nowNs() + RESTART_TIMEOUT_MS * timeScale * 1e6, () => timeout.abort());
     try {
       const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
       await Promise.all(probed.map((node) => untilResponds(target, node, deadline)));

@@ -29,6 +29,7 @@ import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
+import { NotReadyError } from './not-ready-error.ts';
 import { withQueuedConnects } from './session.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
@@ -186,6 +187,7 @@ async function open(
 ): Promise<ClusterSystem> {
   const count = options.nodes.length;
   const { layout, timeoutsMs: timeouts = STEP_TIMEOUTS_MS } = config;
+  const timeScale = Math.max(1, options.timeScale || 1);
   const isExisting = layout?.kubernetes?.existing === true;
   const target = isExisting ? withDefaultTeardown(baseTarget) : baseTarget;
   let mayHaveData = false;
@@ -207,6 +209,7 @@ async function open(
       infos,
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
+      timeScale,
       ...(isExisting && {
         teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
       }),
@@ -227,7 +230,7 @@ async function open(
       const started = client.call('start', { nodes, programs, upgrades });
       await runStep(timeouts.start, `starting the ${noun}s`, stop, started);
       const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
-      await waitUntilAllReady(target, awaited, timeouts.ready, stop);
+      await waitUntilAllReady(target, awaited, timeouts.ready * timeScale, config.logDir, stop);
     }
     mayHaveData = true;
     if (target.setup !== undefined) {
@@ -311,6 +314,7 @@ async function waitUntilAllReady(
   target: Target,
   infos: readonly NodeInfo[],
   timeoutMs: number,
+  logDir: string,
   stop: Promise<never>,
 ): Promise<void> {
   const finished = new AbortController();
@@ -318,10 +322,7 @@ async function waitUntilAllReady(
   const ready = infos.map((info) =>
     untilReady(target, info, finished.signal, LOGIN_GRACE_MS).catch((error: Error) => {
       if (error instanceof UserError) throw error;
-      throw new UserError(
-        `${info.name} was not ready within ${timeoutMs / 1000} s.`,
-        error.message,
-      );
+      throw new NotReadyError(info.name, timeoutMs, error, logDir);
     }),
   );
   await Promise.race([Promise.all(ready), stop]).finally(() => {

@@ -54,6 +54,8 @@ export interface RuntimeOptions {
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
   readonly clientTimeoutMs?: number;
+  /** The factor of `--time-scale`. Above 1, it gives the nodes more time to start and to restart. */
+  readonly timeScale?: number | undefined;
 }
 
 /** Identifies the build of a system that was tested. */

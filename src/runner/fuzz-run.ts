@@ -80,7 +80,7 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
     await stop();
     await run.logWatcher?.save().catch(() => {});
     await redactLogs(directory.nodes).catch(() => {});
-    throw explainStartError(error, plan, setup.context, directory.nodes);
+    throw explainStartError(error, plan, setup.context);
   } finally {
     if (stopping === undefined) await stop();
   }

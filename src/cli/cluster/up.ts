@@ -31,6 +31,7 @@ export interface UpRequest extends ChosenRuntime {
   readonly basePort: number | undefined;
   readonly links: 'proxy' | 'direct';
   readonly target: Target;
+  readonly timeScale?: number;
 }
 
 export interface UpResult extends ClusterReport {
@@ -59,9 +60,9 @@ export async function startCluster(
   signal: AbortSignal,
 ): Promise<UpResult & { readonly lines: readonly string[] }> {
   const startedAt = performance.now();
-  const { runtime, why, members, name, basePort, links, target } = request;
+  const { runtime, why, members, name, basePort, links, target, timeScale } = request;
   const nodes = members ?? Array.from({ length: request.nodes }, (_, id) => nodeName(id));
-  const options = { name, nodes, basePort, links, detached: true };
+  const options = { name, nodes, basePort, links, timeScale, detached: true };
   const system = await runtime.open(target, options, onPhase, signal);
   const ms = Math.round(performance.now() - startedAt);
   return withSupervisor(name, async (_, description) => {

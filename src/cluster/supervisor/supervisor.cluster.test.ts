@@ -8,6 +8,8 @@ import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Target } from '../target.ts';
+import type { Program } from '../target/program.ts';
+import { replicaTarget } from '../../kv/target/replica.ts';
 import echo from '../echo-node.case.ts';
 import { injectFault, manualFault } from './faults.ts';
 import { stopAllClusters, stopCluster } from '../../cli/cluster/down.ts';
@@ -17,6 +19,8 @@ import {
   usePrivateStateDirectory,
   findClusterProcesses,
 } from '../lab.case.ts';
+import { createRuntime } from '../create-runtime.ts';
+import type { NotReadyError } from '../not-ready-error.ts';
 import { attachCluster } from '../open-cluster.ts';
 import { RUNTIMES, type RuntimeName } from '../runtimes.ts';
 import { clusterDir, clusterNames, FILES } from '../state/state-directory.ts';
@@ -265,8 +269,24 @@ describe('starting a cluster', () => {
 
   test('reports a program that cannot be started', async () => {
     const missing: Target = { ...echo, program: () => ({ command: '/no/such', args: [] }) };
-    await expect(open('missing', missing)).rejects.toThrow(/n\d cannot be started: .*ENOENT/);
+    await expect(open('missing', missing)).rejects.toSatisfy(({ message, hint }: UserError) =>
+      `${message} ${hint}`.includes('/no/such'),
+    );
     expect(clusterNames()).toEqual([]);
+  });
+
+  test('--time-scale extends the wait for a node, whose log is read before it is stopped', async () => {
+    const timeoutsMs = { network: 30_000, start: 30_000, ready: 500 };
+    const settings = { driver: 'local/create-driver', options: {}, location: '', timeoutsMs };
+    const script = 'trap "echo stopping; exit" TERM; echo starting; sleep 60 & wait';
+    const program = (): Program => ({ command: 'sh', args: ['-c', script] });
+    const target: Target = { ...replicaTarget({ protocol: 'hermes' }), program };
+    const options = { name: 'slow', nodes: ['n1'], links: 'direct', timeScale: 4 } as const;
+    const runtime = createRuntime({ name: 'process' }, async () => settings);
+    const opened = runtime.open(target, options, () => {}, new AbortController().signal);
+    const { message, hint, log } = (await opened.catch((error: unknown) => error)) as NotReadyError;
+    expect([message, log]).toEqual(['n1 was not ready within 2 s.', ['starting']]);
+    expect(hint).toMatch(/connection refused.*raise --time-scale/s);
   });
 
   test('cleans up when the caller aborts', async () => {

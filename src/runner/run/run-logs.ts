@@ -35,17 +35,23 @@ export async function findPanics(
   return panics.filter((panic) => panic !== undefined);
 }
 
-/** Returns the last lines of each node's log. The frames of stack traces and repeated lines would hide its last errors. */
+/** Returns the last lines of each node's log. */
 export function logTails(
   directory: string,
   count: number = TAIL_LINES,
 ): Record<NodeName, string[]> {
-  const tails = nodeLogs(directory).map(([node, file]) => {
-    const all = lastLines(file, SCANNED_LINES).filter((line) => !/^\s*$|^\s+at /.test(line));
-    const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
-    return [node, lines.slice(-count).map((line) => redactLog(line).slice(0, MAX_LINE_LENGTH))];
-  });
+  const tails = nodeLogs(directory).map(([node, file]) => [
+    node,
+    selectTail(lastLines(file, SCANNED_LINES), count),
+  ]);
   return Object.fromEntries(tails) as Record<NodeName, string[]>;
+}
+
+/** Omits the frames of stack traces and repeated lines, which would hide the last errors of a log. */
+export function selectTail(log: readonly string[], count: number = TAIL_LINES): string[] {
+  const all = log.filter((line) => !/^\s*$|^\s+at /.test(line));
+  const lines = all.filter((line, i) => all.lastIndexOf(line) === i);
+  return lines.slice(-count).map((line) => redactLog(line).slice(0, MAX_LINE_LENGTH));
 }
 
 /** Logs are masked before they are searched, so a pattern that contains a secret would never match. */

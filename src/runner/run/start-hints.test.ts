@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
+import { NotReadyError } from '../../cluster/not-ready-error.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -10,7 +11,6 @@ import { explainStartError, explainVerdict } from './start-hints.ts';
 
 const PLAN = { runtime: 'process', nodes: ['n1', 'n2'], faults: [] };
 const SUBJECT = { module: { path: 'mine.ts' }, target: {} };
-const NOT_READY = new UserError('n1 was not ready within 60 s.', 'no leader');
 const NO_RESPONSE = {
   valid: 'unknown',
   reason: 'no-response',
@@ -19,6 +19,8 @@ const NO_RESPONSE = {
 
 const logs = testDirectory();
 for (const node of PLAN.nodes) writeFileSync(join(logs, `${node}.log`), `${node} is waiting\n`);
+const NOT_READY = new NotReadyError('n1', 60_000, new Error('no leader'), logs);
+writeFileSync(join(logs, 'n1.log'), 'shutting down\n', { flag: 'a' });
 
 test.each([
   ["a user's target without ports", {}, {}, true],
@@ -29,19 +31,21 @@ test.each([
 ])('the hint for %s', (_, planChanges, subjectChanges, isGiven) => {
   const plan = { ...PLAN, ...planChanges } as unknown as Plan;
   const context = { subject: { ...SUBJECT, ...subjectChanges } } as unknown as PlanContext;
-  const { hint = '' } = explainStartError(NOT_READY, plan, context, logs) as UserError;
-  expect(hint).toMatch(/^no leader\nIts log ends with:\n {2}n1 is waiting/);
+  const { hint = '' } = explainStartError(NOT_READY, plan, context) as UserError;
+  expect(hint).toMatch(
+    /^no leader\n.*--time-scale.*\nIts log ends with:\n {2}n1 is waiting(?!\n )/,
+  );
   expect(hint.includes('node.places')).toBe(isGiven);
   expect(JSON.stringify(explainVerdict(NO_RESPONSE, plan, context)).includes('node.places')).toBe(
     isGiven,
   );
   const unrelated = new UserError('port 7100 is in use.');
-  expect(explainStartError(unrelated, plan, context, logs)).toBe(unrelated);
+  expect(explainStartError(unrelated, plan, context)).toBe(unrelated);
 });
 
 test('an error to which nothing is added keeps its identity', () => {
   const error = new UserError('n1 exited before it was ready (code 1).');
   const plan = { ...PLAN, runtime: 'compose' } as unknown as Plan;
   const context = { subject: SUBJECT } as unknown as PlanContext;
-  expect(explainStartError(error, plan, context, logs)).toBe(error);
+  expect(explainStartError(error, plan, context)).toBe(error);
 });

@@ -4,9 +4,10 @@
  */
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
+import { NotReadyError } from '../../cluster/not-ready-error.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import { logTails } from './run-logs.ts';
+import { selectTail } from './run-logs.ts';
 import { ownsNodes } from '../../base/deployment-facts.ts';
 
 const HINT =
@@ -17,12 +18,12 @@ export function explainStartError(
   error: unknown,
   plan: Plan,
   context: PlanContext,
-  logDir: string,
+  _logDir?: string,
 ): unknown {
   if (!(error instanceof UserError)) return error;
   if (!/was not ready within|exited before it was ready|setup\(\)/.test(error.message))
     return error;
-  const tail = logTails(logDir)[error.message.replace(/ was not ready within.*/, '')] ?? [];
+  const tail = error instanceof NotReadyError ? selectTail(error.log) : [];
   const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
   const additions = [log, usesProxies(plan, context) && HINT].filter(Boolean);
   if (additions.length === 0) return error;
