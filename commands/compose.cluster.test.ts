@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stopAllClusters } from '../src/cli/cluster/down.ts';
 import { start } from '../src/cli/start.case.ts';
 import { findCompose } from '../src/cluster/compose/compose-command.ts';
-import { resolveEngine } from '../src/cluster/docker/engine.ts';
+import { fetchPlatform, resolveEngine } from '../src/cluster/docker/engine.ts';
 import { ensureImage } from '../src/cluster/docker/image/program-image.ts';
 import { INSIDE } from '../src/cluster/docker/inside-paths.ts';
 import {
@@ -184,13 +184,13 @@ describe.skipIf(problem !== undefined)(
         await run('docker', 'volume', 'ls', '--quiet', `--filter=name=named-${process.pid}`),
       ).toBe('');
 
-      // The first address of the subnet is where the host would be.
+      // The first address of the subnet is where the host would be. Docker 28 gives it to a container instead.
       const listener = createServer((socket) => socket.end('HTTP/1.1 200 OK\r\n\r\n')).listen(0);
       await once(listener, 'listening');
       const hostUrl = `http://${second.listen.host.replace(/\d+$/, '1')}:${(listener.address() as { port: number }).port}/`;
       expect(
         await evaluate('kv-2', get(hostUrl, SHORT_MS)).finally(() => listener.close()),
-      ).toMatch(/Timeout|UNREACH/);
+      ).toMatch(/Timeout|UNREACH|REFUSED/);
 
       await cluster('partition', 'kv-1', '/', 'kv-2');
       await cluster('kill', 'kv-2');
@@ -250,6 +250,49 @@ describe.skipIf(problem !== undefined)(
       const replayed = await hermes(['replay', runDir, ...STORE], { STALE: '1' }).ended;
       expect(replayed.stdout, replayed.stderr).toContain('invalid');
       await expect.poll(listLeftovers, POLL).toEqual([]);
+    });
+
+    test("gives only the services the client's proxy and default platform, and masks the proxy (nightly)", async () => {
+      const config = join(dir, 'docker-config');
+      const proxy = 'http://me:password-of-the-proxy@127.0.0.1:9';
+      mkdirSync(config);
+      const proxies = { default: { httpProxy: proxy } };
+      writeFileSync(join(config, 'config.json'), JSON.stringify({ proxies }));
+      const platform = await fetchPlatform(await resolveEngine(undefined));
+      const command = [
+        '-e',
+        "console.log('proxy', process.env.HTTP_PROXY); require('/server.cjs')",
+      ];
+      const services = { init: { platform }, kv: { platform, command } };
+      const override = join(dir, 'proxy.yaml');
+      writeFileSync(override, JSON.stringify({ services }));
+      const env = { DOCKER_CONFIG: config, DOCKER_DEFAULT_PLATFORM: 'linux/s390x' };
+      const up = ['cluster', 'up', '--name', 'box', ...FLAGS, '--compose', override];
+      const { code, stderr } = await hermes(up, env).ended;
+      expect(code, stderr).toBe(0);
+      expect(await evaluate('kv-1', 'process.env.HTTP_PROXY')).toBe(proxy);
+      expect(await evaluate('hermes-net-kv-1', 'process.env.HTTP_PROXY')).toBe('');
+      expect(await succeed('cluster', 'logs', 'kv-1', '--name', 'box')).toContain('proxy ***\n');
+      await expect(run('grep', '-rF', 'of-the-proxy', state.root)).rejects.toMatchObject({
+        code: 1,
+      });
+      await succeed('cluster', 'down', '--name', 'box');
+    });
+
+    test('leaves no container after a failed build (nightly)', async () => {
+      const image = await ensureImage(await resolveEngine(undefined), () => {});
+      const marker = `failed-build-${process.pid}`;
+      const step = [INSIDE.node, '-e', 'process.exit(3)', marker];
+      writeFileSync(join(dir, 'Failing'), `FROM ${image}\nRUN ${JSON.stringify(step)}`);
+      const override = join(dir, 'failing.yaml');
+      writeFileSync(override, 'services: { failing: { build: { dockerfile: Failing } } }');
+      expect(await hermes(['fuzz', ...FLAGS, '--compose', override, ...STORE]).ended).toMatchObject(
+        {
+          code: 254,
+          stderr: expect.stringContaining('could not build the images'),
+        },
+      );
+      expect(await run('docker', 'ps', '--all', '--no-trunc')).not.toContain(marker);
     });
 
     test('takes its flags from x-hermes, unless they would run code or lift a guard', async () => {

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { redact, redactArguments, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
+import { rememberProxySecrets } from '../docker/client-config.ts';
 import { clientEnv, type EngineAddress } from '../docker/engine.ts';
 import { type ProgramResult, runProgram } from '../run-program.ts';
 import type { Project } from './project.ts';
@@ -67,6 +68,7 @@ export async function readProject(
       'If its services have profiles, select them with --profile.',
     );
   rememberProjectSecrets(project);
+  rememberProxySecrets();
   return project;
 }
 

@@ -2,9 +2,12 @@
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
 import { rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
+import { fetchPlatform } from '../docker/engine.ts';
 import { EngineDriver, ERASE } from '../docker/engine-driver.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { LABEL, labelFlags } from '../docker/labels.ts';
@@ -28,6 +31,9 @@ import type { Companion, CompanionOptions } from './companion.ts';
 
 const FAILURE_LINES = 8;
 const DOCKER_TIMEOUT_MS = 120_000;
+
+/** Receives each line of a command's stdout. */
+type OnLine = (line: string) => void;
 
 export default function createDriver(config: DriverConfig<ComposeConfig>, emit: Emit): Driver {
   for (const secret of config.options.secrets) rememberSecrets({ SECRET: secret });
@@ -131,17 +137,34 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
 
   async #create(): Promise<void> {
     const { project, image, allowOutbound } = this.config.options;
-    const options = { name: this.#name, labels: this.labels, image, allowOutbound };
+    const platform = await fetchPlatform(this.engine);
+    const options = { name: this.#name, labels: this.labels, image, platform, allowOutbound };
     const hostCopy = await copyHostFiles(this.engine, project, options, this.removing.signal);
     this.#copy = isolate(project, { ...options, filesRoot: hostCopy.root });
     if (Object.values(project.services).some(({ build }) => build !== undefined))
-      await this.#compose('build the images', ['build']);
+      await this.#build();
     await this.#createContainers();
     await this.#startSandboxes(this.#copy);
     // No client connects before the services have started, so the gateway opens in the meantime.
     this.#opened = this.track(() => this.#openGateway());
     this.#opened.catch(() => {});
     if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
+  }
+
+  /** Without BuildKit, Compose keeps the container of a failed step. It has no labels, so only the output identifies it. */
+  async #build(): Promise<void> {
+    const containers: string[] = [];
+    try {
+      await this.#compose('build the images', ['build'], (line) => {
+        const [, id] = /^ ---> Running in ([\da-f]{12})$/.exec(line) ?? [];
+        if (id !== undefined) containers.push(id);
+      });
+    } catch (error) {
+      // The engine has already removed the containers of the successful steps.
+      if (containers.length > 0)
+        await this.engine.call(['rm', '--volumes', ...containers]).catch(() => {});
+      throw error;
+    }
   }
 
   async #openGateway(): Promise<void> {
@@ -288,10 +311,10 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   /** Runs Compose on the copy, which it reads from stdin. */
-  async #compose(action: string, args: readonly string[]): Promise<void> {
+  async #compose(action: string, args: readonly string[], onLine?: OnLine): Promise<void> {
     const flags = ['--ansi', 'never', '--project-name', this.#name, '--file', '-'];
     const argv = [...this.config.options.command, ...flags, ...args];
-    const failure = await this.#run(argv, JSON.stringify(this.#copy));
+    const failure = await this.#run(argv, JSON.stringify(this.#copy), {}, onLine);
     if (failure === undefined) return;
     const reason = failure.replaceAll(`${this.#name}-`, '');
     const lines = reason
@@ -314,12 +337,18 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   /** Returns the end of the command's output if it fails. */
-  async #run(argv: readonly string[], input: string, variables = {}): Promise<string | undefined> {
+  async #run(
+    argv: readonly string[],
+    input: string,
+    variables = {},
+    onLine?: OnLine,
+  ): Promise<string | undefined> {
     this.removing.signal.throwIfAborted();
     const { engine, cwd } = this.config.options;
     const env = { ...engineEnv(engine), ...variables, COMPOSE_PROJECT_NAME: this.#name };
     const child = this.own(spawnGroup(argv, { stdio: 'pipe', env, cwd }));
     const { ended, output } = observeChild(child, [child.stdout, child.stderr]);
+    if (onLine) createInterface({ input: child.stdout as Readable }).on('line', onLine);
     child.stdin?.end(input);
     return (await ended) === 'exit 0' ? undefined : outputTail(output(), FAILURE_LINES);
   }

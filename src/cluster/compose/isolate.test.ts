@@ -8,6 +8,7 @@ const OPTIONS = {
   name: 'copy',
   labels: { id: '1' },
   image: 'hermes',
+  platform: 'linux/arm64',
   filesRoot: '/files',
   allowOutbound: false,
 };

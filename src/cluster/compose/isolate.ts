@@ -9,6 +9,7 @@
 import { BlockList, isIPv4 } from 'node:net';
 import { fromKeys } from '../../base/from-keys.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { EMPTY_PROXY_ENV } from '../docker/client-config.ts';
 import {
   type Attachment,
   findNetworkOwner,
@@ -29,6 +30,8 @@ export interface IsolationOptions {
   readonly labels: Readonly<Record<string, string>>;
   /** The tag of the hermes image. */
   readonly image: string;
+  /** The platform of that image. Compose would otherwise ask for the user's default platform. */
+  readonly platform: string;
   /** The directory on the engine's host under which the paths of `listCopiedPaths` were copied. */
   readonly filesRoot: string;
   readonly allowOutbound: boolean;
@@ -135,11 +138,13 @@ function isolateService(project: Project, name: string, { filesRoot }: Isolation
 }
 
 /** The entry point of the hermes image waits for a line on stdin, which never arrives. */
-function sandbox(service: Service, { image }: IsolationOptions): Service {
+function sandbox(service: Service, { image, platform }: IsolationOptions): Service {
   return {
     ...fromKeys(NETWORK_ATTRIBUTES, (attribute) => service[attribute]),
     image,
+    platform,
     pull_policy: 'never',
+    environment: EMPTY_PROXY_ENV,
     stdin_open: true,
     read_only: true,
     tmpfs: ['/run'],

@@ -3,11 +3,9 @@
  * and contexts with certificates.
  */
 import type { ChildProcess, StdioOptions } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { findTool, runTool, toolEnv } from '../netns/tool.ts';
+import { EMPTY_PROXY_ENV, readClientConfig } from './client-config.ts';
 import { toEngineError } from './engine-errors.ts';
 import { type RunOptions, runProgram } from '../run-program.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
@@ -54,10 +52,13 @@ export interface EngineInfo {
   readonly security: string;
   /** The engine's version, such as `20.10.24+dfsg1`. */
   readonly version: string;
+  /** The host's distribution, or `Docker Desktop`. */
+  readonly system: string;
 }
 
 const TIMEOUT_MS = 20_000;
 const DEFAULT_SOCKET = 'unix:///var/run/docker.sock';
+const EMPTY_PROXY_FLAGS = Object.keys(EMPTY_PROXY_ENV).map((name) => `--env=${name}=`);
 
 export class Engine {
   readonly address: EngineAddress;
@@ -71,20 +72,22 @@ export class Engine {
     this.address = address;
   }
 
-  /** Returns the full command line of a `docker` command on this engine. */
+  /** Returns the full command line of a `docker` command on this engine. A new container gets no proxy. */
   argv(args: readonly string[]): string[] {
-    return ['docker', ...this.address.flags, ...args];
+    const createsContainer = args[0] === 'create' || args[0] === 'run';
+    const command = createsContainer ? args.toSpliced(1, 0, ...EMPTY_PROXY_FLAGS) : args;
+    return ['docker', ...this.address.flags, ...command];
   }
 
   /** Starts a long-running `docker` command, which does not outlive this process. */
   spawn(args: readonly string[], stdio: StdioOptions = 'pipe'): ChildProcess {
-    return spawnGroup(this.argv(args), { stdio, env: clientEnv() });
+    return spawnGroup(this.argv(args), { stdio, env: nativeClientEnv() });
   }
 
   /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. The default timeout is 20 s. */
   async call(args: readonly string[], call: RunOptions = {}): Promise<string> {
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
-    const env = { ...clientEnv(), ...call.env };
+    const env = { ...nativeClientEnv(), ...call.env };
     const result = await runProgram(this.argv(args), { ...call, timeoutMs, env });
     if (!result.succeeded) throw new EngineError(args, result.status, result.stderr);
     return result.stdout;
@@ -111,15 +114,29 @@ export class Engine {
       'Name',
       'SecurityOptions',
       'ServerVersion',
+      'OperatingSystem',
     ];
     const args = ['info', '--format', fields.map((field) => `{{.${field}}}`).join('|')];
     this.#info ??= this.step('describe its machine', args).then((output) => {
-      const [id = '', kernel = '', architecture = '', host = '', security = '', version = ''] =
-        output.split('|');
-      return { id, kernel, architecture, host, security, version };
+      const [
+        id = '',
+        kernel = '',
+        architecture = '',
+        host = '',
+        security = '',
+        version = '',
+        system = '',
+      ] = output.trim().split('|');
+      return { id, kernel, architecture, host, security, version, system };
     });
     return this.#info;
   }
+}
+
+/** Returns the engine's own platform, such as `linux/amd64`. */
+export async function fetchPlatform(engine: Engine): Promise<string> {
+  const args = ['version', '--format', '{{.Server.Os}}/{{.Server.Arch}}'];
+  return (await engine.step('report its platform', args)).trim();
 }
 
 /**
@@ -141,6 +158,11 @@ export function clientEnv(): NodeJS.ProcessEnv {
   return { ...toolEnv(), DOCKER_CLI_HINTS: 'false' };
 }
 
+/** The user's default platform would select emulated images, in which iptables does not work. */
+function nativeClientEnv(): NodeJS.ProcessEnv {
+  return { ...clientEnv(), DOCKER_DEFAULT_PLATFORM: '' };
+}
+
 /**
  * Resolves the engine as the `docker` client would: `--docker-host`, then DOCKER_HOST, then the current context. Throws
  * a `UserError` if the client is not installed.
@@ -152,26 +174,14 @@ export async function resolveEngine(dockerHost: string | undefined): Promise<Eng
     throw needsDocker('the "docker" command on this machine is Podman, which is not supported.');
   const url = dockerHost ?? (process.env['DOCKER_HOST'] || undefined);
   if (url !== undefined) return new Engine({ flags: ['--host', url], url });
-  const context = process.env['DOCKER_CONTEXT'] || currentContext();
-  if (context === undefined || context === 'default')
+  const context = process.env['DOCKER_CONTEXT'] || readClientConfig().currentContext;
+  if (typeof context !== 'string' || context === 'default')
     return new Engine({ flags: ['--host', DEFAULT_SOCKET], url: DEFAULT_SOCKET });
   const flags = ['--context', context];
   const inspect = ['context', 'inspect', context, '--format', '{{.Endpoints.docker.Host}}'];
   const defaultEngine = new Engine({ flags: [], url: DEFAULT_SOCKET });
   const output = await defaultEngine.step(`read the docker context ${context}`, inspect);
   return new Engine({ flags, url: output.trim() });
-}
-
-function currentContext(): string | undefined {
-  const directory = process.env['DOCKER_CONFIG'] || join(homedir(), '.docker');
-  try {
-    const config = JSON.parse(readFileSync(join(directory, 'config.json'), 'utf8')) as {
-      currentContext?: unknown;
-    };
-    return typeof config.currentContext === 'string' ? config.currentContext : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function needsDocker(message: string, alternative = ''): UserError {

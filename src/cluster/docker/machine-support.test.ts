@@ -8,6 +8,7 @@ const INFO = {
   host: '',
   security: '[name=seccomp]',
   version: '',
+  system: 'Ubuntu 24.04 LTS',
 };
 
 test('an ordinary engine supports every disk and clock fault', () => {
@@ -20,5 +21,13 @@ test('a rootless Arm engine supports only file damage', () => {
     mount: expect.stringMatching(/rootless.*--docker-host/),
     files: true,
     clock: expect.stringMatching(/aarch64.*--docker-host/),
+  });
+});
+
+test('Docker Desktop cannot propagate the mounts of disk faults', () => {
+  expect(findMachineSupport({ ...INFO, system: 'Docker Desktop' })).toEqual({
+    mount: expect.stringMatching(/Docker Desktop.*mount propagation.*--docker-host/),
+    files: true,
+    clock: true,
   });
 });

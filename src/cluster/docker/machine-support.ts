@@ -14,7 +14,9 @@ export function findMachineSupport(info: EngineInfo): MachineSupport {
   };
 }
 
-function findMountSupport({ host, security }: EngineInfo): true | string {
+function findMountSupport({ host, security, system }: EngineInfo): true | string {
+  if (system.startsWith('Docker Desktop'))
+    return 'Docker Desktop does not support mount propagation; select an engine on Linux with --docker-host';
   if (security.includes('name=rootless'))
     return 'a rootless engine cannot mount a file system over a volume; select one that runs as root with --docker-host';
   if (security.includes('name=userns'))
