@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Engine } from '../engine.ts';
-import { baseTag, ensureBase, importFiles } from './base-image.ts';
+import { baseTag, ensureBase, ensureDebianBase, importFiles, localBaseTag } from './base-image.ts';
 import { NODE_IMAGE } from './dockerfile.ts';
 import { skeleton } from './machine-root.ts';
 
@@ -27,6 +27,7 @@ function engineWithForeignBuilder(flags: readonly string[]): Engine {
 shift ${flags.length}
 case "$1" in
   image) for name; do :; done; grep -qxF "$name" ${images} || { echo "No such image: $name" >&2; exit 1; } ;;
+  version) echo linux/amd64 ;;
   build) cat > /dev/null
     while [ "$1" != --tag ]; do shift; done
     [ "\${BUILDX_BUILDER:-foreign}" != foreign ] && echo "$2" >> ${images}
@@ -78,4 +79,46 @@ esac
   const calls = readFileSync(log, 'utf8').trimEnd().split('\n');
   expect(calls.map((call) => call.split(' ')[0])).toEqual(commands);
   expect(calls.at(-1)).toBe('image rm a:1-untested');
+});
+
+/** Fakes an engine of another platform that has these images, and runs `commands` for a pull or a build. */
+function engineWith(images: readonly string[], commands: string): Engine {
+  const script = `#!/bin/sh
+echo "$*" >> ${directory}/log
+case "$1" in
+  version) echo linux/s390x ;;
+  image) case " ${images.join(' ')} " in *" $5 "*) ;; *) echo 'No such image' >&2; exit 1 ;; esac ;;
+  ${commands}
+esac
+`;
+  writeFileSync(join(directory, 'docker'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  return new Engine({ flags: [], url: 'x' });
+}
+
+test('waits for a pull that prints nothing for a long time (nightly)', async () => {
+  expect(await ensureBase(engineWith([], 'pull) sleep 6 ;;'), () => {})).toBe(baseTag());
+});
+
+test("builds the Debian base for the engine's platform although the fallback exists", async () => {
+  const engine = engineWith([localBaseTag()], '');
+  expect(await ensureBase(engine, () => {})).toBe(localBaseTag());
+  expect(await ensureDebianBase(engine, () => {})).toBe(baseTag());
+  expect(readFileSync(join(directory, 'log'), 'utf8')).toMatch(
+    /^pull node.*^build [^\n]*--platform linux\/s390x --force-rm/ms,
+  );
+});
+
+test.each([
+  ["pull) echo 'toomanyrequests' >&2; exit 1 ;;", `docker pull ${NODE_IMAGE}: toomanyrequests`],
+  [
+    "build) printf 'W: Failed to fetch a\\nE: Unable to locate b\\n'; exit 100 ;;",
+    'apt-get: W: Failed to fetch a',
+  ],
+  [
+    "build) printf '#5 0.3 E: Unable to locate b\\n1\\n2\\n3\\n' >&2; exit 1 ;;",
+    'apt-get: E: Unable to locate b',
+  ],
+])('reports the cause if there is no fallback: %s', async (commands, message) => {
+  await expect(ensureBase(engineWith([], commands), () => {})).rejects.toMatchObject({ message });
 });

@@ -1,10 +1,12 @@
 /**
  * Builds the base image, which contains Node and the tools that faults need. It is built once per engine from
- * the official Node image or, if no registry is reachable, from this machine's binaries.
+ * the official Node image or, if that fails, from this machine's binaries.
  */
 import { createHash } from 'node:crypto';
+import { redact } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { type Engine, getStderr } from '../engine.ts';
+import { rememberProxySecrets } from '../client-config.ts';
+import { type Engine, fetchPlatform, getStderr } from '../engine.ts';
 import { toEngineError } from '../engine-errors.ts';
 import { INSIDE } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
@@ -12,8 +14,6 @@ import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
 import type { TarEntry } from './tar-entry.ts';
 
-/** How long to wait for a registry's first response. */
-const REGISTRY_TIMEOUT_MS = 4_000;
 export const PULL_TIMEOUT_MS = 600_000;
 const BUILD_TIMEOUT_MS = 300_000;
 const IMPORT_TIMEOUT_MS = 120_000;
@@ -28,7 +28,11 @@ export const SANDBOX_FLAGS = [
   'ALL',
 ];
 /** The version of the base image's build procedure. Increment it when the procedure changes. */
-const RECIPE = 8;
+const RECIPE = 9;
+/** Matches the first error of `apt-get`, which names the cause. */
+const APT_ERROR = /\b(?:W: (?=Failed to fetch)|E: ).*/;
+const NETWORK_FIX =
+  "Check that the engine reaches Docker Hub, and that its containers reach Debian's mirrors.";
 
 /** Returns the tag of the base image for this Node version and recipe. */
 export function baseTag(): string {
@@ -36,18 +40,48 @@ export function baseTag(): string {
   return `hermes-base:${process.versions.node}-${recipe}`;
 }
 
-/** Builds the base image if the engine lacks it, and returns its tag. Throws a `UserError` on failure. */
+/** Returns the tag of the base image that is built from this machine's files, and therefore has no `apt-get`. */
+export function localBaseTag(): string {
+  return `${baseTag()}-local`;
+}
+
+/** Returns the tag of either base image, and builds one if the engine has neither. Throws a `UserError` on failure. */
 export async function ensureBase(engine: Engine, onStep: (text: string) => void): Promise<string> {
+  for (const tag of [baseTag(), localBaseTag()]) if (await hasImage(engine, tag)) return tag;
+  try {
+    return await ensureDebianBase(engine, onStep);
+  } catch (error) {
+    const [enginePlatform, localPlatform] = await platforms(engine);
+    if (enginePlatform !== localPlatform) throw error;
+    onStep(`image: ${(error as Error).message}`);
+  }
+  onStep("image: building from this machine's files instead");
+  await importFiles(engine, localBaseTag(), await machineRoot(), [`LABEL ${LABEL.image}=base`], {
+    command: [INSIDE.node, '--eval', '0'],
+    isFailure: () => true,
+    fix: `Run hermes with a Node from nodejs.org, or load ${NODE_IMAGE} into the engine with docker load.`,
+  });
+  return localBaseTag();
+}
+
+/** Builds the base image from the official one, if necessary, and returns its tag. Throws a `UserError` on failure. */
+export async function ensureDebianBase(
+  engine: Engine,
+  onStep: (text: string) => void,
+): Promise<string> {
   const tag = baseTag();
   if (await hasImage(engine, tag)) return tag;
-  if ((await hasImage(engine, NODE_IMAGE)) || (await pull(engine, onStep))) {
-    onStep('image: installing iptables and iproute2');
-    // If the packages cannot be installed, this machine's files are the fallback.
-    await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]).catch(() => {});
-    if (await hasImage(engine, tag)) return tag;
+  if (!(await hasImage(engine, NODE_IMAGE))) {
+    onStep(`image: pulling ${NODE_IMAGE}`);
+    // A slow pull may print nothing for a long time, so the engine decides when a registry is unreachable.
+    await engine
+      .call(['pull', NODE_IMAGE], { timeoutMs: PULL_TIMEOUT_MS })
+      .catch((error: Error) => {
+        throw new UserError(redact(error.message), NETWORK_FIX);
+      });
   }
-  onStep("image: no registry is reachable; building from this machine's files");
-  await importMachine(engine, tag);
+  onStep('image: installing iptables and iproute2');
+  await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]);
   return tag;
 }
 
@@ -61,38 +95,9 @@ export async function hasImage(engine: Engine, tag: string): Promise<boolean> {
   }
 }
 
-/** Pulls the official image. Returns false if no registry responds in time. */
-async function pull(engine: Engine, onStep: (text: string) => void): Promise<boolean> {
-  onStep(`image: contacting the registry for ${NODE_IMAGE}`);
-  const responded = Promise.withResolvers<boolean>();
-  const abort = new AbortController();
-  const timer = setTimeout(() => responded.resolve(false), REGISTRY_TIMEOUT_MS);
-  const pulled = engine
-    .call(['pull', NODE_IMAGE], {
-      timeoutMs: PULL_TIMEOUT_MS,
-      signal: abort.signal,
-      onOutput: (text) => {
-        if (/Pulling from/.test(text)) responded.resolve(true);
-      },
-    })
-    .then(
-      () => true,
-      () => false,
-    );
-  void pulled.then(responded.resolve);
-  try {
-    if (!(await responded.promise)) return false;
-    onStep(`image: pulling ${NODE_IMAGE}`);
-    return await pulled;
-  } finally {
-    clearTimeout(timer);
-    abort.abort();
-  }
-}
-
 /**
- * Builds an image from a Dockerfile with no build context. `kind` becomes its `LABEL.image`. Throws `EngineError` on
- * failure.
+ * Builds an image from a Dockerfile that installs packages and has no build context. `kind` becomes its `LABEL.image`.
+ * Throws a `UserError` on failure.
  */
 export async function build(
   engine: Engine,
@@ -102,38 +107,31 @@ export async function build(
   flags: readonly string[] = [],
 ): Promise<void> {
   const [flag, context] = engine.address.flags;
-  await engine.call(
-    ['build', ...flags, '--tag', tag, ...labelFlags({ [LABEL.image]: kind }), '-'],
-    {
+  // The engine may have the official image for another platform, and the classic builder keeps a failed step's container.
+  const common = ['--platform', await fetchPlatform(engine), '--force-rm', '--tag', tag];
+  let stdout = '';
+  try {
+    await engine.call(['build', ...flags, ...common, ...labelFlags({ [LABEL.image]: kind }), '-'], {
       input: dockerfile,
       timeoutMs: BUILD_TIMEOUT_MS,
       // Use the engine's built-in builder. A builder selected with `docker buildx use` neither sees the engine's images
       // nor stores its results there.
       env: { BUILDX_BUILDER: flag === '--context' ? (context ?? 'default') : 'default' },
-    },
-  );
-}
-
-async function importMachine(engine: Engine, tag: string): Promise<void> {
-  const [enginePlatform, localPlatform] = await platforms(engine);
-  if (enginePlatform !== localPlatform) {
-    throw new UserError(
-      `cannot pull ${NODE_IMAGE}, and this machine (${localPlatform}) cannot build an image for the engine (${enginePlatform}).`,
-      `Run docker pull ${NODE_IMAGE} on a machine with registry access, and transfer it with docker save and docker load.`,
-    );
+      onOutput: (text) => void (stdout += text),
+    });
+  } catch (error) {
+    rememberProxySecrets();
+    // The classic builder prints the output of a step on stdout, and BuildKit on stderr.
+    const [aptError] = APT_ERROR.exec(stdout + getStderr(error)) ?? [];
+    const reason = aptError === undefined ? (error as Error).message : `apt-get: ${aptError}`;
+    throw new UserError(redact(reason), NETWORK_FIX);
   }
-  await importFiles(engine, tag, await machineRoot(), [`LABEL ${LABEL.image}=base`], {
-    command: [INSIDE.node, '--eval', '0'],
-    isFailure: () => true,
-    fix: `Run hermes with a Node from nodejs.org, or load ${NODE_IMAGE} into the engine with docker load.`,
-  });
 }
 
 /** Returns the platforms of the engine and of this machine, such as `linux/amd64`. */
 export async function platforms(engine: Engine): Promise<readonly [string, string]> {
-  const version = ['version', '--format', '{{.Server.Os}}/{{.Server.Arch}}'];
-  const enginePlatform = await engine.step('report its platform', version);
-  return [enginePlatform.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
+  const local = `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`;
+  return [await fetchPlatform(engine), local];
 }
 
 /** A command that shows whether an image's program can start. */

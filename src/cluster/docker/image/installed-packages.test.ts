@@ -1,5 +1,10 @@
+import { chmodSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { resolveDependencies, parsePackages } from './installed-packages.ts';
+import { testDirectory } from '../../../history/directory.case.ts';
+import { resolveDependencies, parsePackages, toTarEntries } from './installed-packages.ts';
+
+const directory = testDirectory();
 
 const line = (name: string, needs = '', provides = '', essential = 'no', status = 'ii '): string =>
   [status, name, '1', essential, provides, '', needs].join('\t');
@@ -23,4 +28,15 @@ test('includes dependencies, virtual packages and essential packages', () => {
 
 test('treats a removed package as not installed', () => {
   expect(resolveDependencies(PACKAGES, ['store', 'runtime'])).toBeUndefined();
+});
+
+test.each([
+  [0o644, 1],
+  [0o640, 0],
+  [0o600, 0],
+])('copies a file only if everyone can read it (case %#)', (mode, count) => {
+  const file = join(directory, String(mode));
+  writeFileSync(file, 'text');
+  chmodSync(file, mode);
+  expect(toTarEntries(file)).toHaveLength(count);
 });

@@ -2,7 +2,7 @@
  * Collects the files of Debian packages installed on this machine for an image: the requested packages, their
  * dependencies and the essential packages.
  */
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { constants, existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runTool } from '../../netns/tool.ts';
 import { resolveParent } from './shared-libraries.ts';
@@ -87,7 +87,7 @@ export function resolveDependencies(
   return [...required];
 }
 
-/** Returns all files of the packages, plus the symlinks of Debian's alternatives system. */
+/** Returns the world-readable files of the packages, plus the symlinks of Debian's alternatives system. */
 export async function listPackageFiles(packages: readonly Package[]): Promise<readonly TarEntry[]> {
   const output = await runTool(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
   const paths = new Set(output.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
@@ -96,7 +96,7 @@ export async function listPackageFiles(packages: readonly Package[]): Promise<re
     .flatMap(toTarEntries);
 }
 
-function toTarEntries(path: string): TarEntry[] {
+export function toTarEntries(path: string): TarEntry[] {
   // An ordinary user cannot enter directories such as /etc/redis.
   if (!existsSync(`${dirname(path)}/.`)) return [];
   const stats = lstatSync(path, { throwIfNoEntry: false });
@@ -106,7 +106,8 @@ function toTarEntries(path: string): TarEntry[] {
   const mode = stats.mode & 0o1777;
   if (stats.isSymbolicLink()) return [{ path: imagePath, content: { link: readlinkSync(path) } }];
   if (stats.isDirectory()) return [{ path: imagePath, content: { directory: true }, mode }];
-  return stats.isFile()
+  // Nodes run as `nobody`, so a private file is useless in an image. It may also hold a secret, or be unreadable here.
+  return stats.isFile() && (mode & constants.S_IROTH) !== 0
     ? [{ path: imagePath, content: { file: path, size: stats.size }, mode }]
     : [];
 }

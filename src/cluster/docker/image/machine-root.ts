@@ -1,6 +1,6 @@
 /**
  * Assembles a root file system from this machine's files: Node, the tools that faults need, and their shared
- * libraries. It is used when no registry is reachable, and works only on Linux.
+ * libraries. It is used when the official Node image or Debian's packages are unavailable, and works only on Linux.
  */
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,7 +22,7 @@ export async function machineRoot(extras: readonly TarEntry[] = []): Promise<Tar
   const missing = [...TOOLS, ...IPTABLES].filter((name) => findTool(name) === undefined);
   if (missing.length > 0) {
     throw new UserError(
-      `no registry is reachable, and an image cannot be built locally without ${missing.join(', ')}.`,
+      `an image cannot be built from this machine's files without ${missing.join(', ')}.`,
       'Install them (on Debian: apt-get install iproute2 iptables mount), or pull node:24-bookworm-slim.',
     );
   }

@@ -5,7 +5,7 @@
 import { type Engine, engineVersion } from '../engine.ts';
 import { INSIDE, LAUNCHER } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
-import { baseTag, ensureBase, hasImage } from './base-image.ts';
+import { baseTag, ensureBase, hasImage, localBaseTag } from './base-image.ts';
 import { withImageLock } from './image-lock.ts';
 import { programFiles, SOURCE, type ProgramFiles } from './program-files.ts';
 
@@ -87,7 +87,10 @@ export async function oldImages(engine: Engine, current: string): Promise<string
     .filter((name) => name.startsWith(`${REPOSITORY}:`) && ![current, LATEST].includes(name));
   const bases = names
     .map(([name]) => name)
-    .filter((name) => name.startsWith(`${REPOSITORY}-base:`) && name !== baseTag());
+    .filter(
+      (name) =>
+        name.startsWith(`${REPOSITORY}-base:`) && ![baseTag(), localBaseTag()].includes(name),
+    );
   return [...untagged, ...programs.slice(IMAGES_TO_KEEP), ...bases.slice(1)];
 }
 

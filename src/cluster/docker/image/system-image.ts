@@ -13,11 +13,11 @@ import type { Build } from '../../runtime.ts';
 import { findProgram, installCommand, parseVersion } from '../../target/find-program.ts';
 import { logToStderr } from '../../create-runtime.ts';
 import type { DryRun } from '../../dry-run.ts';
-import { type Engine, getStderr } from '../engine.ts';
+import { clientEnv, type Engine, getStderr } from '../engine.ts';
 import { LABEL } from '../labels.ts';
 import {
   build,
-  ensureBase,
+  ensureDebianBase,
   hasImage,
   importFiles,
   platforms,
@@ -76,7 +76,9 @@ async function requireImage(
 ): Promise<void> {
   if (await hasImage(engine, requested)) return;
   onStep(`image: pulling ${requested}`);
-  await engine.call(['pull', requested], { timeoutMs: PULL_TIMEOUT_MS }).catch((error: Error) => {
+  // The user's default platform applies to the user's images.
+  const options = { timeoutMs: PULL_TIMEOUT_MS, env: clientEnv() };
+  await engine.call(['pull', requested], options).catch((error: Error) => {
     throw new UserError(
       `${flag} ${requested}: the engine has no such image, and it could not be pulled.`,
       `${error.message}. To build it yourself: docker build --tag ${requested} .`,
@@ -171,7 +173,7 @@ function isThirdParty({ from }: NeededProgram): boolean {
 }
 
 /** The version of the build procedure. Increment it when the same inputs would produce a different image. */
-const RECIPE = 1;
+const RECIPE = 2;
 const LABEL_INSTRUCTION = `LABEL ${LABEL.image}=system`;
 
 async function copy(
@@ -206,12 +208,14 @@ async function install(
   const fix = `Install it on this machine (${installCommand(needs)}), or select an image with --image.`;
   if (needs.some(isThirdParty))
     throw new UserError(`no image contains ${packages}, and Debian does not package it.`, fix);
-  const base = await ensureBase(engine, onStep);
-  onStep(`image: apt-get install ${packages}`);
-  const text = dockerfile(base, packages, needs);
-  await build(engine, tag, 'system', text).catch((error: Error) => {
-    throw new UserError(`could not build an image with ${packages}: ${error.message}.`, fix);
-  });
+  try {
+    const base = await ensureDebianBase(engine, onStep);
+    onStep(`image: apt-get install ${packages}`);
+    await build(engine, tag, 'system', dockerfile(base, packages, needs));
+  } catch (error) {
+    const reason = (error as Error).message;
+    throw new UserError(`could not build an image with ${packages}: ${reason}`, fix);
+  }
 }
 
 /**
