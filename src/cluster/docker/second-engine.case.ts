@@ -1,9 +1,9 @@
 /**
  * Starts a second Docker engine that behaves like a remote one. It runs in its own network namespace with its own data
- * and firewall rules, and is reached over TCP. It requires root and dockerd.
+ * and firewall rules, is reached over TCP, and has no route to a registry. It requires root and dockerd.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { findTool, runTool, toolPath } from '../netns/tool.ts';
@@ -22,6 +22,10 @@ const STOP_TIMEOUT_MS = 10_000;
 export interface SecondEngine {
   readonly url: string;
   readonly engine: Engine;
+  /** The path of the engine's Unix socket, which belongs to the `docker` group. */
+  readonly socket: string;
+  /** The command that runs its arguments on the engine's host. */
+  readonly enter: readonly string[];
   /** The address of the engine's host on its neighbour's network. */
   readonly host: string;
   /** Attempts a TCP connection from the engine's host, or from a neighbour that routes through it. */
@@ -38,6 +42,8 @@ export function secondEngineSkipReason(): string | undefined {
 
 export async function startSecondEngine(): Promise<SecondEngine> {
   const directory = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
+  chmodSync(directory, 0o711);
+  const socket = join(directory, 'docker.sock');
   const name = `hermes-e${process.pid}`;
   const outer = `heo${process.pid}`;
   const inner = `hei${process.pid}`;
@@ -49,7 +55,6 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   await runTool(['ip', '-n', name, 'addr', 'add', `${ENGINE}/30`, 'dev', inner]);
   await runTool(['ip', '-n', name, 'link', 'set', inner, 'up']);
   await runTool(['ip', '-n', name, 'link', 'set', 'lo', 'up']);
-  await runTool(['ip', '-n', name, 'route', 'add', 'default', 'via', HOST]);
   await addNeighbour(name);
   const log = openSync(join(directory, 'log'), 'a');
   const flags = [
@@ -61,6 +66,8 @@ export async function startSecondEngine(): Promise<SecondEngine> {
     join(directory, 'pid'),
     '--host',
     `tcp://${ENGINE}:${PORT}`,
+    '--host',
+    `unix://${socket}`,
     '--tls=false',
     '--bridge',
     'none',
@@ -88,6 +95,8 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   const second: SecondEngine = {
     url,
     engine,
+    socket,
+    enter: inside,
     host: ROUTER,
     reaches: (from, host, port) => reaches(from === 'engine' ? name : `${name}n`, host, port),
     stop: () => (stopped ??= stop()),
