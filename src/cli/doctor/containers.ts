@@ -1,5 +1,6 @@
 /** Turns the result of `probeDocker` into findings about the Docker engine and the packet faults that it supports. */
 import { findCompose, INSTALL_COMPOSE } from '../../cluster/compose/compose-command.ts';
+import { RUN_DOCTOR } from '../../cluster/docker/engine-errors.ts';
 import type { PacketFeatures } from '../../cluster/docker/inside/measure.ts';
 import { probeDocker } from '../../cluster/docker/probe.ts';
 import type { EngineCluster } from '../../cluster/docker/resources.ts';
@@ -20,8 +21,9 @@ export async function examineContainers(): Promise<Finding[]> {
     measure: true,
   });
   if (problem !== undefined) {
-    const fix = problem.fix === '' ? 'Check the output of: docker info' : problem.fix;
-    return [failed('clusters', 'docker', problem.reason, fix)];
+    const hasFix = problem.fix !== '' && problem.fix !== RUN_DOCTOR;
+    const fix = hasFix ? problem.fix : 'Check the output of: docker info';
+    return [failed('clusters', 'docker', problem.reason, fix), ...dead.map(leftoverFinding)];
   }
   const image = imageReady
     ? 'the hermes image is ready'

@@ -3,6 +3,7 @@ import { connectDisk, type OnLost } from '../disk/agent-client.ts';
 import type { NodeDisk } from '../disk/node-disk.ts';
 import { diskFlags, type DiskSpec } from './disk-flags.ts';
 import type { Engine } from './engine.ts';
+import { toEngineError } from './engine-errors.ts';
 
 /** The node's container must exist, so that the engine has copied the image's files into its volumes. */
 export async function openDiskContainer(
@@ -13,7 +14,9 @@ export async function openDiskContainer(
   const { name } = spec;
   await engine.step('create a container for disk faults', diskFlags(spec));
   const client = engine.spawn(['start', '--attach', '--interactive', name]);
-  const disk = await connectDisk(client);
+  const disk = await connectDisk(client).catch((error: Error) => {
+    throw toEngineError('start a container for disk faults', error.message, error);
+  });
   const onExit = (): void => onLost(`the container ${name}, which holds a node's data, exited`);
   client.once('exit', onExit);
   return {

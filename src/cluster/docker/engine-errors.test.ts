@@ -53,3 +53,8 @@ test('falls back on the error itself if Docker printed nothing', () => {
   const own = new UserError('mine');
   expect(toEngineError('do it', 'x', own)).toBe(own);
 });
+
+test("blames Docker's snap only if Node cannot be executed", () => {
+  expect(explain('exec /usr/local/bin/node: operation not permitted').message).toContain('snap');
+  expect(explain('exec /usr/bin/caddy: operation not permitted').message).not.toContain('snap');
+});

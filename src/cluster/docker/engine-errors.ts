@@ -32,6 +32,12 @@ const KNOWN_ERRORS: readonly KnownError[] = [
     fix: 'Remove unused networks with: docker network prune.',
   },
   {
+    // A program with file capabilities fails in the same way, so the pattern names Node, which has none.
+    pattern: /exec \/usr\/local\/bin\/node: operation not permitted/,
+    why: "the engine refuses containers with no-new-privileges, as Docker from Ubuntu's snap does",
+    fix: 'hermes does not run containers without that protection. Replace the snap with a package (apt-get install docker.io), or select another engine with --docker-host.',
+  },
+  {
     pattern: /custom device "\/dev\/fuse"/i,
     why: 'the Docker host has no /dev/fuse, which disk faults need',
     fix: 'On the Docker host, run as root: modprobe fuse.',
@@ -48,6 +54,9 @@ const KNOWN_ERRORS: readonly KnownError[] = [
   },
 ];
 
+/** The fix for an unrecognized error. */
+export const RUN_DOCTOR = 'Run hermes doctor to see what is missing.';
+
 /** Converts a failed Docker command to a `UserError`. An existing `UserError` is returned unchanged. */
 export function toEngineError(action: string, stderr: string, error: Error): UserError {
   if (error instanceof UserError) return error;
@@ -55,10 +64,7 @@ export function toEngineError(action: string, stderr: string, error: Error): Use
   const knownError = KNOWN_ERRORS.find(({ pattern }) => pattern.test(text));
   const detail = lastLine(text) ?? error.message;
   if (knownError === undefined)
-    return new UserError(
-      `docker could not ${action}: ${detail}`,
-      'Run hermes doctor to see what is missing.',
-    );
+    return new UserError(`docker could not ${action}: ${detail}`, RUN_DOCTOR);
   return new UserError(
     `docker could not ${action}: ${knownError.why}.`,
     `${knownError.fix} (${detail})`,

@@ -2,6 +2,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { examineContainers } from '../../cli/doctor/containers.ts';
+import { redact } from '../../base/secrets.ts';
+import { rememberProxySecrets } from './client-config.ts';
+import { openDiskContainer } from './disk-container.ts';
 import { Engine, resolveEngine, engineVersion, isLocalEngine, getStderr } from './engine.ts';
 import { removeAll } from './resources.ts';
 
@@ -119,6 +123,16 @@ describe('calls', () => {
     });
   });
 
+  test("give a new container no proxy, and ignore the user's default platform", async () => {
+    vi.stubEnv('DOCKER_DEFAULT_PLATFORM', 'linux/s390x');
+    client('echo "platform=$DOCKER_DEFAULT_PLATFORM $*"');
+    for (const command of ['create', 'run'])
+      expect(await engine.call([command, '--env', 'HTTP_PROXY=own', 'image'])).toMatch(
+        /^platform= --host x \w+ --env=HTTP_PROXY= --env=http_proxy= .* --env HTTP_PROXY=own image$/m,
+      );
+    expect(await engine.call(['volume', 'create'])).toBe('platform= --host x volume create\n');
+  });
+
   test('time out', async () => {
     client('exec sleep 20');
     const call = engine.call(['info'], { timeoutMs: 100 });
@@ -131,5 +145,45 @@ describe('calls', () => {
       for (let i = 0; i < 100; i++) yield new Uint8Array(65_536);
     })();
     await expect(engine.call(['import', '-'], { input })).rejects.toThrow('broken');
+  });
+});
+
+test("masks the URLs and passwords of the client's proxies", () => {
+  const far = { httpProxy: 'http://proxy.example:3128', httpsProxy: 'me:pr0xy-s3cret@far:1' };
+  const proxies = { default: { noProxy: 'localhost' }, 'tcp://far:2375': far };
+  writeFileSync(join(directory, 'config.json'), JSON.stringify({ proxies }));
+  vi.stubEnv('DOCKER_CONFIG', directory);
+  rememberProxySecrets();
+  expect(redact('http://proxy.example:3128 pr0xy-s3cret localhost')).toBe('*** *** localhost');
+});
+
+describe('refusals', () => {
+  test.each([
+    ['exec /usr/local/bin/node: operation not permitted', /no-new-privileges.*snap/, /docker.io/],
+    ['the moon is full', /could not run a container: the moon is full/, /docker info/],
+  ])('doctor reports a probe that fails with "%s"', async (stderr, reason, fix) => {
+    vi.stubEnv('DOCKER_HOST', 'x');
+    vi.stubEnv('XDG_CACHE_HOME', directory);
+    client(`[ "$3" != run ] || { echo '${stderr}' >&2; exit 255; }`);
+    expect(await examineContainers()).toMatchObject([
+      {
+        name: 'docker',
+        works: false,
+        says: expect.stringMatching(reason),
+        mend: expect.stringMatching(fix),
+      },
+    ]);
+  });
+
+  test('a disk container that cannot propagate its mounts names the fix', async () => {
+    const stderr =
+      'Error response from daemon: path /v is mounted on / but it is not a shared mount';
+    client(`[ "$1" != start ] || { echo '${stderr}' >&2; exit 1; }`);
+    const spec = { name: 'd', image: 'i', labels: {}, mode: 'mounted', directories: [] } as const;
+    const opened = openDiskContainer(new Engine({ flags: [], url: 'x' }), spec, () => {});
+    await expect(opened).rejects.toMatchObject({
+      message: expect.stringContaining('not on a shared mount, which disk faults need'),
+      hint: expect.stringContaining('mount --make-shared'),
+    });
   });
 });

@@ -41,32 +41,31 @@ const RESPONSE_TIMEOUT_MS = 2_000;
  * faults that did not work before are tried again in a container.
  */
 export async function probeDocker({ measure = false } = {}): Promise<DockerProbe> {
+  let found: DockerProbe = {
+    problem: undefined,
+    engine: '',
+    imageReady: false,
+    oldImages: [],
+    packets: undefined,
+    dead: [],
+  };
   try {
     const engine = await resolveEngine(undefined);
     const version = await engineVersion(engine, RESPONSE_TIMEOUT_MS);
     const tag = imageTag();
-    const [imageReady, outdated, cached, dead] = await Promise.all([
+    const [imageReady, outdated, packets, dead] = await Promise.all([
       hasImage(engine, tag),
       oldImages(engine, tag),
       cachedPacketFeatures(engine, measure ? 0 : undefined),
       findDeadClusters(engine),
     ]);
-    let packets = cached;
-    if (measure && imageReady)
-      packets ??= await probePacketFeatures(engine, tag, () => {}).catch(() => undefined);
     const description = `${version}, at ${engine.address.url}`;
-    return {
-      problem: undefined,
-      engine: description,
-      imageReady,
-      oldImages: outdated,
-      packets,
-      dead,
-    };
+    found = { ...found, engine: description, imageReady, oldImages: outdated, packets, dead };
+    if (!measure || !imageReady || packets !== undefined) return found;
+    return { ...found, packets: await probePacketFeatures(engine, tag, () => {}) };
   } catch (error) {
     const { message, hint: fix = '' } = error as UserError;
-    const problem = { reason: message.replace(/\.$/, ''), fix };
-    return { problem, engine: '', imageReady: false, oldImages: [], packets: undefined, dead: [] };
+    return { ...found, problem: { reason: message.replace(/\.$/, ''), fix } };
   }
 }
 

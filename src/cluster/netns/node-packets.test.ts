@@ -74,6 +74,18 @@ describe('node packets', () => {
     expect(await others.undo(1)).toEqual({ packetsExposed: 1, packetsDiscarded: 0 });
   });
 
+  test('name the remedy if the kernel rejects a duplicating netem beside another', async () => {
+    const site = new FakeSite('TEE');
+    const packets = new NodePackets(site);
+    await packets.apply(1, LINKS, { type: 'corrupt', percent: 10 });
+    const refusal = 'Error: netem: cannot mix duplicating netems with other netems in tree.';
+    site.tc.refuse = (_, line) => (line.includes(' duplicate ') ? refusal : undefined);
+    await expect(packets.apply(2, LINKS, { type: 'duplicate', percent: 10 })).rejects.toThrow(
+      /cannot duplicate packets during another link fault.*modprobe -a xt_TEE/,
+    );
+    expect(site.tc.pass('n1', '10.219.7.2')).toEqual([expect.stringContaining('corrupt')]);
+  });
+
   test('support rate limits and duplication without netem, with a reason for the rest', async () => {
     const packets = new NodePackets(new FakeSite('netem'));
     expect(await packets.can('rate', 'n1')).toBe(true);

@@ -48,7 +48,7 @@ export class NodePackets {
     if (effect.type === 'duplicate' && (await this.#probeDuplication(first)) === true) {
       await this.#rules.apply(id, links, effect);
       this.#duplicating.add(id);
-    } else await this.#queues.apply(id, links, effect);
+    } else await this.#queues.apply(id, links, effect).catch(explainNetemConflict);
   }
 
   /** Returns true if the shape is supported on `node`, or else the reason why not. */
@@ -104,4 +104,14 @@ export class NodePackets {
     if (isTransient(result)) this.#probes.delete(feature);
     return result;
   }
+}
+
+/** Some kernels reject a netem that duplicates packets if the device has any other netem (`check_netem_in_tree`). */
+function explainNetemConflict(error: Error): never {
+  if (!error.message.includes('cannot mix duplicating netems')) throw error;
+  throw new Error(
+    "the kernel's netem cannot duplicate packets during another link fault on the node; " +
+      'run modprobe -a xt_TEE xt_owner as root on its host, or inject link:duplicate in a separate run',
+    { cause: error },
+  );
 }
