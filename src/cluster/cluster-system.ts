@@ -9,6 +9,7 @@ import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
+import type { Timing } from './runtime.ts';
 import type { Capabilities, Session, System, SystemEvent } from './system.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Peek, Target } from './target.ts';
@@ -33,7 +34,7 @@ const RESTART_TIMEOUT_MS = 30_000;
 const RECOVERY_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
-export interface ClusterSystemOptions {
+export interface ClusterSystemOptions extends Timing {
   readonly client: Pick<SupervisorClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
   /**
    * The supervisor that this process started. If it is undefined, the cluster belongs to another process and `stop`
@@ -43,9 +44,6 @@ export interface ClusterSystemOptions {
   readonly target: Target;
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
-  readonly clientTimeoutMs: number | undefined;
-  /** Multiplies the time that a node has to restart. */
-  readonly timeScale?: number;
   /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
   readonly teardown?: () => Promise<readonly string[]>;
 }
@@ -270,7 +268,9 @@ export class ClusterSystem implements System {
     );
     // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
     const timeout = new AbortController();
-    this.at(this.nowNs() + RESTART_TIMEOUT_MS * timeScale * 1e6, () => timeout.abort());
+    this.at(this.nowNs() + RESTART_TIMEOUT_MS * Math.max(1, timeScale) * 1e6, () =>
+      timeout.abort(),
+    );
     try {
       const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
       await Promise.all(probed.map((node) => untilResponds(target, node, deadline)));

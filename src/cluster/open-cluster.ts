@@ -12,7 +12,7 @@ import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { NodeInfo } from './target/node-info.ts';
-import type { RuntimeOptions } from './runtime.ts';
+import type { RuntimeOptions, Timing } from './runtime.ts';
 import type { System } from './system.ts';
 import type { Target } from './target.ts';
 import { ClusterSystem } from './cluster-system.ts';
@@ -106,7 +106,7 @@ export async function openCluster(
 export async function attachCluster(
   name: string,
   target: Target,
-  clientTimeoutMs?: number,
+  timing: Timing = {},
   run?: string,
 ): Promise<ClusterSystem> {
   const client = await requireSupervisor(name);
@@ -126,7 +126,7 @@ export async function attachCluster(
     target,
     infos,
     capabilities,
-    clientTimeoutMs,
+    ...timing,
     ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
   });
 }
@@ -140,7 +140,7 @@ export interface SharedSystem extends System {
 export async function shareCluster(
   name: string,
   target: Target,
-  clientTimeoutMs: number,
+  timing: Timing,
   run: string,
   direct = false,
 ): Promise<SharedSystem> {
@@ -159,7 +159,7 @@ export async function shareCluster(
       target: withQueuedConnects(target),
       infos,
       capabilities,
-      clientTimeoutMs,
+      ...timing,
     };
     return Object.assign(new ClusterSystem(options), {
       removeData: () =>

@@ -53,10 +53,12 @@ export interface RuntimeOptions {
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
-  readonly clientTimeoutMs?: number;
+  readonly clientTimeoutMs?: number | undefined;
   /** The factor of `--time-scale`. Above 1, it gives the nodes more time to start and to restart. */
   readonly timeScale?: number | undefined;
 }
+
+export type Timing = Pick<RuntimeOptions, 'clientTimeoutMs' | 'timeScale'>;
 
 /** Identifies the build of a system that was tested. */
 export interface Build {

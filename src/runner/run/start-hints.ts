@@ -14,12 +14,7 @@ const HINT =
   "If the nodes cannot reach each other, add ports: ['peer'] to the target and take all addresses from node.places. The addresses in node.peers belong to proxies and differ on each node, which breaks systems whose nodes advertise or compare their addresses (docs/guides/your-system.md).";
 
 /** Adds the end of the node's log and the hint to the error of a cluster that did not become ready. */
-export function explainStartError(
-  error: unknown,
-  plan: Plan,
-  context: PlanContext,
-  _logDir?: string,
-): unknown {
+export function explainStartError(error: unknown, plan: Plan, context: PlanContext): unknown {
   if (!(error instanceof UserError)) return error;
   if (!/was not ready within|exited before it was ready|setup\(\)/.test(error.message))
     return error;

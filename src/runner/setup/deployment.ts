@@ -17,7 +17,7 @@ import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { attachCluster, shareCluster } from '../../cluster/open-cluster.ts';
 import { resolveRuntime } from '../../cluster/runtimes.ts';
 import type { Capabilities, System } from '../../cluster/system.ts';
-import type { Runtime, RuntimeOptions } from '../../cluster/runtime.ts';
+import type { Runtime, RuntimeOptions, Timing } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -175,7 +175,7 @@ export async function deployOn(
       { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct, beforeStart },
     ) => {
       if (sharedWith !== undefined)
-        return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run, direct);
+        return shareCluster(sharedWith, runTarget, getTiming(plan), run, direct);
       const settings = {
         name: run,
         nodes: nodes ?? plan.nodes,
@@ -188,11 +188,15 @@ export async function deployOn(
         upgrade,
         beforeStart,
         detached: false,
-        clientTimeoutMs: plan.clients.timeoutMs,
+        ...getTiming(plan),
       } as const;
       return runtime.open(runTarget, settings, onPhase, signal);
     },
   };
+}
+
+function getTiming({ clients, timing }: Plan): Timing {
+  return { clientTimeoutMs: clients.timeoutMs, timeScale: timing.scale };
 }
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
@@ -222,7 +226,7 @@ async function runningCluster(
         copied: [],
       },
     }),
-    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, plan.clients.timeoutMs, run),
+    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, getTiming(plan), run),
   };
 }
 

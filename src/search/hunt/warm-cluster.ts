@@ -67,9 +67,8 @@ export class WarmCluster {
       return cluster;
     } catch (error) {
       await opened?.stop();
-      const explained = explainStartError(error, plan, setup.context, logDir);
       await rm(logDir, { recursive: true, force: true });
-      throw explained;
+      throw explainStartError(error, plan, setup.context);
     }
   }
 
