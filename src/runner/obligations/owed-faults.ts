@@ -2,8 +2,8 @@
 import { joinList } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { type Fault, nameKind } from '../../nemesis/fault.ts';
-import { findUnmet, type Obligation, selectDecisive } from './obligation.ts';
+import { type Fault, type FaultReport, nameKind } from '../../nemesis/fault.ts';
+import { type Obligation, selectDecisive } from './obligation.ts';
 
 export interface OwedFault {
   /** The kind, or the name of a custom fault. */
@@ -20,10 +20,17 @@ export interface FaultEffect {
   readonly kind: string;
   readonly bitten: boolean;
   readonly nodes?: readonly NodeName[];
+  readonly counters?: FaultReport['counters'];
   readonly error?: string | undefined;
 }
 
 const TRY_AGAIN = 'try a longer --time-limit, another seed, or --allow-missing-faults';
+const START_SERVER = 'start the server itself as the command of a node';
+
+interface Need extends Pick<Obligation, 'level' | 'remedy'> {
+  readonly isSupported: boolean;
+  readonly error: string | undefined;
+}
 
 type Shaped = Pick<Fault, 'kind' | 'shape'>;
 
@@ -46,26 +53,33 @@ export function findMissingFaults(
   owed: readonly OwedFault[],
   effects: readonly FaultEffect[],
 ): Obligation[] {
-  const byName = [...Map.groupBy(owed, nameOwed)];
-  const evidence = byName.map(([name, [fault]]) => ({
-    name,
-    isMet: effects.some((effect) => effect.bitten && matches(fault as OwedFault, effect)),
-  }));
-  const unmet = findUnmet(
-    byName.map(([name, same]) => toObligation(name, same)),
-    evidence,
-  );
-  const unsupported = unmet.filter(({ remedy }) => remedy !== TRY_AGAIN);
-  const attempted = unmet.filter(({ remedy }) => remedy === TRY_AGAIN);
-  const ineffective = [...Map.groupBy(attempted, ({ level }) => level).values()].flatMap(
-    (group) => {
-      const missing = group.map(({ name }) => name);
-      const error = effects.find((each) => missing.includes(each.kind) && each.error)?.error;
-      const problem = describeMissing(missing, group[0]?.level === 'requested', error);
-      return group.map((each) => ({ ...each, problem, detail: { missing } }));
-    },
-  );
-  return [...unsupported, ...ineffective];
+  const unmet = [...Map.groupBy(owed, nameOwed)].flatMap(([name, same]) => {
+    const own = effects.filter((effect) => matches(same[0] as OwedFault, effect));
+    // One miss discredits the other faults of its kind, which may have been too short for the clients to show theirs.
+    const isMet = own.some(({ bitten }) => bitten) && !own.some(isMiss);
+    return isMet ? [] : { name, ...describeNeed(same, own) };
+  });
+  unmet.sort((a, b) => Number(a.isSupported) - Number(b.isSupported));
+  const groups = Map.groupBy(unmet, ({ level, remedy }) => `${level} ${remedy}`);
+  return [...groups.values()].flatMap((group) => {
+    const missing = group.map(({ name }) => name);
+    const error = group.find((each) => each.error)?.error;
+    return group.map(({ name, level, remedy, isSupported }) => ({
+      name,
+      level,
+      reason: 'fault-not-applied',
+      problem: isSupported
+        ? describeMissing(missing, level === 'requested', error)
+        : `no ${name} could be injected`,
+      remedy,
+      detail: { missing },
+    }));
+  });
+}
+
+/** Returns whether the clients were served during a fault that should have stopped the system. */
+export function isMiss({ counters }: Pick<FaultEffect, 'counters'>): boolean {
+  return counters?.['served'] !== undefined;
 }
 
 export interface BatchVerdict {
@@ -90,15 +104,14 @@ function matches({ kind, nodes }: OwedFault, effect: FaultEffect): boolean {
   return kind === effect.kind && (nodes?.some((node) => effect.nodes?.includes(node)) ?? true);
 }
 
-function toObligation(name: string, same: readonly OwedFault[]): Obligation {
-  const isRequested = same.some(({ origin }) => origin !== 'default');
+function describeNeed(same: readonly OwedFault[], effects: readonly FaultEffect[]): Need {
   const unsupported = same.find((each) => each.unsupported)?.unsupported;
+  const miss = effects.find(isMiss);
   return {
-    name,
-    level: isRequested ? 'requested' : 'default',
-    reason: 'fault-not-applied',
-    problem: unsupported ? `no ${name} could be injected` : describeMissing([name], isRequested),
-    remedy: unsupported ?? TRY_AGAIN,
+    level: same.some(({ origin }) => origin !== 'default') ? 'requested' : 'default',
+    isSupported: unsupported === undefined,
+    error: (miss ?? effects.find((each) => each.error))?.error,
+    remedy: unsupported ?? (miss === undefined ? TRY_AGAIN : START_SERVER),
   };
 }
 

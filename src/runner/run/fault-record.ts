@@ -26,8 +26,6 @@ export interface FaultRecord {
   readonly maintenance?: MaintenanceRecord;
   /** Whether the fault demonstrably took effect. */
   readonly bitten: boolean;
-  /** Whether the clients have shown that it had no effect, whatever the runtime reported. `error` is then the evidence. */
-  readonly missed?: boolean;
   readonly error: string | undefined;
   /** Whether the faults ended here, because nodes that outlive the run did not recover. */
   readonly unrecovered?: boolean;

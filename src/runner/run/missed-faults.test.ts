@@ -86,11 +86,15 @@ test.each<[string, Scenario]>([
 });
 
 test.each([
-  ['unknown if no other pause counts', [{}], 'requested'],
-  ['weak if another pause counts', [{}, { atNs: 300, nodes: ['n1'] }], 'default'],
-])('a pass with a missed pause is %s', (_, faults, level) => {
+  ['alone', [{}]],
+  ['beside one that no client could observe', [{}, { atNs: 300 }]],
+])('a missed pause %s leaves its kind unmet, and more time is not the remedy', (_, faults) => {
   const run = { faults: play({ faults }), crashes: [], notRecovered: [], notServed: [] };
   expect(listUnmet({ ...run, interrupted: false }, { allowMissingFaults: false })).toMatchObject([
-    { level, problem: expect.stringContaining('while all nodes were paused') },
+    {
+      level: 'requested',
+      problem: expect.stringContaining('while all nodes were paused'),
+      remedy: 'start the server itself as the command of a node',
+    },
   ]);
 });

@@ -35,7 +35,6 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   const faults = [
     hasStepTriggers(planned) ? checkDiskSteps(run.faults) : undefined,
     ...findMissingFaults(owedFaults, listEffects(run.faults)),
-    checkMisses(run),
     checkDataFaulted(run.faults, requirements.services, run.interrupted),
   ];
   const exercise = [
@@ -51,16 +50,6 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   ]
     .filter((unmet) => unmet !== undefined)
     .toSorted((a, b) => rank(a) - rank(b));
-}
-
-/** The faults whose effect the clients cannot show have probably missed the server too, although they count as effective. */
-function checkMisses({ faults }: RunEvents): Obligation | undefined {
-  const miss = faults.find(
-    ({ missed, fault }) =>
-      missed && faults.some((each) => each.bitten && each.fault.kind === fault.kind),
-  );
-  if (miss?.error === undefined) return undefined;
-  return describeShortfall(miss.error, 'start the server itself as the command of a node');
 }
 
 function checkVacuity(
