@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../../history/directory.case.ts';
 import { readEnvFiles } from './env-files.ts';
@@ -22,11 +22,27 @@ test('reads the environment files that a command may load, but no named pipe', (
   expect(values).toEqual(read);
 });
 
-test('reads an unquoted # both as a comment and as part of the value', () => {
-  const directory = join(root, 'django');
-  mkdirSync(join(directory, '.git'), { recursive: true });
-  writeFileSync(join(directory, '.env'), 'SECRET_KEY=made#up # A comment\n');
-  expect(readValues('', directory)).toEqual(['made', 'made#up']);
+function createProject(name: string, file: string, text: string): string {
+  const directory = join(root, name);
+  for (const each of ['.git', dirname(file)]) mkdirSync(join(directory, each), { recursive: true });
+  writeFileSync(join(directory, file), text);
+  return directory;
+}
+
+test.each([
+  ['an unquoted #', 'KEY=made#up # A comment\n', ['made', 'made#up']],
+  ['a colon', 'KEY: made-up\n', ['made-up']],
+  ['two definitions', 'KEY="first"\nKEY=last\n', ['last', 'first']],
+  ['a byte order mark and CRLF', '\uFEFFKEY=made up\r\nOTHER=1\r\n', ['made up']],
+  ['over a megabyte', `KEY=made-up\n#${'-'.repeat(1e6)}`, []],
+])('has the values that any loader reads from a file with %s', (name, text, expected) => {
+  const files = readEnvFiles('', createProject(name, '.env', text));
+  expect(files.flatMap(({ variables }) => variables['KEY'] ?? [])).toEqual(expected);
+});
+
+test("reads the .env beside a Django project's settings", () => {
+  const directory = createProject('django', 'mysite/.env', 'SECRET_KEY=made-up');
+  expect(readValues('python manage.py runserver', directory)).toEqual(['made-up']);
 });
 
 test('reads the files of every directory up to the root of the repository', () => {

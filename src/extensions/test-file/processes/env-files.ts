@@ -4,8 +4,14 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 
 const ENV_FILE = /^\.env|\.env$/;
-/** Node ends an unquoted value at any `#`, but shells and python-dotenv do not. Django's keys often contain one. */
-const VALUE_WITH_HASH = /^(?:export )?(\w+) ?= ?([^\s"'#]+#\S*)/gm;
+/** A larger file is not configuration, and parsing it could take minutes. */
+const MAX_FILE_BYTES = 1e6;
+/**
+ * A line as other loaders read it. Node ends an unquoted value at any `#`, which Django's keys often contain. It also ignores
+ * `NAME: value`, which the dotenv packages of npm and Ruby accept, and all definitions of a variable but the last.
+ */
+const DEFINITION =
+  /^(?:export )?(\w+)(?: ?= ?|: )(?:"(.*?)"|'(.*?)'|([^\s"'#]\S*(?: +[^\s#]\S*)*))/gm;
 
 type Variables = Record<string, string>;
 
@@ -18,11 +24,13 @@ export interface EnvFile {
 
 /**
  * Looks at the paths that the command names, as in `cd api` or `--env-file=../test.env`, and in every directory from its own
- * up to the root of the repository, because npm runs a script in the root of its package.
+ * up to the root of the repository, because npm runs a script in the root of its package. It also looks for `.env` one level
+ * down, where Django has its settings.
  */
 export function readEnvFiles(command: string, directory: string): EnvFile[] {
   const named = command.split(/[\s=;&|()'"]+/).map((word) => resolve(directory, word));
-  const paths = [...listAncestors(resolve(directory)), ...named].flatMap(listFiles);
+  const below = listFiles(resolve(directory)).map((path) => join(path, '.env'));
+  const paths = [...listAncestors(resolve(directory)), ...named].flatMap(listFiles).concat(below);
   return [...new Set(paths)]
     .filter((path) => ENV_FILE.test(basename(path)))
     .flatMap((path) =>
@@ -48,16 +56,22 @@ function listFiles(path: string): string[] {
 }
 
 function parseEnvFile(text: string): Variables[] {
-  const whole = Array.from(text.matchAll(VALUE_WITH_HASH), ([, name = '', value = '']) => ({
-    [name]: value,
-  }));
-  return text === '' ? [] : [parseEnv(text) as Variables, ...whole];
+  const parsed = parseEnv(text) as Variables;
+  const others = [...text.matchAll(DEFINITION)].flatMap((match): Variables[] => {
+    const [, name = '', double, single, bare = ''] = match;
+    const value = double ?? single ?? bare;
+    return value === parsed[name] ? [] : [{ [name]: value }];
+  });
+  return text === '' ? [] : [parsed, ...others];
 }
 
 function readText(path: string): string {
   try {
+    const stats = statSync(path);
     // A password manager may provide the file as a named pipe, which would block.
-    return statSync(path).isFile() ? readFileSync(path, 'utf8') : '';
+    if (!stats.isFile() || stats.size > MAX_FILE_BYTES) return '';
+    // Trimming removes a byte order mark, which would become part of the first name.
+    return readFileSync(path, 'utf8').trim();
   } catch {
     return '';
   }
