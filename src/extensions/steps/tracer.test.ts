@@ -9,7 +9,7 @@ import { Tracer } from './tracer.ts';
 const KEY = 'fuzz-0ezj-1-1fe38a80-10';
 const UUID = '3f2b8c1e-9a4d-4e7f-b6c5-0d1e2f3a4b5c';
 
-function describeStep(text: string): StepText {
+function describeStep(text: string, shape = ''): StepText {
   const tracer = new Tracer({
     prefix: KEY.replace(/-10$/, ''),
     clock: REAL_CLOCK,
@@ -17,7 +17,7 @@ function describeStep(text: string): StepText {
     isWorker: () => false,
   });
   const link = { route: { from: 'api', to: 'db' } };
-  const step = { link, request: { text, shape: text }, replies: [{ text }], unanswered: 0 };
+  const step = { link, request: { text, shape }, replies: [{ text }], unanswered: 0 };
   return tracer.describe(step as unknown as Step);
 }
 
@@ -28,8 +28,14 @@ test.each([
   ],
   [`SET job-${KEY}-${UUID} 1999500017`, `SET job-${KEY}-<36 bytes> 1999500017`],
   ['POST /v1/charges/ch_3Nq8xK2eZvKYlo2C1x9/refund', 'POST /v1/charges/ch_<19 bytes>/refund'],
-])('shows the opaque value in %s by its length, but keeps the shape', (text, shown) => {
-  expect(describeStep(text)).toMatchObject({ text: shown, reply: shown, shape: text });
+])('shows the opaque value in %s by its length', (text, shown) => {
+  expect(describeStep(text)).toMatchObject({ text: shown, reply: shown });
+});
+
+test('shows the names in a statement, however they are spelled, and keeps its shape', () => {
+  const shape = 'SELECT "s3BucketRegionName" FROM "OAuthAccessGrants" WHERE id = ?';
+  const text = shape.replace('?', '<36 bytes>');
+  expect(describeStep(shape.replace('?', UUID), shape)).toMatchObject({ text, shape });
 });
 
 test.each([

@@ -115,14 +115,14 @@ export class Tracer implements LinkListener {
     const { text, shape, kind } = step.request;
     const described = this.#texts.get(step) ?? {
       to: step.link.route.to,
-      text: this.#format(text),
+      text: this.#format(text, shape),
       shape: limitText(shape),
       ...(kind !== 'read' && kind !== 'begin' && { isWrite: true as const }),
       ...(step.isPushed === true && { isPushed: true as const }),
     };
     this.#texts.set(step, described);
     const replies = step.replies.map((reply) => reply.text).filter(Boolean);
-    if (step.unanswered === 0) described.reply ??= this.#format(replies.join('; '));
+    if (step.unanswered === 0) described.reply ??= this.#format(replies.join('; '), shape);
     return described;
   }
 
@@ -161,10 +161,10 @@ export class Tracer implements LinkListener {
   }
 
   /** Only the displayed text hides values. Shapes must not change, because stored schedules name their steps by them. */
-  #format(text: string): string {
+  #format(text: string, shape: string): string {
     const pieces = redact(text).split(this.#keyName);
     return limitText(
-      pieces.map((piece, i) => (i % 2 === 1 ? piece : hideOpaqueValues(piece))).join(''),
+      pieces.map((piece, i) => (i % 2 === 1 ? piece : hideOpaqueValues(piece, shape))).join(''),
     );
   }
 

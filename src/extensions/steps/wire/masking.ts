@@ -53,11 +53,14 @@ export function maskIds(text: string): string {
 
 /**
  * Replaces each long opaque value with its length, because it may be a secret or encode one. The readable parts around it
- * remain, such as the other segments of a path.
+ * remain, such as the other segments of a path. So do the names in the step's shape, which is stored in any case.
  */
-export function hideOpaqueValues(text: string): string {
+export function hideOpaqueValues(text: string, shape: string): string {
+  const names = new Set(shape.match(ENCODED_PART));
   return text.replaceAll(ENCODED_TEXT, (run) => {
-    const parts = [...run.matchAll(ENCODED_PART)].filter(([part]) => !READABLE_PART.test(part));
+    const parts = [...run.matchAll(ENCODED_PART)].filter(
+      ([part]) => !READABLE_PART.test(part) && !names.has(part),
+    );
     if (parts.map(([part]) => part).join('').length < MIN_OPAQUE_LENGTH) return run;
     const { index: start } = parts[0] as RegExpExecArray;
     const { 0: last, index } = parts.at(-1) as RegExpExecArray;
