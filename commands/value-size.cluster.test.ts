@@ -10,6 +10,7 @@ import { freePorts, LOOPBACK } from '../src/cluster/ports.ts';
 import { findProgram } from '../src/cluster/target/find-program.ts';
 import { RespClient } from '../src/cluster/target/resp-client.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
+import { startReplicas } from '../src/kv/server/replicas.case.ts';
 import { flattenReply } from '../targets/redis/operations.ts';
 
 const root = testDirectory();
@@ -93,17 +94,26 @@ test.runIf(isInstalled('etcd'))('etcd keeps half of its quota', async () => {
 });
 
 test.runIf(isInstalled('etcd'))(
-  'the runs of a batch share that half, also with lists (nightly)',
+  'a list that outgrows that half is replaced (nightly)',
   async () => {
     const { url, flags } = await startEtcd();
-    const { output } = await fuzz(
-      `${flags} --seeds 1..8 --workload list-append --ops 200 --value-size 1000`,
-    );
-    expect(output).toContain('No large value was written and read');
-    // The small values of the later runs take some space too.
-    expect(await readDatabaseBytes(url)).toBeLessThan(2_600_000);
+    const lists =
+      '--workload list-append --mix append=1 --keys 1 --ops-per-key 100 --concurrency 1';
+    const { code, output } = await fuzz(`${flags} --seed 1 --ops 100 ${lists} --value-size 1000`);
+    expect([code, output]).toEqual([0, expect.stringMatching(/errors \d × not sent/)]);
+    expect(await readDatabaseBytes(url)).toBeLessThan(2_000_000);
   },
 );
+
+test.runIf(isInstalled('etcd'))('the runs of a batch share that half (nightly)', async () => {
+  const { url, flags } = await startEtcd();
+  const { output } = await fuzz(
+    `${flags} --seeds 1..6 --workload register --ops 200 --value-size 10000`,
+  );
+  expect(output).toContain('seed 5 ');
+  // The small values of the later runs take some space too.
+  expect(await readDatabaseBytes(url)).toBeLessThan(2_600_000);
+});
 
 test.runIf(isInstalled('nats-server'))(
   'NATS stays within the limit of the account (nightly)',
@@ -122,13 +132,25 @@ test.runIf(isInstalled('nats-server'))(
   },
 );
 
-test('a running cluster of the built-in store has its limit read (nightly)', async () => {
+test('the built-in store keeps half of its memory, also with padded values (nightly)', async () => {
+  await using cluster = await startReplicas(1, ['--max-memory-mb', '100']);
+  const flags = `--address ${LOOPBACK}:${cluster.nodes[0]?.port} --seed 1 --rate max --ops 400`;
+  const lists = await fuzz(`${flags} --workload append --value-size 100000`);
+  expect([lists.code, lists.output]).toEqual([0, expect.stringContaining(SMALL_VALUES)]);
+  const { output } = await fuzz(`${flags} --workload mutex --keys 400 --value-size 1500000`);
+  expect(output).toContain('the run ended early');
+  expect(output).not.toContain('OOM');
+});
+
+test('a run on a named cluster must read a payload too (nightly)', async () => {
   await start(['cluster', 'up', '--nodes', '3', '--runtime', 'process']).ended;
   onTestFinished(async () => void (await start(['cluster', 'down']).ended));
-  // The revisions of one such list could take over a terabyte.
-  const lists = '--workload append --ops-per-key 350000 --value-size 20';
+  const counters = '--mix read=1,add=1 --value-size 1000';
   const { code, output } = await fuzz(
-    `--cluster default --nemesis none --seed 1 --ops 200 ${lists}`,
+    `--cluster default --nemesis none --seed 1 --ops 200 ${counters}`,
   );
-  expect([code, output]).toEqual([2, expect.stringContaining('half of the free space of hermes')]);
+  expect([code, output]).toEqual([
+    2,
+    expect.stringContaining('No large value was written and read'),
+  ]);
 });

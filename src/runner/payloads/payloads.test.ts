@@ -12,7 +12,7 @@ import { recordInMemory } from '../../history/recorder.ts';
 import { buildHeader } from '../plan/history-header.ts';
 import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../setup/user-modules.ts';
-import { PayloadBudget } from './payload-budget.ts';
+import { OVER_BUDGET, PayloadBudget } from './payload-budget.ts';
 import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
 import { addDamage, excuseExhaustion } from '../run/payload-verdict.ts';
 import { withPayloads } from './with-payloads.ts';
@@ -119,8 +119,8 @@ describe('a client with payloads', () => {
 });
 
 describe('a budget', () => {
-  function open(limitBytes: number, invoke: Client['invoke'], listLength?: number) {
-    const meter = { budget: new PayloadBudget({ valuesInFlight: 1, listLength }), hasRead: false };
+  function open(limitBytes: number, invoke: Client['invoke'], hasLists = false) {
+    const meter = { budget: new PayloadBudget({ valuesInFlight: 1, hasLists }), hasRead: false };
     meter.budget.limitBytes = limitBytes;
     const target = { connect: async () => ({ invoke }) } as unknown as Target;
     return { meter, opened: withPayloads(target, 1, SIZES, meter).connect({} as NodeInfo, signal) };
@@ -150,7 +150,7 @@ describe('a budget', () => {
               () => '',
               ({ message }: Error) => message,
             );
-            if (error.startsWith('no space')) continue;
+            if (error === OVER_BUDGET) continue;
             expect(error).toBe(isCas && reference.get(key) !== expected ? 'mismatch' : '');
             if (error === '') reference.set(key, next);
           }
@@ -160,14 +160,28 @@ describe('a budget', () => {
     );
   });
 
-  test('gives payloads to all elements of a list or to none', async () => {
-    const sent: string[] = [];
-    const record: Client['invoke'] = async ({ value }) => void sent.push(JSON.stringify(value));
-    const client = await open(2000, record, 3).opened;
-    for (const value of [1, 2, 3])
-      for (const key of [7, 8])
-        await client.invoke({ f: 'txn', key: 0, value: [['append', key, value]] }, signal);
-    expect(sent.map((text) => text.length > 100)).toEqual([true, false, true, false, true, false]);
+  test('bounds the revisions of lists of any length, and gives payloads to all elements of a list or to none', async () => {
+    const keys = fc.array(fc.nat(3), { size: 'medium', maxLength: 40 });
+    await fc.assert(
+      fc.asyncProperty(fc.nat(10_000), keys, async (limit, appends) => {
+        const lists: Value[][] = [[], [], [], []];
+        let bytes = 0;
+        const append: Client['invoke'] = async ({ value }) => {
+          const [[, key, element]] = value as [[string, number, Value]];
+          const list = lists[key] as Value[];
+          list.push(element);
+          if (typeof element === 'string') bytes += list.length * element.length;
+        };
+        const client = await open(limit, append, true).opened;
+        for (const [i, key] of appends.entries())
+          await client
+            .invoke({ f: 'txn', key: 0, value: [['append', key, i]] }, signal)
+            .catch(({ message }: Error) => expect(message).toBe(OVER_BUDGET));
+        expect(bytes).toBeLessThanOrEqual(limit / 2);
+        for (const list of lists)
+          expect(new Set(list.map((each) => typeof each)).size).toBeLessThan(2);
+      }),
+    );
   });
 
   test('does not count the echo of a write as a read', async () => {

@@ -5,12 +5,13 @@ import { withTimeout } from '../../base/timers.ts';
 import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Evidence, Obligation } from '../obligations/obligation.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunControls, RunExtension } from './run-extension.ts';
-import { PayloadBudget } from '../payloads/payload-budget.ts';
+import { OVER_BUDGET, PayloadBudget } from '../payloads/payload-budget.ts';
 import { MIXED_MEAN_BYTES } from '../payloads/payload-codec.ts';
 import { type PayloadMeter, WRITES } from '../payloads/with-payloads.ts';
 
@@ -56,16 +57,13 @@ class SpaceGuard implements RunExtension, PayloadMeter {
     this.#plan = plan;
     this.#target = target;
     this.#reserve = reserve;
-    const { txnLength = 1, opsPerKey } = plan.workload;
     this.budget = new PayloadBudget({
-      valuesInFlight: plan.clients.count * txnLength,
-      listLength: workload.needs.includes('append') ? opsPerKey : undefined,
+      valuesInFlight: plan.clients.count * (plan.workload.txnLength ?? 1),
+      hasLists: workload.needs.includes('append'),
     });
   }
 
   async prepare({ infos = [] }: System): Promise<void> {
-    // Padding has a fixed size, so it cannot be limited during the run.
-    if (this.#plan.workload.payloads === undefined) return;
     const free = Math.min(...(await Promise.all(infos.map((node) => this.#readFreeBytes(node)))));
     if (free === Infinity) return;
     this.#reserve.bytes ??= free / 2;
@@ -87,9 +85,21 @@ class SpaceGuard implements RunExtension, PayloadMeter {
     ]);
   }
 
+  onOperation({ type, index, f, key, error }: HistoryEvent): void {
+    // A fresh key takes small values, whereas further updates of this one would fail too.
+    if (error === OVER_BUDGET && typeof key === 'number') this.#run?.keys.retire(key);
+    const { payloads, valueBytes } = this.#plan.workload;
+    if (payloads !== undefined || type !== 'invoke' || !WRITES.includes(f)) return;
+    // Padding has a fixed size, so the run cannot continue with small values.
+    if (!this.budget.admit(index, index, valueBytes, true)) this.#run?.stop();
+  }
+
   conclude(done: () => void): void {
-    const text = `the run continued with small values, because ${this.#describeLimit()}`;
-    if (this.budget.hasDeclined && this.hasRead) this.#run?.emit({ type: 'note', text });
+    const isPadded = this.#plan.workload.payloads === undefined;
+    const effect = isPadded ? 'ended early' : 'continued with small values';
+    const text = `the run ${effect}, because ${this.#describeLimit()}`;
+    if (this.budget.hasDeclined && (isPadded || this.hasRead))
+      this.#run?.emit({ type: 'note', text });
     done();
   }
 
@@ -126,7 +136,7 @@ class SpaceGuard implements RunExtension, PayloadMeter {
 
   #describeLimit(): string {
     const bytes = formatBytes(this.#limitBytes);
-    return `payloads may use only ${bytes}, at most half of the free space of ${this.#plan.system}`;
+    return `large values may use only ${bytes}, at most half of the free space of ${this.#plan.system}`;
   }
 }
 
