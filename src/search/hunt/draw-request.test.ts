@@ -384,4 +384,11 @@ describe('heavy rounds', () => {
     const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
     expect(listRounds(space).flat().some(isHeavy)).toBe(expected);
   });
+
+  test('do not fill a running store with many values of a moderate size', async () => {
+    const flags = { system: 'etcd', address: 'db:2379', valueBytes: 2000 };
+    const { space } = await draw(flags, 0, { runtime: 'address db:2379' });
+    const sizes = listRounds(space).flatMap((round) => round.map((each) => each.valueBytes ?? 0));
+    expect(Math.max(...sizes)).toBe(0);
+  });
 });

@@ -185,7 +185,7 @@ function limitValueSize(
   context: PlanContext,
   skipped: Skipped[],
 ): PlanRequest {
-  if (!isHeavy(request) || !(isAlreadyRunning(request) || holdsUserData(context))) return request;
+  if (!request.valueBytes || !(isAlreadyRunning(request) || holdsUserData(context))) return request;
   skipped.push({
     what: 'large values',
     reason: 'a hunt could fill a cluster that was already running; use hermes fuzz --value-size',
