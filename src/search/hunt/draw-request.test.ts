@@ -389,6 +389,6 @@ describe('heavy rounds', () => {
     const flags = { system: 'etcd', address: 'db:2379', valueBytes: 2000 };
     const { space } = await draw(flags, 0, { runtime: 'address db:2379' });
     const sizes = listRounds(space).flatMap((round) => round.map((each) => each.valueBytes ?? 0));
-    expect(Math.max(...sizes)).toBe(0);
+    expect(new Set(sizes)).toEqual(new Set([0]));
   });
 });
