@@ -145,17 +145,18 @@ async function describeRestartedNode(
   const target = await restoreTarget(description.target);
   const [node] = clientNodes([requireNode(description, name)]);
   if (target === undefined || node === undefined) return '';
-  try {
-    await untilResponds(target, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
-  } catch (error) {
+  const explain = ({ message }: Error): never => {
     throw new UserError(
-      `${name} is running but did not respond within ${RESPONSE_TIMEOUT_MS / 1000} s.`,
-      `${(error as Error).message}. See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
+      `${name} was restarted but does not respond.`,
+      `${message}. See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
     );
-  }
+  };
+  await untilResponds(target, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)).catch(explain);
   const end = performance.now() + SERVING_TIMEOUT_MS;
   for (;;) {
-    const status = await target.status?.(node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+    const status = await target
+      .status?.(node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS))
+      .catch(explain);
     if (status === undefined) return '';
     const { state, incarnation, epoch } = status;
     if (state === 'serving') {

@@ -1,5 +1,7 @@
 /** Tracks the members of a cluster, including those that joined or left after the start, and controls them. */
+import { appendFile } from 'node:fs/promises';
 import type { Server } from 'node:net';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -10,7 +12,7 @@ import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
 import { getClusterId, getSecret } from '../target/target-spec.ts';
-import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
+import type { Command, Driver, DriverEvent, Exit, Programs } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { NodePackets } from '../netns/node-packets.ts';
@@ -33,8 +35,8 @@ export class Cluster {
   basePort = 0;
   /** Called whenever a member starts again, whatever the cause. */
   onRestart: (node: NodeName) => void = () => {};
-  /** Called if the cluster cannot continue. */
-  onLost: (reason: string) => void = () => {};
+  /** Called if the supervisor has stopped a member that cannot continue. */
+  onExit: (exit: Exit) => void = () => {};
   readonly #config: SupervisorConfig;
   readonly #stopping: AbortSignal;
   readonly #packets: NodePackets;
@@ -87,17 +89,21 @@ export class Cluster {
     Object.assign(member, { state: event.state, pid: event.pid });
     for (const port of this.#forwardedPorts.get(member.node) ?? [])
       if (event.state === 'down') port.close();
-      else if (hasStarted) this.#reopen(member.node, port);
+      else if (hasStarted) this.#reopen(member.node, port).catch(() => {});
     if (hasStarted && ++member.starts > 1) this.onRestart(member.node);
   }
 
-  /** Clients must not send their requests to whatever process has taken the port in the meantime. */
-  #reopen(node: NodeName, port: ForwardedPort): void {
-    port
-      .reopen(async (number) => this.driver.isListening?.(node, number).catch(() => true) ?? true)
-      .catch(({ message }: Error) =>
-        this.onLost(`a port of ${node} was taken while it was down: ${message}`),
+  /** If another process has taken the port, the member exits, as it would if it had to bind the port itself. */
+  async #reopen(node: NodeName, port: ForwardedPort): Promise<void> {
+    try {
+      await port.reopen(
+        async (number) => this.driver.isListening?.(node, number).catch(() => true) ?? true,
       );
+    } catch (error) {
+      const line = `hermes stopped ${node}, because its port was taken: ${(error as Error).message}`;
+      if (await this.kill(node)) this.onExit({ node, code: 1, signal: null, log: [line] });
+      await appendFile(join(this.#config.logDir, `${node}.log`), `${line}\n`);
+    }
   }
 
   /** Applies the active packet faults to a member's new network. Returns whether any of them involves it. */

@@ -59,7 +59,7 @@ export class Supervisor {
     this.#site = createClusterFaultSite({ cluster, programs, config, target, signal });
     const engine = new FaultEngine(this.#site);
     cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
-    cluster.onLost = (reason) => this.handleEvent({ type: 'lost', reason });
+    cluster.onExit = (exit) => this.handleEvent({ type: 'exit', ...exit });
     this.#config = config;
     this.#cluster = cluster;
     this.#programFaults = programs;
