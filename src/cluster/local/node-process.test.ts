@@ -59,7 +59,7 @@ test.runIf(process.platform === 'linux').each([
   const node = new NodeProcess('n1', join(dir, 'n1.log'), exited.resolve);
   const daemon = `trap 'kill $!; echo TERM; exit' TERM; sleep 60 & echo ready; wait`;
   const script = '(setsid env -i /bin/sh -c "$0" &); exec sleep 60';
-  const env = { [MARKER_VARIABLE]: dir };
+  const env = { [MARKER_VARIABLE]: `${dir}/n1` };
   await node.start([shell, '-c', script, daemon], { command: '', args: [], env });
   await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
   if (ending === 'exits') {
@@ -79,9 +79,28 @@ test.each(['', 'exec'])(
     const worker = `trap 'echo worker; exit' TERM; sleep 60 & echo ready; wait`;
     const parent = `trap 'sleep 0.2; echo parent; exit' TERM; sh -c "$0" & wait`;
     const argv = ['/bin/sh', '-c', `trap exit TERM; ${prefix} sh -c "$0" "$1"`, parent, worker];
-    await node.start(argv, { command: '', args: [], env: { [MARKER_VARIABLE]: dir } });
+    await node.start(argv, { command: '', args: [], env: { [MARKER_VARIABLE]: `${dir}/n1` } });
     await expect.poll(() => lastLines(node.logFile), { timeout: 20_000 }).toEqual(['ready']);
     await node.stop(10_000);
     expect(lastLines(node.logFile)).toEqual(['ready', 'parent', 'worker']);
+  },
+);
+
+test.each(['inherited/n1', 'constant'])(
+  'a kill spares another node that was given the same marker (%s)',
+  async (marker) => {
+    const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const program = { command: '', args: [], env: { [MARKER_VARIABLE]: marker } };
+    const createNode = (): NodeProcess => new NodeProcess('n1', join(dir, 'n1.log'), () => {});
+    const victim = createNode();
+    const other = createNode();
+    process.env[MARKER_VARIABLE] = 'inherited/n1';
+    const started = [victim, other].map((node) => node.start(['sleep', '60'], program));
+    delete process.env[MARKER_VARIABLE];
+    await Promise.all(started);
+    onTestFinished(async () => void (await other.kill()));
+    await victim.kill();
+    expect(await other.hold(true)).toBe(true);
   },
 );

@@ -76,7 +76,7 @@ export class NodeProcess {
   /** `argv` is the program's command line, after any prefix that enters the node's namespace. */
   async start(argv: readonly string[], program: Command): Promise<void> {
     if (this.#child !== undefined) throw new Error(`${this.node} is already running`);
-    const ownMarker = program.env?.[MARKER_VARIABLE];
+    const ownMarker = this.#findOwnMarker(program);
     this.#marker = ownMarker ?? this.#marker;
     this.#userCommand = ownMarker === undefined ? undefined : argv;
     const env = { ...program.env, [MARKER_VARIABLE]: this.#marker };
@@ -103,6 +103,16 @@ export class NodeProcess {
       this.#child = undefined;
       throw new Error(`${this.node} cannot be started: ${error.message}`);
     });
+  }
+
+  /**
+   * A test file names the run and the node in its markers. Any other value, such as one that a target has copied from an
+   * inherited environment, would also select the processes of other nodes and runs.
+   */
+  #findOwnMarker({ env }: Command): string | undefined {
+    const marker = env?.[MARKER_VARIABLE];
+    const isOwn = marker?.endsWith(`/${this.node}`) && marker !== process.env[MARKER_VARIABLE];
+    return isOwn ? marker : undefined;
   }
 
   async hold(paused: boolean): Promise<boolean> {
