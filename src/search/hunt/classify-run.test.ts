@@ -47,8 +47,8 @@ test('an unknown verdict is suspect if the cluster did not recover, and otherwis
   expect(classify({ valid: 'unknown', reason: 'budget' })).toBe('unknown verdict (budget)');
 });
 
-test('a run without responses is suspect, unless its client may lack an operation', () => {
-  const unanswered = (successes: number, served: string[], plan = {}) => {
+test('a run without responses is suspect, unless its client or its faults explain that', () => {
+  const unanswered = (successes: number, served: string[], plan = {}, nemesis: object[] = []) => {
     const run = {
       plan: { ...PLAN, clients: {}, ...plan },
       verdict: {
@@ -56,13 +56,15 @@ test('a run without responses is suspect, unless its client may lack an operatio
         reason: 'no-response',
         detail: { operations: ['txn with writes'] },
       },
-      history: { events: Array(successes).fill({ type: 'ok', f: 'read' }), nemesis: [] },
+      history: { events: Array(successes).fill({ type: 'ok', f: 'read', time: 2 }), nemesis },
       faults: [],
     };
     return classifyRun(run as unknown as FinishedRun, { knobs: [], known: [], served }).class;
   };
   expect([unanswered(0, []), unanswered(5, ['txn'])]).toEqual(['suspect', 'suspect']);
   expect([unanswered(5, ['read']), unanswered(0, [], { sim: {} })]).toEqual(['wasted', 'wasted']);
+  const healedAt = (time: number) => unanswered(5, ['txn'], {}, [{ f: 'stop kill', time }]);
+  expect([healedAt(1), healedAt(3)]).toEqual(['wasted', 'suspect']);
 });
 
 test('a caveat excuses an anomaly unless the user expects a guarantee, but never a crash', () => {

@@ -1,4 +1,5 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
+import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import { getSignature, matchesSignature } from '../../checkers/signature.ts';
 import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
@@ -8,6 +9,7 @@ import type { History } from '../../history/event.ts';
 import { countRaces } from '../../runner/clients/count-races.ts';
 import { findCaveat } from '../../runner/plan/caveat.ts';
 import { describePayloads } from '../../runner/plan/plan-payloads.ts';
+import { type FaultEffect, isMiss } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
@@ -20,7 +22,8 @@ export interface FinishedRun {
   readonly plan: Plan;
   readonly verdict: Verdict;
   readonly history: History;
-  readonly faults: readonly Pick<FaultResult, 'id' | 'kind' | 'shape' | 'bitten' | 'step'>[];
+  readonly faults: readonly (Omit<FaultEffect, 'nodes'> &
+    Pick<FaultResult, 'id' | 'shape' | 'step'>)[];
   readonly diskSteps?: Coverage['diskSteps'];
   readonly leaderChanges: number | null;
 }
@@ -61,6 +64,8 @@ export type ClassifiedRun = WastedRun | CountedRun;
 
 export const NO_PROGRESS = 'almost no operation succeeded';
 
+export const MISSED_SERVER = 'a fault missed the server';
+
 export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-recovered',
   'not-served',
@@ -93,6 +98,9 @@ export function classifyRun(
     !isSuspect(verdict, run, served)
   )
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
+  const miss = verdict.valid === true ? faults.find(isMiss) : undefined;
+  if (miss?.error !== undefined)
+    return { class: 'wasted', cause: MISSED_SERVER, why: `${capitalize(miss.error)}.` };
   const noProgress = explainNoProgress(run);
   if (noProgress !== undefined) return { class: 'wasted', cause: NO_PROGRESS, why: noProgress };
   const successes = listSuccesses(history);
@@ -141,9 +149,13 @@ function isSuspect(
   if (reason !== 'no-response') return SUSPECT_REASONS.has(reason);
   // The simulator and a test file have their own checks of liveness, and an action may fail by design.
   if (plan.sim !== undefined || plan.workload.isTest) return false;
+  const successes = listSuccesses(history);
+  // The faults may have spanned every attempt of an operation, so they explain it if the system responded afterwards.
+  const healedNs = history.nemesis.at(-1)?.time ?? Infinity;
+  if (successes.some(({ time }) => time > healedNs)) return false;
   const unanswered = (detail?.['operations'] ?? []) as readonly string[];
   return (
-    listSuccesses(history).length === 0 ||
+    successes.length === 0 ||
     unanswered.some((operation) => served.includes(operation.replace(/ .*/, '')))
   );
 }

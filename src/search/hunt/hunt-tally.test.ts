@@ -4,7 +4,12 @@ import { type Random, random } from '../../base/random.ts';
 import { hunt } from '../../report/hunt/hunt.case.ts';
 import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { formatHunt } from '../../report/hunt/hunt-text.ts';
-import type { ClassifiedRun, CountedRun } from './classify-run.ts';
+import {
+  type ClassifiedRun,
+  classifyRun,
+  type CountedRun,
+  type FinishedRun,
+} from './classify-run.ts';
 import type { GroupStatus } from './hunt-result.ts';
 import { addTallies, EMPTY_TALLY, tallyRun } from './hunt-tally.ts';
 import { conclude } from './hunt-verdict.ts';
@@ -165,4 +170,14 @@ test('a pass is weak until some shard has injected the partitions that another c
   const partitioned = shard(2, { ...PASSED, features: { fault: ['partition:one'] } });
   for (const results of [[weak, partitioned], [weak]])
     expect(mergeHunts(results, [])).not.toHaveProperty('weak');
+});
+
+test('one fault that missed the server keeps a hunt from passing', () => {
+  const faults = [{ kind: 'pause', bitten: false, counters: { served: 1 }, error: 'it served' }];
+  const run = { verdict: { valid: true }, faults } as unknown as FinishedRun;
+  const missed = classifyRun(run, { knobs: [], known: [] });
+  expect(conclude(sum([...times(20, PASSED), missed]))).toMatchObject({
+    valid: 'unknown',
+    why: expect.stringContaining('the faults do not reach the server'),
+  });
 });

@@ -1,5 +1,6 @@
 /** Draws the conclusions from a tally: the verdict of the hunt, and what the runs of each group have in common. */
 import { plural } from '../../base/format.ts';
+import { MISSED_SERVER } from './classify-run.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
@@ -56,6 +57,9 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     groups.some(({ status, signature }) => status === 'suspect' && signature.startsWith(NOT_ATOMIC))
   )
     return 'Some results match no serial order. Add "atomic: true" to the test if they are bugs, or accept them with "atomic: { except }".';
+  // The faults of the other runs have then probably missed it too, although no client could show that.
+  if (MISSED_SERVER in coverage.wasted)
+    return 'Clients completed updates while all nodes were down or paused, so the faults do not reach the server. Start the server itself as the command of a node.';
   if (runs.wasted > counted) {
     const cause = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a)[0]?.[0] ?? '';
     if (counted + runs.wasted === 1) return `The only run tested nothing: ${asSentence(cause)}`;
