@@ -11,15 +11,34 @@ const ENGINE_TIMEOUT_MS = 2000;
 
 let hasEngine: Promise<boolean> | undefined;
 
-/** Replaces the advice to use network namespaces with their obstacle and another remedy, if they are unavailable. */
+/** Replaces the advice to use network namespaces if they are unavailable, or if the cluster is already running. */
 export async function withNetworkRemedy(
   capabilities: Capabilities,
-  { nodes, hosts, bin, upgradeTo }: PlanRequest,
-  { module, target }: Subject,
+  request: PlanRequest,
+  subject: Subject,
 ): Promise<Capabilities> {
-  const needsRemedy = String(capabilities.partition).endsWith(USE_NETNS) && nodes !== 1 && !hosts;
-  const problem = needsRemedy ? findNetnsBlocker(await netnsProbe()) : undefined;
-  if (problem === undefined) return capabilities;
+  const { nodes, hosts, cluster } = request;
+  if (!String(capabilities.partition).endsWith(USE_NETNS) || nodes === 1 || hosts)
+    return capabilities;
+  const advice = await findAdvice(request, subject);
+  // `hermes fuzz` rejects --runtime together with --cluster.
+  const remedy =
+    cluster === undefined
+      ? advice
+      : advice.replace('use --runtime', 'start the cluster with --runtime');
+  const entries = Object.entries(capabilities).map(([kind, support]) => [
+    kind,
+    support === true || support.replace(USE_NETNS, () => remedy),
+  ]);
+  return Object.fromEntries(entries) as Capabilities;
+}
+
+async function findAdvice(
+  { bin, upgradeTo }: PlanRequest,
+  { module, target }: Subject,
+): Promise<string> {
+  const problem = findNetnsBlocker(await netnsProbe());
+  if (problem === undefined) return USE_NETNS;
   // Containers cannot access the local executables or the files that a user's target may start.
   const fitsDocker = target.needs !== undefined && !module && !bin && !upgradeTo;
   const remedy =
@@ -30,12 +49,7 @@ export async function withNetworkRemedy(
         : 'use Linux, or start Docker and use --compose';
   // The command line of the failed probe would bury the remedy.
   const cause = problem.reason.replace(/^.*: exit \d+: /s, '');
-  const advice = `network namespaces are unavailable (${cause}); ${remedy}`;
-  const entries = Object.entries(capabilities).map(([kind, support]) => [
-    kind,
-    support === true || support.replace(USE_NETNS, () => advice),
-  ]);
-  return Object.fromEntries(entries) as Capabilities;
+  return `network namespaces are unavailable (${cause}); ${remedy}`;
 }
 
 function probeEngine(): Promise<boolean> {
