@@ -1,5 +1,6 @@
 /** Finds Docker Compose and reads a project with it. */
 import { existsSync, readFileSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
 import { redact, redactArguments, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { rememberProxySecrets } from '../docker/client-config.ts';
@@ -88,7 +89,13 @@ function rememberProjectSecrets({ services, secrets = {} }: Project): void {
   }
 }
 
-/** Returns the end of a program's output, without secrets. */
+/** Returns the end of a program's output, without secrets and colors. */
 export function outputTail(output: string, count: number): string {
-  return redact(output.trim().split('\n').slice(-count).join('\n').trim());
+  const lines = stripVTControlCharacters(output).trim().split('\n');
+  return redact(lines.slice(-count).join('\n').trim());
+}
+
+/** Removes empty lines and BuildKit's excerpt of the Dockerfile, which would displace the output of the failed step. */
+export function omitExcerpt(output: string): string {
+  return output.replaceAll(/^(?:-*| *\d+ \|.*)\n/gm, '');
 }

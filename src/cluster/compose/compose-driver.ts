@@ -17,7 +17,7 @@ import { PEER_PORT } from '../ports.ts';
 import { observeChild } from '../observe-child.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
-import { engineEnv, outputTail } from './compose-command.ts';
+import { engineEnv, omitExcerpt, outputTail } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { type ContainerMount, selectDataDirectories } from './data-directories.ts';
 import { createGateway } from './gateway.ts';
@@ -161,8 +161,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       });
     } catch (error) {
       // The engine has already removed the containers of the successful steps.
-      if (containers.length > 0)
-        await this.engine.call(['rm', '--volumes', ...containers]).catch(() => {});
+      if (containers.length > 0) await this.engine.cleanUp(['rm', '--volumes', ...containers]);
       throw error;
     }
   }
@@ -307,7 +306,10 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       (variables) => this.#run(argv, '', variables),
     );
     if (failure !== undefined)
-      throw new UserError('the --setup command failed.', failure || undefined);
+      throw new UserError(
+        'the --setup command failed.',
+        outputTail(failure, FAILURE_LINES) || undefined,
+      );
   }
 
   /** Runs Compose on the copy, which it reads from stdin. */
@@ -316,7 +318,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     const argv = [...this.config.options.command, ...flags, ...args];
     const failure = await this.#run(argv, JSON.stringify(this.#copy), {}, onLine);
     if (failure === undefined) return;
-    const reason = failure.replaceAll(`${this.#name}-`, '');
+    const reason = outputTail(omitExcerpt(failure), FAILURE_LINES).replaceAll(`${this.#name}-`, '');
     const lines = reason
       .split('\n')
       .filter((line) => !/^ *(?:Container|Network|Volume) /.test(line));
@@ -336,7 +338,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     return `Its last health check ended with ${outputTail(checks.slice(checks.lastIndexOf('\nexit ') + 1), FAILURE_LINES)}`;
   }
 
-  /** Returns the end of the command's output if it fails. */
+  /** Returns the command's output, which may contain secrets, if it fails. */
   async #run(
     argv: readonly string[],
     input: string,
@@ -350,6 +352,6 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     const { ended, output } = observeChild(child, [child.stdout, child.stderr]);
     if (onLine) createInterface({ input: child.stdout as Readable }).on('line', onLine);
     child.stdin?.end(input);
-    return (await ended) === 'exit 0' ? undefined : outputTail(output(), FAILURE_LINES);
+    return (await ended) === 'exit 0' ? undefined : output();
   }
 }

@@ -42,6 +42,7 @@ test.each([
 test.each([
   '',
   "\nSee 'docker run --help'.",
+  '\nError: failed to start containers: n1',
   "\n\nUsage:  docker run [OPTIONS] IMAGE\n\nRun 'docker run --help' for more information\n",
 ])('reports the cause of an unrecognized error without the footer %j', (footer) => {
   const { message } = explain(`Error response from daemon: the moon is full${footer}`);

@@ -71,10 +71,13 @@ export function toEngineError(action: string, stderr: string, error: Error): Use
   );
 }
 
+/** Matches the lines that the client prints after the cause. */
+const TRAILER = /^(?:See 'docker|Usage:|Run 'docker|(?:Error: )?failed to start containers)/;
+
 function lastLine(text: string): string | undefined {
   const line = text
     .split('\n')
-    .filter((each) => each.trim() !== '' && !/^See 'docker|^Usage:|^Run 'docker/.test(each))
+    .filter((each) => each.trim() !== '' && !TRAILER.test(each))
     .at(-1);
   return line?.replace(/^(Error response from daemon|ERROR|error): /i, '').trim();
 }

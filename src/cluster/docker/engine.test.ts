@@ -134,7 +134,7 @@ describe('calls', () => {
   });
 
   test('time out', async () => {
-    client('exec sleep 20');
+    client('echo DEPRECATED >&2; exec sleep 20');
     const call = engine.call(['info'], { timeoutMs: 100 });
     await expect(call).rejects.toThrow('no response within 0.1 s');
   });
@@ -173,6 +173,15 @@ describe('refusals', () => {
         mend: expect.stringMatching(fix),
       },
     ]);
+  });
+
+  test('doctor runs the probe although the cached result is complete', async () => {
+    vi.stubEnv('DOCKER_HOST', 'x');
+    vi.stubEnv('XDG_CACHE_HOME', directory);
+    client(`[ "$3" != run ] || echo '{"drop":true}'`);
+    expect((await examineContainers())[0]).toMatchObject({ name: 'docker', works: true });
+    client('[ "$3" != run ]');
+    expect(await examineContainers()).toMatchObject([{ name: 'docker', works: false }]);
   });
 
   test('a disk container that cannot propagate its mounts names the fix', async () => {

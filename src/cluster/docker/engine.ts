@@ -66,10 +66,13 @@ export class Engine {
   readonly mutex = new KeyedMutex();
   /** The number of `docker exec` commands that are in progress in each container that may be frozen. */
   readonly execs = new Map<string, number>();
+  readonly #signal: AbortSignal | undefined;
   #info: Promise<EngineInfo> | undefined;
 
-  constructor(address: EngineAddress) {
+  /** Aborting `signal` kills the commands of `call` and `step`, and rejects later ones. */
+  constructor(address: EngineAddress, signal?: AbortSignal) {
     this.address = address;
+    this.#signal = signal;
   }
 
   /** Returns the full command line of a `docker` command on this engine. A new container gets no proxy. */
@@ -86,11 +89,17 @@ export class Engine {
 
   /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. The default timeout is 20 s. */
   async call(args: readonly string[], call: RunOptions = {}): Promise<string> {
+    this.#signal?.throwIfAborted();
+    const signal = AbortSignal.any(
+      [this.#signal, call.signal].filter((each) => each !== undefined),
+    );
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
     const env = { ...nativeClientEnv(), ...call.env };
-    const result = await runProgram(this.argv(args), { ...call, timeoutMs, env });
-    if (!result.succeeded) throw new EngineError(args, result.status, result.stderr);
-    return result.stdout;
+    const result = await runProgram(this.argv(args), { ...call, timeoutMs, env, signal });
+    if (result.succeeded) return result.stdout;
+    // The warnings and the progress of a command that timed out would hide that cause.
+    const timedOut = result.status.startsWith('no response');
+    throw new EngineError(args, result.status, timedOut ? '' : result.stderr);
   }
 
   /**
@@ -103,6 +112,11 @@ export class Engine {
     } catch (error) {
       throw toEngineError(action, getStderr(error), error as Error);
     }
+  }
+
+  /** Runs a command that removes something, even after an abort, and ignores its failure. */
+  async cleanUp(args: readonly string[]): Promise<void> {
+    await new Engine(this.address).call(args).catch(() => {});
   }
 
   /** Asks the engine only once. Throws a `UserError` if it does not respond. */

@@ -37,8 +37,8 @@ export interface DockerProbe {
 const RESPONSE_TIMEOUT_MS = 2_000;
 
 /**
- * Probes the Docker engine and reports every failure in the result instead of throwing. If `measure` is set, packet
- * faults that did not work before are tried again in a container.
+ * Probes the Docker engine and reports every failure in the result instead of throwing. If `measure` is set, the packet
+ * faults are tried again, which also shows whether the engine can still run a container.
  */
 export async function probeDocker({ measure = false } = {}): Promise<DockerProbe> {
   let found: DockerProbe = {
@@ -61,7 +61,7 @@ export async function probeDocker({ measure = false } = {}): Promise<DockerProbe
     ]);
     const description = `${version}, at ${engine.address.url}`;
     found = { ...found, engine: description, imageReady, oldImages: outdated, packets, dead };
-    if (!measure || !imageReady || packets !== undefined) return found;
+    if (!measure || !imageReady) return found;
     return { ...found, packets: await probePacketFeatures(engine, tag, () => {}) };
   } catch (error) {
     const { message, hint: fix = '' } = error as UserError;
