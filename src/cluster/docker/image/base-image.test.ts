@@ -1,10 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Engine } from '../engine.ts';
 import { baseTag, ensureBase, ensureDebianBase, importFiles, localBaseTag } from './base-image.ts';
 import { NODE_IMAGE } from './dockerfile.ts';
+import { pullImage } from './download.ts';
 import { skeleton } from './machine-root.ts';
 
 let directory: string;
@@ -13,6 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.unstubAllEnvs();
+  vi.useRealTimers();
   rmSync(directory, { recursive: true });
 });
 
@@ -96,9 +100,61 @@ esac
   return new Engine({ flags: [], url: 'x' });
 }
 
-test('waits for a pull that prints nothing for a long time (nightly)', async () => {
-  expect(await ensureBase(engineWith([], 'pull) sleep 6 ;;'), () => {})).toBe(baseTag());
+const POLL = { timeout: 30_000, interval: 10 };
+
+test.each([
+  ['Using default tag: latest', 'docker pull a: the registry did not respond within 60 s'],
+  ['latest: Pulling from library/a', 'pulled'],
+])('reports the progress of a pull that prints only "%s"', async (line, outcome) => {
+  const engine = new Engine({ flags: [], url: 'x' });
+  const response = Promise.withResolvers<string>();
+  vi.spyOn(engine, 'call').mockImplementation((_args, options) => {
+    options?.onOutput?.(`${line}\n`);
+    options?.signal?.addEventListener('abort', () => response.reject(new Error('killed')));
+    return response.promise;
+  });
+  vi.useFakeTimers();
+  const steps: string[] = [];
+  const pull = pullImage(engine, 'a', (text) => steps.push(text)).then(
+    () => 'pulled',
+    (error: Error) => error.message,
+  );
+  await vi.advanceTimersByTimeAsync(59_000);
+  expect(steps).toEqual(['image: pulling a', 'image: pulling a (30 s so far)']);
+  await vi.advanceTimersByTimeAsync(60_000);
+  response.resolve('');
+  expect(await pull).toBe(outcome);
+  expect(vi.getTimerCount()).toBe(0);
 });
+
+test.each([
+  { step: 'pull', signal: 'SIGINT', isHandled: true, last: /^pull / },
+  { step: 'create', signal: 'SIGTERM', isHandled: false, last: /^rm --force hermes-image-/ },
+] as const)(
+  'cleans up and builds no fallback after $signal during docker $step',
+  async ({ step, signal, isHandled, last }) => {
+    const pidFile = join(directory, 'pid');
+    engineWith([], `${step}) echo $$ > ${pidFile}; exec sleep 60 ;;`);
+    const script = `
+      import { Engine } from '${new URL('../engine.ts', import.meta.url)}';
+      import { ensureImage } from '${new URL('program-image.ts', import.meta.url)}';
+      if (${isHandled}) process.once('${signal}', () => {});
+      await ensureImage(new Engine({ flags: [], url: 'x' }), () => {}).catch((error) => {
+        process.exitCode = error.message === 'stopped by ${signal}.' ? 3 : 4;
+      });`;
+    const env = { ...process.env, XDG_CACHE_HOME: directory };
+    const child = spawn(process.execPath, ['--input-type=module', '-e', script], { env });
+    await expect
+      .poll(() => existsSync(pidFile) && readFileSync(pidFile, 'utf8'), POLL)
+      .toBeTruthy();
+    child.kill(signal);
+    expect(await once(child, 'exit')).toEqual(isHandled ? [3, null] : [null, signal]);
+    const calls = readFileSync(join(directory, 'log'), 'utf8').trimEnd().split('\n');
+    expect(calls.at(-1)).toMatch(last);
+    expect(() => process.kill(Number(readFileSync(pidFile, 'utf8')), 0)).toThrow('ESRCH');
+    expect(readdirSync(join(directory, 'hermes'))).toEqual([]);
+  },
+);
 
 test("builds the Debian base for the engine's platform although the fallback exists", async () => {
   const engine = engineWith([localBaseTag()], '');
@@ -113,6 +169,10 @@ test.each([
   ["pull) echo 'toomanyrequests' >&2; exit 1 ;;", `docker pull ${NODE_IMAGE}: toomanyrequests`],
   [
     "build) printf 'W: Failed to fetch a\\nE: Unable to locate b\\n'; exit 100 ;;",
+    'apt-get: W: Failed to fetch a',
+  ],
+  [
+    "build) printf '\\033[91mW\\033[0m: Failed to fetch a\\nE: Unable to locate b\\n'; exit 100 ;;",
     'apt-get: W: Failed to fetch a',
   ],
   [

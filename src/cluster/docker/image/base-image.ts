@@ -3,6 +3,7 @@
  * the official Node image or, if that fails, from this machine's binaries.
  */
 import { createHash } from 'node:crypto';
+import { stripVTControlCharacters } from 'node:util';
 import { redact } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { rememberProxySecrets } from '../client-config.ts';
@@ -11,11 +12,10 @@ import { toEngineError } from '../engine-errors.ts';
 import { INSIDE } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
+import { DOWNLOAD_TIMEOUT_MS, pullImage, reportProgress } from './download.ts';
 import { machineRoot } from './machine-root.ts';
 import type { TarEntry } from './tar-entry.ts';
 
-export const PULL_TIMEOUT_MS = 600_000;
-const BUILD_TIMEOUT_MS = 300_000;
 const IMPORT_TIMEOUT_MS = 120_000;
 /** The flags of a short-lived container that has no network and no privileges. */
 export const SANDBOX_FLAGS = [
@@ -32,7 +32,7 @@ const RECIPE = 9;
 /** Matches the first error of `apt-get`, which names the cause. */
 const APT_ERROR = /\b(?:W: (?=Failed to fetch)|E: ).*/;
 const NETWORK_FIX =
-  "Check that the engine reaches Docker Hub, and that its containers reach Debian's mirrors.";
+  "Check that the engine reaches Docker Hub, and that its containers reach Debian's mirrors. Behind a proxy, see https://docs.docker.com/engine/cli/proxy/.";
 
 /** Returns the tag of the base image for this Node version and recipe. */
 export function baseTag(): string {
@@ -71,17 +71,13 @@ export async function ensureDebianBase(
 ): Promise<string> {
   const tag = baseTag();
   if (await hasImage(engine, tag)) return tag;
-  if (!(await hasImage(engine, NODE_IMAGE))) {
-    onStep(`image: pulling ${NODE_IMAGE}`);
-    // A slow pull may print nothing for a long time, so the engine decides when a registry is unreachable.
-    await engine
-      .call(['pull', NODE_IMAGE], { timeoutMs: PULL_TIMEOUT_MS })
-      .catch((error: Error) => {
-        throw new UserError(redact(error.message), NETWORK_FIX);
-      });
-  }
-  onStep('image: installing iptables and iproute2');
-  await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]);
+  if (!(await hasImage(engine, NODE_IMAGE)))
+    await pullImage(engine, NODE_IMAGE, onStep).catch((error: Error) => {
+      throw new UserError(redact(error.message), NETWORK_FIX);
+    });
+  await reportProgress('image: installing iptables and iproute2', onStep, () =>
+    build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]),
+  );
   return tag;
 }
 
@@ -113,7 +109,7 @@ export async function build(
   try {
     await engine.call(['build', ...flags, ...common, ...labelFlags({ [LABEL.image]: kind }), '-'], {
       input: dockerfile,
-      timeoutMs: BUILD_TIMEOUT_MS,
+      timeoutMs: DOWNLOAD_TIMEOUT_MS,
       // Use the engine's built-in builder. A builder selected with `docker buildx use` neither sees the engine's images
       // nor stores its results there.
       env: { BUILDX_BUILDER: flag === '--context' ? (context ?? 'default') : 'default' },
@@ -121,8 +117,8 @@ export async function build(
     });
   } catch (error) {
     rememberProxySecrets();
-    // The classic builder prints the output of a step on stdout, and BuildKit on stderr.
-    const [aptError] = APT_ERROR.exec(stdout + getStderr(error)) ?? [];
+    // The classic builder prints the output of a step on stdout, with colors, and BuildKit on stderr.
+    const [aptError] = APT_ERROR.exec(stripVTControlCharacters(stdout + getStderr(error))) ?? [];
     const reason = aptError === undefined ? (error as Error).message : `apt-get: ${aptError}`;
     throw new UserError(redact(reason), NETWORK_FIX);
   }
@@ -156,15 +152,15 @@ export async function importFiles(
   const flags = changes.flatMap((change) => ['--change', change]);
   const { createArchive } = await import('./archive.ts');
   const untested = `${tag}-untested`;
-  await engine.step('import an image', ['import', ...flags, '-', untested], {
-    input: createArchive(files),
-    timeoutMs: IMPORT_TIMEOUT_MS,
-  });
   try {
+    await engine.step('import an image', ['import', ...flags, '-', untested], {
+      input: createArchive(files),
+      timeoutMs: IMPORT_TIMEOUT_MS,
+    });
     if (test !== undefined) await testImage(engine, untested, test);
     await engine.step('tag an image', ['tag', untested, tag]);
   } finally {
-    await engine.call(['image', 'rm', untested]).catch(() => {});
+    await engine.cleanUp(['image', 'rm', untested]);
   }
 }
 

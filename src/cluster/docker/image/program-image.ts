@@ -2,11 +2,12 @@
  * Builds the image of a cluster's containers: the base image plus a thin layer with the hermes code that runs there.
  * The tag is a hash of the contents, so changed code gets a new image automatically.
  */
+import { randomUUID } from 'node:crypto';
 import { type Engine, engineVersion } from '../engine.ts';
 import { INSIDE, LAUNCHER } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
-import { baseTag, ensureBase, hasImage, localBaseTag } from './base-image.ts';
-import { withImageLock } from './image-lock.ts';
+import { baseTag, ensureBase, localBaseTag } from './base-image.ts';
+import { buildOnce } from './build-once.ts';
 import { programFiles, SOURCE, type ProgramFiles } from './program-files.ts';
 
 const REPOSITORY = 'hermes';
@@ -27,15 +28,12 @@ export async function ensureImage(
 ): Promise<string> {
   const files = programFiles(source);
   const tag = imageTag(files);
-  if (await hasImage(engine, tag)) return tag;
-  await engineVersion(engine);
-  await withImageLock(engine.address.url, onStep, async () => {
-    // Another process may have built the image while this one waited for the lock.
-    if (await hasImage(engine, tag)) return;
-    const base = await ensureBase(engine, onStep);
+  await buildOnce(engine, tag, onStep, async (builder) => {
+    await engineVersion(builder);
+    const base = await ensureBase(builder, onStep);
     onStep('image: adding hermes');
-    await addProgram(engine, base, tag, files);
-    await removeOld(engine, tag);
+    await addProgram(builder, base, tag, files);
+    await removeOld(builder, tag);
   });
   return tag;
 }
@@ -51,9 +49,10 @@ async function addProgram(
   { entries }: ProgramFiles,
 ): Promise<void> {
   const labels = labelFlags({ [LABEL.image]: 'building' });
-  const output = await engine.step('create an image', ['create', ...labels, base, 'none']);
-  const container = output.trim();
+  // An interrupted client prints no id, so the container needs a name.
+  const container = `${REPOSITORY}-image-${randomUUID()}`;
   try {
+    await engine.step('create an image', ['create', '--name', container, ...labels, base, 'none']);
     const { createArchive } = await import('./archive.ts');
     const copy = ['cp', '--archive', '-', `${container}:/`];
     // A new volume inherits this mode, which lets a program that runs as `nobody` write to it.
@@ -71,7 +70,7 @@ async function addProgram(
     // `docker/compose.yaml` refers to the image by its `latest` tag.
     await engine.step('tag an image', ['tag', tag, LATEST]);
   } finally {
-    await engine.call(['rm', '--force', container]).catch(() => {});
+    await engine.cleanUp(['rm', '--force', container]);
   }
 }
 

@@ -21,11 +21,12 @@ import {
   hasImage,
   importFiles,
   platforms,
-  PULL_TIMEOUT_MS,
   SANDBOX_FLAGS,
 } from './base-image.ts';
-import { withImageLock } from './image-lock.ts';
+import { buildOnce } from './build-once.ts';
+import { pullImage, reportProgress } from './download.ts';
 import { listPackageFiles, installedPackages } from './installed-packages.ts';
+import { runInterruptibly } from './interruptible.ts';
 import { usrMergeLinks, skeleton, withLibraries } from './machine-root.ts';
 import type { TarEntry } from './tar-entry.ts';
 
@@ -75,15 +76,16 @@ async function requireImage(
   onStep: OnStep,
 ): Promise<void> {
   if (await hasImage(engine, requested)) return;
-  onStep(`image: pulling ${requested}`);
-  // The user's default platform applies to the user's images.
-  const options = { timeoutMs: PULL_TIMEOUT_MS, env: clientEnv() };
-  await engine.call(['pull', requested], options).catch((error: Error) => {
+  const rethrow = (error: Error): never => {
     throw new UserError(
       `${flag} ${requested}: the engine has no such image, and it could not be pulled.`,
       `${error.message}. To build it yourself: docker build --tag ${requested} .`,
     );
-  });
+  };
+  // The user's default platform applies to the user's images.
+  await runInterruptibly(engine, (puller) =>
+    pullImage(puller, requested, onStep, clientEnv()).catch(rethrow),
+  );
 }
 
 /** Returns the version of a program in an image, with the image's id as the checksum. */
@@ -130,12 +132,10 @@ async function planSystemImage(
 async function buildSystemImage(engine: Engine, system: System, onStep: OnStep): Promise<string> {
   const { name, needs = [] } = system;
   const { tag, installed } = await planSystemImage(engine, system);
-  if (await hasImage(engine, tag)) return tag;
-  await withImageLock(engine.address.url, onStep, async () => {
-    if (await hasImage(engine, tag)) return;
-    if (installed === undefined) return install(engine, tag, needs, onStep);
+  await buildOnce(engine, tag, onStep, async (builder) => {
+    if (installed === undefined) return install(builder, tag, needs, onStep);
     onStep(`image: copying the local installation of ${name}`);
-    return copy(engine, tag, needs, installed);
+    return copy(builder, tag, needs, installed);
   });
   return tag;
 }
@@ -210,8 +210,9 @@ async function install(
     throw new UserError(`no image contains ${packages}, and Debian does not package it.`, fix);
   try {
     const base = await ensureDebianBase(engine, onStep);
-    onStep(`image: apt-get install ${packages}`);
-    await build(engine, tag, 'system', dockerfile(base, packages, needs));
+    await reportProgress(`image: apt-get install ${packages}`, onStep, () =>
+      build(engine, tag, 'system', dockerfile(base, packages, needs)),
+    );
   } catch (error) {
     const reason = (error as Error).message;
     throw new UserError(`could not build an image with ${packages}: ${reason}`, fix);
