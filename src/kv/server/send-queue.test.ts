@@ -14,11 +14,19 @@ function createQueue(...sizes: number[]): SendQueue {
   return queue;
 }
 
-test.each([20, 100, 1000])(
-  'a large message fills a link of %i Mbit/s without delaying heartbeats',
-  (mbit) => {
+test.each([
+  [20, 1],
+  [100, 1],
+  [1000, 1],
+  [20, 100],
+  [40, 200],
+])(
+  'a large message fills a link of %i Mbit/s and %i ms without delaying heartbeats',
+  (mbit, roundTripMs) => {
     const queue = createQueue(7e6);
-    const pings: { sentUs: number; dueUs: number }[] = [];
+    // A connection starts with a PING, which measures the empty link.
+    queue.onPing(-1);
+    const pings = [{ sentUs: -1, dueUs: 1000 * roundTripMs }];
     const w = new Writer();
     let freeUs = 0;
     let totalBytes = 0;
@@ -34,10 +42,11 @@ test.each([20, 100, 1000])(
       }
       if (!queue.needsPing) continue;
       queue.onPing(nowUs);
-      pings.push({ sentUs: nowUs, dueUs: freeUs + 1000 });
+      pings.push({ sentUs: nowUs, dueUs: freeUs + 1000 * roundTripMs });
     }
     expect(totalBytes).toBeGreaterThan(7e6);
-    expect(freeUs).toBeLessThan((1.1 * 8 * 7e6) / mbit);
+    // The window needs some round trips to grow.
+    expect(freeUs).toBeLessThan((1.1 * 8 * 7e6) / mbit + 4000 * (roundTripMs - 1));
   },
 );
 

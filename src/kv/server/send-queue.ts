@@ -1,6 +1,6 @@
 /**
  * Flow control for one connection between replicas. A heartbeat cannot overtake bytes that are already in the network, so
- * at most about one tick's worth of them is sent ahead of the peer's acknowledgements. Other messages wait here, and large
+ * at most one tick's and one round trip's worth of them is sent ahead of the peer's acknowledgements. Other messages wait here, and large
  * ones are sent in fragments.
  */
 import type { Writer } from '../../base/bytes.ts';
@@ -42,6 +42,8 @@ export class SendQueue {
   readonly #pings: { readonly mark: Mark; readonly since: Mark }[] = [];
   #windowBytes = MIN_WINDOW_BYTES;
   #tickUs = 0;
+  /** The shortest round trip so far, which approximates that of an empty link. */
+  #roundTripUs = Infinity;
 
   /** Whether enough has been sent to request an acknowledgement before the next tick. */
   get needsPing(): boolean {
@@ -106,10 +108,12 @@ export class SendQueue {
     if (ping === undefined) return;
     const { mark, since } = ping;
     this.#acked = mark;
+    this.#roundTripUs = Math.min(this.#roundTripUs, nowUs - mark.atUs);
     // These bytes were both sent and received within the interval, so the bandwidth is never overestimated.
     const bytesPerUs = (mark.sentBytes - since.sentBytes) / (nowUs - since.atUs + 1);
+    // The interval spans two round trips of a full window, so the window must cover both to keep its size.
     this.#windowBytes = Math.min(
-      MIN_WINDOW_BYTES + Math.floor(bytesPerUs * this.#tickUs),
+      MIN_WINDOW_BYTES + Math.floor(bytesPerUs * (this.#tickUs + 2 * this.#roundTripUs)),
       MAX_WINDOW_BYTES,
     );
   }
