@@ -545,6 +545,10 @@ stale read, lost write, divergent reads
 Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, or if it stays invisible until the end on more than one node. Divergent reads return two lists, neither of which is a prefix of the other.
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
+stall
+The longest time for which updates were waiting and none succeeded on any node, with the fault that overlaps it most. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict.
+stall        no update succeeded for 612 ms, during kill one n2
+
 stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability

@@ -86,6 +86,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ),
     // The measure leaves out the nodes that a fault affects, which for an application are the only ones.
     ['outage', results.isTest ? undefined : describeOutage(results)],
+    ['stall', results.isTest || hasNoFaults ? undefined : describeStall(results)],
     ...(verbose ? detailLines(results) : []),
     ['notes', results.notes.join('; ') || undefined],
     ['not removed', results.left.join('; ') || undefined],
@@ -315,6 +316,13 @@ export function describeOutage({ service, suite }: Results): string | undefined 
   return longestGapMs === 0 || suite === 'commands'
     ? undefined
     : `clients of ${longestGapNode} were not served for up to ${duration(longestGapMs)}`;
+}
+
+function describeStall({ stall, faults, suite }: Results): string | undefined {
+  if (stall === undefined || suite === 'commands') return undefined;
+  const cause = faults.find(({ id }) => id === stall.fault);
+  const during = cause === undefined ? '' : `, during ${cause.text}`;
+  return `no update succeeded for ${duration(stall.lengthMs)}${during}`;
 }
 
 const MAX_LEADERS = 5;

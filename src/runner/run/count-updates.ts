@@ -66,7 +66,7 @@ function listAttempts(
   return attempts;
 }
 
-function listWrittenKeys(
+export function listWrittenKeys(
   { f, key = 0, value }: HistoryEvent,
   { isUpdate }: Pick<Workload, 'isUpdate'>,
 ): Value[] {

@@ -2,26 +2,36 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { measureAvailability } from './availability.ts';
-import { findLongOutage } from './long-outage.ts';
+import { findLongOutage, findUpdateStall } from './long-outage.ts';
 
-/** Each operation has its start and end in seconds, and its error. */
-function history(...operations: [number, number, string?][]): HistoryEvent[] {
+/** Each operation has its start and end in seconds, its error, and any other fields. */
+function history(
+  ...operations: [number, number, (string | undefined)?, object?][]
+): HistoryEvent[] {
   return operations
-    .flatMap(([from, to, error]) => [
-      { type: 'invoke', time: from * 1e9 },
-      { type: error === undefined ? 'ok' : 'fail', error, time: to * 1e9 },
+    .flatMap(([from, to, error, fields], process) => [
+      { type: 'invoke', time: from * 1e9, process, ...fields },
+      { type: error === undefined ? 'ok' : 'fail', error, time: to * 1e9, process, ...fields },
     ])
+    .toSorted((a, b) => a.time - b.time)
     .map(
-      (event, index) =>
-        ({ ...event, index, process: 0, f: 'cas', node: 'n1', value: null }) as HistoryEvent,
+      (event, index) => ({ f: 'cas', node: 'n1', value: null, ...event, index }) as HistoryEvent,
     );
+}
+
+const nodes = ['n1', 'n2', 'n3'];
+
+/** Returns a fault that lasts from the second to the seventh second. */
+function record(kind: string, affected: string[], links: [string, string][] = []) {
+  const fault = { id: 4, kind, shape: 'one' } as Fault;
+  return { fault, nodes: affected, links, startNs: 2e9, endNs: 7e9, stopNs: 7e9 };
 }
 
 const outageMs = (
   events: HistoryEvent[],
   faults: Parameters<typeof findLongOutage>[2] = [],
   ops = 9,
-) => findLongOutage({ maxOutageMs: 3000, ops }, events, faults)?.detail?.['outageMs'];
+) => findLongOutage({ maxOutageMs: 3000, ops, nodes }, events, faults)?.detail?.['outageMs'];
 
 test('an outage lasts from the first unserved request to the next response', () => {
   expect(outageMs(history([0, 1], [2, 4, 'timeout'], [5, 6]))).toBe(4000);
@@ -36,7 +46,51 @@ test('a mismatch is a response', () => {
 });
 
 test('a kill is an outage if it keeps the clients from sending their remaining operations', () => {
-  const kill = { fault: { kind: 'kill', shape: 'all' } as Fault, startNs: 2e9, endNs: 7e9 };
+  const kill = record('kill', nodes);
   expect(outageMs(history([0, 1], [8, 9]), [kill])).toBe(7000);
   expect(outageMs(history([0, 1], [8, 9]), [kill], 1)).toBeUndefined();
+});
+
+const ON_N2 = { node: 'n2' };
+
+test.each([
+  record('kill', ['n1']),
+  record(
+    'partition',
+    [],
+    [
+      ['n1', 'n2'],
+      ['n3', 'n1'],
+    ],
+  ),
+])(
+  'a request to a node under $fault.kind starts no outage while the other clients are idle',
+  (fault) => {
+    const idle = history([0, 1, undefined, ON_N2], [1.9, 3, 'timeout'], [8, 9, undefined, ON_N2]);
+    expect(outageMs(idle, [fault])).toBeUndefined();
+    expect(outageMs(idle)).toBe(7100);
+    expect(outageMs(history([0, 1], [3, 4, 'timeout', ON_N2], [8, 9]), [fault])).toBe(6000);
+  },
+);
+
+test('a request starts an outage if overlapping faults stop every node that has clients', () => {
+  const events = history([0, 1, undefined, ON_N2], [3, 4, 'timeout'], [8, 9]);
+  expect(outageMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(6000);
+});
+
+test('a stall ends only with a successful update, and names its fault', () => {
+  const read = { f: 'read' };
+  const events = history(
+    [0, 1],
+    [1, 1, 'mismatch'],
+    [3, 4, 'timeout'],
+    [4, 5, undefined, read],
+    [5, 6, 'mismatch'],
+    [8, 9],
+  );
+  const stall = (faults: ReturnType<typeof record>[]) =>
+    findUpdateStall({ ops: 9, nodes }, events, faults);
+  expect(stall([record('link', [])])).toEqual({ startMs: 3000, lengthMs: 6000, fault: 4 });
+  expect(stall([])?.fault).toBeNull();
+  expect(findUpdateStall({ ops: 9, nodes }, history([0, 9, undefined, read]), [])).toBeUndefined();
 });

@@ -1,45 +1,160 @@
-/** Checks `--max-outage`: the longest time for which the clients of all nodes together got no response. */
+/** Measures the outages of the whole system, as opposed to those of one node, and checks `--max-outage`. */
 import { duration, formatSeconds } from '../../base/format.ts';
+import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
 import type { Plan } from '../plan/plan.ts';
+import { listWrittenKeys } from './count-updates.ts';
 import type { FaultRecord } from './fault-record.ts';
+
+type TimedFault = Pick<FaultRecord, 'fault' | 'nodes' | 'links' | 'startNs' | 'endNs' | 'stopNs'>;
+
+interface Interval {
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+/** A period in which a fault keeps some nodes from serving, even in a correct system. */
+interface Downtime extends Interval {
+  readonly nodes: readonly NodeName[];
+}
+
+/** The longest time for which updates were waiting and none succeeded. */
+export interface UpdateStall {
+  readonly startMs: number;
+  readonly lengthMs: number;
+  /** The id of the fault that overlaps it most, if any does. */
+  readonly fault: number | null;
+}
 
 /** Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage. */
 export function findLongOutage(
-  { maxOutageMs, ops }: Pick<Plan, 'maxOutageMs' | 'ops'>,
+  plan: Pick<Plan, 'maxOutageMs' | 'ops' | 'nodes'>,
   events: readonly HistoryEvent[],
-  faults: readonly Pick<FaultRecord, 'fault' | 'startNs' | 'endNs'>[],
+  faults: readonly TimedFault[],
 ): Anomaly | undefined {
+  const { maxOutageMs } = plan;
   if (maxOutageMs === undefined) return undefined;
-  // A client cannot invoke anything while its node is down, so such a fault also starts an outage.
-  const silencing = faults.filter(
-    ({ fault }) => (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true,
+  const { fromNs, toNs } = findLongestWait(plan, events, faults, (invocation, completion) => ({
+    waits: true,
+    isServed: completion !== undefined && isResponse(invocation.f, completion),
+  }));
+  const outageMs = Math.round((toNs - fromNs) / 1e6);
+  if (outageMs < maxOutageMs) return undefined;
+  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. --max-outage is ${duration(maxOutageMs)}.`;
+  return { type: 'outage', why, operations: [], detail: { outageMs, fromNs } };
+}
+
+/** Reads and mismatches may be served locally while every update is blocked, so they do not end a stall. */
+export function findUpdateStall(
+  plan: Pick<Plan, 'ops' | 'nodes'>,
+  events: readonly HistoryEvent[],
+  faults: readonly TimedFault[],
+): UpdateStall | undefined {
+  const { fromNs, toNs } = findLongestWait(plan, events, faults, (invocation, completion) => {
+    const isUpdate = listWrittenKeys(invocation, {}).length > 0;
+    const isMismatch = completion?.type === 'fail' && isResponse(invocation.f, completion);
+    return { waits: isUpdate && !isMismatch, isServed: isUpdate && completion?.type === 'ok' };
+  });
+  if (toNs === fromNs) return undefined;
+  const overlapNs = ({ startNs = Infinity, stopNs = Infinity }: TimedFault): number =>
+    Math.min(toNs, stopNs) - Math.max(fromNs, startNs);
+  const [cause] = faults
+    .filter((fault) => overlapNs(fault) > 0)
+    .toSorted((a, b) => overlapNs(b) - overlapNs(a));
+  return {
+    startMs: Math.round(fromNs / 1e6),
+    lengthMs: Math.round((toNs - fromNs) / 1e6),
+    fault: cause?.fault.id ?? null,
+  };
+}
+
+/** Says whether an operation starts a wait when it is invoked, and whether its completion ends one. */
+type Classifier = (
+  invocation: HistoryEvent,
+  completion: HistoryEvent | undefined,
+) => { readonly waits: boolean; readonly isServed: boolean };
+
+function findLongestWait(
+  { ops, nodes }: Pick<Plan, 'ops' | 'nodes'>,
+  events: readonly HistoryEvent[],
+  faults: readonly TimedFault[],
+  classify: Classifier,
+): Interval {
+  const clientNodes = [...new Set(events.flatMap(({ node }) => node ?? []))];
+  const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
+  const stops = faults.filter(
+    (fault) => silences(fault) && clientNodes.every((node) => fault.nodes.includes(node)),
   );
-  let longest = { fromNs: 0, lengthNs: 0 };
+  const partners = pairEvents(events);
+  let longest: Interval = { fromNs: 0, toNs: 0 };
   let invoked = 0;
   let servedNs = 0;
-  let waitingSinceNs: number | undefined;
+  let fromNs: number | undefined;
   for (const [i, event] of events.entries()) {
     const { type, time } = event;
-    if (type === 'invoke' && waitingSinceNs === undefined) {
-      const stopped =
-        invoked < ops
-          ? silencing.find(({ startNs = -1 }) => startNs >= servedNs && startNs < time)
-          : undefined;
-      waitingSinceNs =
-        stopped !== undefined && time >= (stopped.endNs ?? Infinity) ? stopped.startNs : time;
+    const partner = partners[i];
+    if (type === 'invoke' && fromNs === undefined && classify(event, partner).waits) {
+      // A client cannot invoke anything while its node is down, so a fault that stops them all also starts a wait.
+      const stop = stops.find(
+        ({ startNs = -1, endNs = Infinity }) => startNs >= servedNs && endNs <= time,
+      );
+      if (stop !== undefined && invoked < ops) fromNs = stop.startNs;
+      else if (!isLocalFailure(event, partner, downtimes, clientNodes)) fromNs = time;
     }
     if (type === 'invoke') invoked++;
-    if (!isResponse(event.f, event) && i < events.length - 1) continue;
-    if (waitingSinceNs !== undefined && time - waitingSinceNs > longest.lengthNs)
-      longest = { fromNs: waitingSinceNs, lengthNs: time - waitingSinceNs };
-    [waitingSinceNs, servedNs] = [undefined, time];
+    const isServed = type !== 'invoke' && classify(partner ?? event, event).isServed;
+    if (!isServed && i < events.length - 1) continue;
+    if (fromNs !== undefined && time - fromNs > longest.toNs - longest.fromNs)
+      longest = { fromNs, toNs: time };
+    fromNs = undefined;
+    servedNs = time;
   }
-  const outageMs = Math.round(longest.lengthNs / 1e6);
-  if (outageMs < maxOutageMs) return undefined;
-  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(longest.fromNs, 1)} into the run. --max-outage is ${duration(maxOutageMs)}.`;
-  return { type: 'outage', why, operations: [], detail: { outageMs, fromNs: longest.fromNs } };
+  return longest;
+}
+
+/** Returns the completion of each invocation, and the invocation of each completion. */
+function pairEvents(events: readonly HistoryEvent[]): (HistoryEvent | undefined)[] {
+  const partners = Array.from<HistoryEvent | undefined>({ length: events.length });
+  const open = new Map<HistoryEvent['process'], number>();
+  for (const [i, event] of events.entries()) {
+    const invoked = open.get(event.process);
+    if (event.type === 'invoke') open.set(event.process, i);
+    else if (invoked !== undefined) {
+      partners[invoked] = event;
+      partners[i] = events[invoked];
+    }
+  }
+  return partners;
+}
+
+/** A request to a node that is down says nothing about the other nodes, whose clients may merely be idle. */
+function isLocalFailure(
+  { node, time }: HistoryEvent,
+  completion: HistoryEvent | undefined,
+  downtimes: readonly Downtime[],
+  clientNodes: readonly NodeName[],
+): boolean {
+  const down = downtimes
+    .filter(({ fromNs, toNs }) => fromNs <= (completion?.time ?? Infinity) && toNs >= time)
+    .flatMap(({ nodes }) => nodes);
+  return down.includes(node as NodeName) && !clientNodes.every((other) => down.includes(other));
+}
+
+/** The nodes that are down are those that the fault stops, or that it cuts off from every majority. */
+function findDowntime(record: TimedFault, allNodes: readonly NodeName[]): Downtime[] {
+  const { fault, links, startNs, stopNs = Infinity } = record;
+  if (startNs === undefined) return [];
+  const isCutOff = (node: NodeName): boolean => {
+    const peers = new Set(links.filter((link) => link.includes(node)).flat());
+    return fault.kind === 'partition' && peers.size - 1 >= allNodes.length / 2;
+  };
+  const nodes = silences(record) ? record.nodes : allNodes.filter(isCutOff);
+  return [{ fromNs: startNs, toNs: stopNs, nodes }];
+}
+
+function silences({ fault }: TimedFault): boolean {
+  return (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true;
 }

@@ -26,6 +26,7 @@ import {
   type VerdictDocument,
   verdictPart,
 } from '../../checkers/analyze/verdict-document.ts';
+import { type UpdateStall, findUpdateStall } from './long-outage.ts';
 import type { UpdateCounts } from './count-updates.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 
@@ -120,6 +121,8 @@ export interface Results
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
   readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
+  /** The longest time for which updates were waiting and none succeeded. Older runs and those without updates lack it. */
+  readonly stall?: UpdateStall;
   /** The first and last view epochs that nodes reported, or null if none did. */
   readonly epochs: { readonly first: number; readonly last: number } | null;
   /** The leaders in order, each with its term (`term 3`), if the nodes report them. */
@@ -220,6 +223,7 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
+    ...given({ stall: findUpdateStall(plan, events.filter(isOnLiveHost), runRecord.faults) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
