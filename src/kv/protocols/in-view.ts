@@ -21,7 +21,7 @@ export interface DataPath {
 export type ViewPosition = { readonly view: View; readonly full: boolean } | undefined;
 
 /** No-op callbacks to the membership service, which a data path uses until the real service is attached. */
-export const NO_HINTS: MembershipHints = { suspect() {}, behind() {}, caughtUp() {} };
+export const NO_HINTS: MembershipHints = { behind() {}, caughtUp() {} };
 
 export const EXPIRED = failure('EXPIRED', 'the deadline passed before it was served');
 

@@ -37,7 +37,6 @@ export interface ViewPort {
 
 /** The hints that the data path gives to the membership service, which may ignore them. */
 export interface MembershipHints {
-  suspect(ref: NodeRef): void;
   behind(epoch: number, from: NodeRef): void;
   /** Reports that this node, a shadow replica, has finished copying the data. */
   caughtUp(): void;
@@ -57,8 +56,6 @@ export interface Membership<S, M, R, A> {
    * Applies a membership input: one of its messages, a timer prefixed with `MEMBERSHIP_TIMER`, `durable` or `admin`.
    */
   step(s: S, input: Input<M, A>, nowUs: number, out: Effects<M, R>, port: ViewPort): void;
-  /** Handles the hint that `ref` has not acknowledged several retransmissions (R-5.7). */
-  suspect(s: S, ref: NodeRef, nowUs: number, out: Effects<M, R>): void;
   /** Handles the hint that `from` is in a higher epoch, so that a newer view can be requested (R-5.6). */
   behind(s: S, epoch: number, from: NodeRef, nowUs: number, out: Effects<M, R>): void;
   /** Handles the data path's report that this node, a shadow replica, has finished copying the data. */

@@ -179,7 +179,6 @@ function createHints<S, M, R, A>(
 ): MembershipHints {
   const out = (): Effects<M, R> => core.out as unknown as Effects<M, R>;
   return {
-    suspect: (ref) => membership.suspect(state, ref, core.nowUs, out()),
     behind: (epoch, from) => membership.behind(state, epoch, from, core.nowUs, out()),
     caughtUp: () => membership.caughtUp(state, core.nowUs, out()),
   };

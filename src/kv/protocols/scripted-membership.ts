@@ -23,7 +23,6 @@ export const scriptedMembership: Membership<undefined, never, never, ScriptedCom
     else port.lease(input.command.untilUs);
     out.reply(input.id, DONE, 0);
   },
-  suspect() {},
   behind() {},
   caughtUp() {},
   standing: () => ({ left: false }),

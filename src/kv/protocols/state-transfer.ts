@@ -25,6 +25,12 @@ export interface TransferChunk<I> {
   readonly of: number;
 }
 
+/** A copied key, which may come with further versions. */
+interface Item {
+  readonly value: Bytes | null;
+  readonly updates?: readonly Item[];
+}
+
 /** A chunk ends once it has reached this many bytes, whatever the option `batchBytes` allows. */
 const MAX_CHUNK_BYTES = 256 * 1024;
 
@@ -34,7 +40,7 @@ const MAX_CHUNK_BYTES = 256 * 1024;
  * @param most The maximum number of keys in a chunk.
  * @param toItem Returns undefined for a key that need not be copied.
  */
-export function nextChunk<I extends { readonly value: Bytes | null }>(
+export function nextChunk<I extends Item>(
   source: { readonly config: Config; listing: Listing | undefined },
   table: ListedTable,
   { epoch, cursor, most }: { epoch: number; cursor: Key | null; most: number },
@@ -51,7 +57,7 @@ export function nextChunk<I extends { readonly value: Bytes | null }>(
     if (items.length >= most || bytes >= MAX_CHUNK_BYTES) return { ...chunk, next, done: false };
     const item = toItem(key);
     if (item !== undefined) {
-      bytes += key.length + (item.value?.length ?? 0);
+      bytes += key.length + countBytes(item);
       if (items.length > 0 && bytes + items.length * ITEM_OVERHEAD_BYTES > maxBytes)
         return { ...chunk, next, done: false };
       items.push(item);
@@ -59,6 +65,11 @@ export function nextChunk<I extends { readonly value: Bytes | null }>(
     next = key;
   }
   return { ...chunk, next, done: true };
+}
+
+function countBytes({ value, updates = [] }: Item): number {
+  const add = (sum: number, update: Item): number => sum + ITEM_OVERHEAD_BYTES + countBytes(update);
+  return updates.reduce(add, value?.length ?? 0);
 }
 
 /** Advances the transfer past a chunk that has been applied. */

@@ -34,21 +34,18 @@ function rewrite(file: string, from: string | RegExp, to: string): void {
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(from, to));
 }
 
-test('a trace of 055db73 replays without a deviation', async () => {
-  expect(await replayTrace(await unpack('055db73'), store)).toMatchObject({
-    valid: true,
-    steps: 1128,
-  });
+test('a trace of 055db73 replays up to the first step that the membership service has changed', async () => {
+  const { valid, steps, deviations } = await replayTrace(await unpack('055db73'), store);
+  expect([valid, steps]).toEqual(['unknown', 893]);
+  // In that step, the heartbeat of n2 now marks a link as impaired.
+  expect(deviations).toMatchObject([{ node: 'n2', step: 181, revision: { recorded: 0 } }]);
 });
 
-test('a trace of 953d43a deviates in one step, under older rules', async () => {
-  // In that step, n2 proposes a view without a recent heartbeat from one of its full members, which could lose data.
+test('a trace of 953d43a deviates under older rules', async () => {
   const run = await unpack('953d43a');
-  expect(await replayTrace(run, store)).toMatchObject({
-    valid: 'unknown',
-    steps: 4186,
-    deviations: [{ node: 'n2', step: 1452, revision: { recorded: 0 } }],
-  });
+  const { valid, steps, deviations } = await replayTrace(run, store);
+  expect([valid, steps]).toEqual(['unknown', 3782]);
+  expect(deviations.map(({ step }) => step)).toEqual([1215, 1080, 35, 1452]);
   const { status, stdout } = replay(run, '--trace');
   expect(stdout).toContain('recorded under older rules');
   expect(status).toBe(2);

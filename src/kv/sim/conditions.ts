@@ -7,6 +7,8 @@ import type { Span, SimConditions } from '../../runner/plan/sim-conditions.ts';
 
 /** The maximum baseline clock drift in ppm. Clock faults keep this margin from the protocols' drift bound. */
 const MAX_PPM = 90;
+/** The first timers of all protocols are overdue by then, so each node gets a phase of its own. */
+const BOOT_US: Span = [50_000, 50_000];
 
 /**
  * Draws conditions that range from a fast local network and disk to slow ones with high variance. Most `fitted` runs
@@ -18,6 +20,7 @@ export function drawConditions(random: Random, nodes: number, fitted = false): S
   const client = stream('client');
   const fsync = stream('fsync');
   const start = stream('start');
+  const boot = stream('boot');
   const clocks = stream('clocks');
   return {
     link: {
@@ -29,6 +32,7 @@ export function drawConditions(random: Random, nodes: number, fitted = false): S
     clientUs: [client.pick([20, 100, 500]), client.pick([20, 200])],
     fsyncUs: [fsync.pick([100, 1000, 5000]), fsync.pick([100, 2000, 10_000])],
     startMs: [start.pick([20, 100]), start.pick([50, 200])],
+    bootUs: Array.from({ length: nodes }, () => drawSpan(boot, BOOT_US)),
     clocks: Array.from({ length: nodes }, () => ({
       offsetUs: clocks.below(1_000_000_000),
       ppm: clocks.between(-MAX_PPM, MAX_PPM),

@@ -73,6 +73,8 @@ export class SimulatedNodes {
   constructor(options: NodesOptions) {
     this.#options = options;
     for (const host of options.driver.world.hosts) this.#nodes.push(newNode(host.id));
+    for (const [id, us] of options.conditions.bootUs?.entries() ?? [])
+      options.driver.stall(id, Math.round(us * options.scale));
     options.driver.syncing = (node) => this.#sync(node);
   }
 
@@ -153,6 +155,13 @@ export class SimulatedNodes {
     driver.at(driver.world.atUs + 1000 * drawSpan(random, conditions.startMs), () => {
       if (node.generation !== generation) return done(false);
       node.starting = false;
+      // The node dials the lower ids at once, but the higher ones reach it only with their next attempt.
+      const diallers = this.#nodes.slice(node.id + 1).filter((other) => other.pausedBy.size === 0);
+      if (conditions.bootUs !== undefined)
+        driver.network.redial(
+          name,
+          diallers.map((other) => other.name),
+        );
       const started = driver.world.restart(node.id);
       this.appendLog(node.id, `started, incarnation ${driver.world.hosts[node.id]?.incarnation}`);
       done(started);

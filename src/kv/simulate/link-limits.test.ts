@@ -18,7 +18,7 @@ async function run(flags: PlanRequest) {
     nemesis: ['kill:one'],
     ...flags,
   };
-  const plan = makePlan(request, 1, (await prepareTest(request)).context);
+  const plan = makePlan(request, 2, (await prepareTest(request)).context);
   const { verdict } = await simulatePlan({ ...plan, sim: { ...plan.sim!, limits: LIMITS } });
   return verdict;
 }

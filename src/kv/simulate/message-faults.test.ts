@@ -124,7 +124,7 @@ test('a request that blocks forever is detected only without deadlines', async (
     rate: 'max',
     ops: 60,
   };
-  const planned = await plan(request, [{ ...LOSE, messageTypes: ['VAL'] }]);
+  const planned = await plan(request, [{ ...LOSE, messageTypes: ['VAL'] }], 3);
   const sim = { ...(planned.sim as SimConditions), deadlines: false } as const;
   const bugs = ['doomed-not-waiting'];
   expect((await simulatePlan({ ...planned, sim, bugs })).verdict).toMatchObject({

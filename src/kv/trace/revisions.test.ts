@@ -21,12 +21,19 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '3491547858756277',
     '3491547858756277',
     '3491547858756277',
+    '1105eeb00ac2e3c5',
   ],
   abd: ['c87bc7594cc5c079'],
-  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825'],
+  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be'],
   raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
-  paxos: ['f627fe021880c61f', 'f627fe021880c61f', 'f627fe021880c61f'],
-  zab: ['b218a00fbeee0b8e', 'b218a00fbeee0b8e', 'b218a00fbeee0b8e', 'b218a00fbeee0b8e'],
+  paxos: ['f627fe021880c61f', 'f627fe021880c61f', 'f627fe021880c61f', '127b19563654d042'],
+  zab: [
+    'b218a00fbeee0b8e',
+    'b218a00fbeee0b8e',
+    'b218a00fbeee0b8e',
+    'b218a00fbeee0b8e',
+    '0c92b731c45522b8',
+  ],
   epaxos: ['5110fc021c2b007f'],
   gryff: ['1a3dd0d133d3f583'],
   wpaxos: ['85bff81de9c6ede3'],
@@ -46,10 +53,14 @@ test.each(PROTOCOL_NAMES)(
   },
 );
 
-test.each([1, 2])(
-  'hermes behaves as in revision %i under the options of that revision',
-  (revision) => {
-    expect(hashEffects(RELIABLE, revision)).toBe(HASHES['hermes']?.[revision - 1]);
+// No option restores an earlier membership service, so these hashes cover only the data path.
+test.each([
+  [1, '6907d922407974b7'],
+  [2, '42551c05a66710d3'],
+])(
+  'the data path of hermes behaves as in revision %i under the options of that revision',
+  (revision, hash) => {
+    expect(hashEffects(RELIABLE.dataPath as Protocol, revision)).toBe(hash);
   },
 );
 

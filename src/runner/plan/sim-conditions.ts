@@ -31,6 +31,11 @@ export interface SimConditions {
   readonly fsyncUs: Span;
   /** The time from the start of a process until its state machine boots, in milliseconds. */
   readonly startMs: Span;
+  /**
+   * The time at which each initial member takes its first step after booting, in microseconds. Older plans lack it. Their
+   * nodes boot at one instant, so that all timers are in phase, and a restarted node has all its links at once.
+   */
+  readonly bootUs?: readonly number[];
   /** The clocks of the initial members. Nodes that join later have exact clocks. */
   readonly clocks: readonly ClockModel[];
   /**

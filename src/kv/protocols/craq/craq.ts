@@ -11,6 +11,7 @@ import type { Protocol } from '../protocol.ts';
 import { composeReplica } from '../replica.ts';
 import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
 import { CRAQ_BUGS } from './bugs.ts';
+import { COPY_ATTEMPTS } from './copy.ts';
 import { type CraqGhost, CRAQ_EXPLANATIONS } from './invariants.ts';
 import { type CraqMessage, craqMessages, formatCraqMessage } from './messages.ts';
 import { craqModel } from './model.ts';
@@ -22,7 +23,15 @@ import { formatKeyVersion } from './version.ts';
 
 const COMMON = {
   timing: CRAQ_TIMING,
-  options: { batchBytes: { ...BATCH_BYTES, sinceRevision: 2 } },
+  options: {
+    batchBytes: { ...BATCH_BYTES, sinceRevision: 2 },
+    copyAttempts: {
+      default: COPY_ATTEMPTS,
+      others: [1],
+      sinceRevision: 3,
+      about: 'number of unanswered requests after which a joining node copies from another member',
+    },
+  },
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   modes: [
     LINEARIZABLE,
@@ -49,7 +58,7 @@ const COMMON = {
 const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand, CraqGhost> = {
   ...COMMON,
   name: 'craq-chain',
-  revision: 2,
+  revision: 3,
   about: 'the data path of craq, without membership',
   machine: composeReplica(CRAQ_DATA, scriptedMembership),
   messages: craqMessages,
@@ -68,7 +77,7 @@ export const craq: Protocol<
   ...COMMON,
   ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
-  revision: 2,
+  revision: 3,
   about:
     'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
   machine: composeReplica(CRAQ_DATA, reliableMembership),

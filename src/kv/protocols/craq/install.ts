@@ -37,7 +37,15 @@ export function stop(s: Core): void {
     'this node was removed before the whole chain had it',
   );
   for (const { id } of s.updates.values()) respond(s, id, indeterminateError);
-  for (const collection of [s.store, s.dirty, s.waiting, s.updates, s.reads, s.taken])
+  for (const collection of [
+    s.store,
+    s.dirty,
+    s.waiting,
+    s.updates,
+    s.reads,
+    s.taken,
+    s.unconfirmed,
+  ])
     collection.clear();
   s.woken = [];
   s.copying = undefined;

@@ -81,7 +81,7 @@ function checkOneValue(_world: CraqWorld, cores: readonly Core[], key: Key): str
   return undefined;
 }
 
-/** Checks that a node's predecessor has every version that the node has, or a newer one. */
+/** Checks that a node's predecessor has every version that the node has, or a newer one, once its copy is confirmed. */
 function checkChainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   for (const s of cores) {
     const predecessor = cores.find(
@@ -90,7 +90,7 @@ function checkChainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): s
         self.id === s.chain.before &&
         chain?.view.epoch === s.chain.view.epoch,
     );
-    if (predecessor === undefined) continue;
+    if (predecessor === undefined || predecessor.unconfirmed.has(key)) continue;
     const ownVersion = newestVersion(s, key).version;
     const predecessorVersion = newestVersion(predecessor, key).version;
     if (compareVersions(ownVersion, predecessorVersion) > 0)
@@ -106,6 +106,7 @@ function checkNoStaleNode(world: CraqWorld, cores: readonly Core[], key: Key): s
   const staleNode = cores.find(
     (s) =>
       s.chain?.full === true &&
+      s.unconfirmed.size === 0 &&
       world.trueUs(s.self.id, s.leaseUntilUs) > world.atUs &&
       !s.dirty.has(key) &&
       compareVersions(cleanVersion(s, key).version, newest) < 0,

@@ -58,7 +58,7 @@ export interface VersionResponse extends EpochTagged {
   readonly id: number;
   readonly version: Version;
 }
-/** A joining node's request to the tail for the keys that follow `cursor`. */
+/** A joining node's request for the keys that follow `cursor`. */
 export interface CopyRequest extends EpochTagged {
   readonly kind: 'COPY_REQ';
   readonly cursor: Key | null;
@@ -67,6 +67,12 @@ export interface CopiedKey extends VersionedValue {
   readonly key: Key;
 }
 export type Copy = EpochTagged & TransferChunk<CopiedKey> & { readonly kind: 'COPY' };
+/** A key's clean version, and the dirty ones that follow it. */
+export interface DraftedKey extends CopiedKey {
+  readonly updates: readonly Update[];
+}
+/** A chunk from a member other than the tail. Older builds ask only the tail, and so never receive one. */
+export type Draft = EpochTagged & TransferChunk<DraftedKey> & { readonly kind: 'DRAFT' };
 
 export type CraqMessage =
   | Forward
@@ -76,7 +82,8 @@ export type CraqMessage =
   | VersionQuery
   | VersionResponse
   | CopyRequest
-  | Copy;
+  | Copy
+  | Draft;
 
 export function formatCraqMessage(m: CraqMessage): string {
   const epoch = m.epoch > 1 ? ` epoch ${m.epoch}` : '';
@@ -99,12 +106,25 @@ function formatFields(m: CraqMessage): string {
     case 'COPY_REQ':
       return m.cursor === null ? '' : ` after ${m.cursor}`;
     case 'COPY':
-      return ` ${m.items.map(({ key, version }) => `${key} ${formatKeyVersion(version)}`).join(', ')}${m.done ? ' done' : ''}`;
+    case 'DRAFT':
+      return ` ${m.items.map(formatCopiedKey).join(', ')}${m.done ? ' done' : ''}`;
   }
+}
+
+function formatCopiedKey(item: CopiedKey | DraftedKey): string {
+  const versions = [item, ...('updates' in item ? item.updates : [])];
+  return `${item.key} ${versions.map(({ version }) => formatKeyVersion(version)).join(' dirty ')}`;
 }
 
 const CURSOR = nullable(LATIN1);
 const STORED_FIELDS = { key: LATIN1, version: KEY_VERSION, value: VALUE };
+const CHUNK_FIELDS = { next: CURSOR, done: BOOL, of: UINT };
+const UPDATE = struct<Update>({
+  version: KEY_VERSION,
+  value: VALUE,
+  by: struct<Update['by']>({ id: ID, inc: UINT, nth: UINT, floor: UINT }),
+  result: RESULT,
+});
 
 const PUT: Codec<Put> = {
   write(w, { epoch, key, version, value, by, result }) {
@@ -167,8 +187,12 @@ export const craqMessages = messageCodec<CraqMessage>({
     epoch: UINT,
     cursor: CURSOR,
     items: list(struct<CopiedKey>(STORED_FIELDS)),
-    next: CURSOR,
-    done: BOOL,
-    of: UINT,
+    ...CHUNK_FIELDS,
+  },
+  DRAFT: {
+    epoch: UINT,
+    cursor: CURSOR,
+    items: list(struct<DraftedKey>({ ...STORED_FIELDS, updates: list(UPDATE) })),
+    ...CHUNK_FIELDS,
   },
 });

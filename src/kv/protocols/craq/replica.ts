@@ -5,7 +5,7 @@ import { type NodeRef, type Key } from '../../../base/operation.ts';
 import { dropMessage } from '../in-view.ts';
 import type { DataPathDefinition } from '../replica.ts';
 import { type Chain, buildChain, describeRole } from './chain.ts';
-import { COPY_TIMER, requestChunk, onCopy, onCopyRequest } from './copy.ts';
+import { COPY_TIMER, onCopyTimer, onCopy, onCopyRequest } from './copy.ts';
 import { install, stop } from './install.ts';
 import { CRAQ_GHOST, CRAQ_INVARIANTS, CRAQ_TRIGGERS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
@@ -22,7 +22,7 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   handles: (message): message is CraqMessage => KINDS.has(message.kind),
   request: onRequest,
   message: onMessage,
-  timer: (core, timer) => (timer === COPY_TIMER ? requestChunk(core) : onTick(core)),
+  timer: (core, timer) => (timer === COPY_TIMER ? onCopyTimer(core) : onTick(core)),
   gone: onGone,
   settle(core, input) {
     serveWaiting(core);
@@ -81,6 +81,7 @@ const HANDLERS: Handlers = {
   IS: onVersionResponse,
   COPY_REQ: onCopyRequest,
   COPY: onCopy,
+  DRAFT: onCopy,
 };
 
 /** Handles a message only if it has the current epoch and its sender is a member of the current view. */

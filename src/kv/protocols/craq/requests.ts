@@ -13,7 +13,7 @@ export function onRequest(s: Core, id: number, command: Command, deadlineUs: num
   if (deadlineUs <= s.nowUs) return respond(s, id, EXPIRED);
   if (command.f === 'get') return read(s, id, command.key, deadlineUs);
   const nth = ++s.asked;
-  const pending = { id, command, deadlineUs, sentUs: s.nowUs, placed: false };
+  const pending = { id, command, deadlineUs, head: s.chain?.head, sentUs: s.nowUs, placed: false };
   s.updates.set(nth, pending);
   submitToHead(s, nth, pending);
 }

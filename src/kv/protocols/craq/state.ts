@@ -34,6 +34,8 @@ export interface PendingUpdate {
   readonly id: number;
   readonly command: UpdateCommand;
   readonly deadlineUs: number;
+  /** The head that received the update first. */
+  readonly head: NodeId | undefined;
   /** The time at which the update was last sent to the head, in µs. */
   sentUs: number;
   /** Whether the update has come down the chain, so that it need not be resent to the head. */
@@ -66,6 +68,19 @@ export interface DedupRecord {
   readonly results: Map<number, Result | null>;
 }
 
+export interface CopyProgress extends TransferProgress {
+  /** The number of members between this node and its source, which did not respond. */
+  skipped: number;
+  /** The number of consecutive requests that the source has not answered. */
+  timeouts: number;
+}
+
+/** The dirty versions of a key in a draft, and the clean one that they follow (CQ-15). */
+interface Unconfirmed {
+  readonly base: Version;
+  readonly updates: readonly Update[];
+}
+
 export interface Core extends DataPath {
   readonly config: Config<CraqTiming>;
   /** The current chain, or undefined if this node is not in a view. */
@@ -81,7 +96,8 @@ export interface Core extends DataPath {
   /** The number of updates that clients have submitted to this node. */
   asked: number;
   readonly taken: Map<NodeId, DedupRecord>;
-  copying: TransferProgress | undefined;
+  copying: CopyProgress | undefined;
+  readonly unconfirmed: Map<Key, Unconfirmed>;
   /** The local time at which the timer fires, or 0 if it is not armed. */
   tickUs: number;
   /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
@@ -134,6 +150,7 @@ export function newCore(config: Config<CraqTiming>, inc: number): Core {
     asked: 0,
     taken: new Map(),
     copying: undefined,
+    unconfirmed: new Map(),
     tickUs: 0,
     listing: undefined,
     counters: Object.fromEntries(COUNTERS.map((name) => [name, 0])) as Record<Counter, number>,
@@ -158,9 +175,9 @@ export function awaitClean(s: Core, key: Key, waiter: Waiter): void {
   s.woken.push(key);
 }
 
-/** Reports whether this node may serve requests: it must be a full member with a valid lease. */
+/** Reports whether this node may serve requests: it must be a full member with a valid lease and a confirmed copy. */
 export function isOperational(s: Core, nowUs: number = s.nowUs): boolean {
-  return s.chain?.full === true && nowUs < s.leaseUntilUs;
+  return s.chain?.full === true && nowUs < s.leaseUntilUs && s.unconfirmed.size === 0;
 }
 
 export function respond(s: Core, id: number, result: Result): void {
@@ -168,6 +185,9 @@ export function respond(s: Core, id: number, result: Result): void {
 }
 
 /** Returns the error for a request that this node cannot serve. */
-export function unavailableError({ lost, chain }: Core): Result {
-  return unavailableErrorFor(chain, lost);
+export function unavailableError({ lost, chain, unconfirmed }: Core): Result {
+  return unavailableErrorFor(
+    chain && { ...chain, full: chain.full && unconfirmed.size === 0 },
+    lost,
+  );
 }

@@ -1,6 +1,7 @@
 /** Updates: the head orders them, each node receives them from its predecessor, and the last node marks them clean. */
 import type { Key, NodeRef, Result } from '../../../base/operation.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';
+import { failure } from '../results.ts';
 import type { Clean, Forward, Put, ForwardResult } from './messages.ts';
 import {
   UNWRITTEN,
@@ -94,13 +95,23 @@ export function sendResult(s: Core, by: UpdateOrigin, result: Result): void {
   const { chain } = s;
   if (chain === undefined) return;
   getDedupRecord(s, by).results.set(by.nth, result);
-  if (isLocal(s, by)) completeUpdate(s, by.nth, result);
+  if (isLocal(s, by)) completeUnwritten(s, by.nth, result);
   else if (chain.members[by.id]?.inc === by.inc)
     s.out.send(by.id, { kind: 'TOLD', epoch: chain.view.epoch, nth: by.nth, result }, 0);
 }
 
 export function onForwardResult(s: Core, _from: NodeRef, { nth, result }: ForwardResult): void {
-  completeUpdate(s, nth, result);
+  completeUnwritten(s, nth, result);
+}
+
+/** CQ-16: if an earlier head received the update too, its version may survive in a draft and be committed later. */
+function completeUnwritten(s: Core, nth: number, result: Result): void {
+  const isCertain = s.updates.get(nth)?.head === s.chain?.head;
+  completeUpdate(
+    s,
+    nth,
+    isCertain ? result : failure('UNKNOWN', 'the head changed while it was in flight'),
+  );
 }
 
 function isLocal({ self }: Core, { id, inc }: UpdateOrigin): boolean {
@@ -124,13 +135,18 @@ export function onPut(s: Core, from: NodeRef, m: Put): void {
     s.out.send(from.id, cleanMessage(s, m.key, version), 0);
     return;
   }
-  const newest = newestVersion(s, m.key).version;
-  if (compareVersions(m.version, newest) <= 0) return;
+  acceptUpdate(s, m.key, m);
+}
+
+/** Stores a version as dirty if it is the next one of its key. */
+export function acceptUpdate(s: Core, key: Key, update: Update): void {
+  const newest = newestVersion(s, key).version;
+  if (compareVersions(update.version, newest) <= 0) return;
   // An earlier version is missing, so wait for its retransmission. A joining node may skip it, because the state
   // transfer covers it.
-  if (chain.full && m.version.n > newest.n + 1) return;
-  getDedupRecord(s, m.by).results.set(m.by.nth, null);
-  storeDirty(s, m.key, m);
+  if (s.chain?.full === true && update.version.n > newest.n + 1) return;
+  getDedupRecord(s, update.by).results.set(update.by.nth, null);
+  storeDirty(s, key, update);
 }
 
 function storeDirty(s: Core, key: Key, { version, value, by, result }: Update): void {

@@ -9,7 +9,7 @@ import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../co
 import { VERSION, messageCodec } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';
-import { createGroupCodecs } from './group-messages.ts';
+import { type GroupWrites, WRITES, createGroupCodecs } from './group-messages.ts';
 import type {
   Ack,
   Chunk,
@@ -71,6 +71,7 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
         return CHUNK_REQ;
       case 'CHUNK':
         CHUNK_BODY.write(w, m);
+        if (m.groups !== undefined) GROUP_LIST.write(w, [...m.groups]);
         return CHUNK;
       case 'GROUP_INV':
       case 'GROUP_ACK':
@@ -187,7 +188,7 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case CHUNK_REQ:
       return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
     case CHUNK:
-      return { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
+      return readChunk(r);
     default:
       return GROUPS.decode(kind, r);
   }
@@ -235,7 +236,7 @@ const ITEM: Codec<ChunkItem> = {
   },
 };
 
-const CHUNK_BODY = struct<Omit<Chunk, 'kind'>>({
+const CHUNK_BODY = struct<Omit<Chunk, 'kind' | 'groups'>>({
   epoch: UINT,
   cursor: CURSOR,
   next: CURSOR,
@@ -243,3 +244,14 @@ const CHUNK_BODY = struct<Omit<Chunk, 'kind'>>({
   of: UINT,
   items: list(ITEM),
 });
+
+const GROUP_LIST = list(struct<GroupWrites>({ ts: TS, serial: UINT, writes: WRITES }));
+
+/** The groups follow the body only if there are any, so that older builds can read all other chunks. */
+function readChunk(r: Reader): Chunk {
+  const chunk: Chunk = { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
+  if (r.at >= r.end) return chunk;
+  const groups = GROUP_LIST.read(r);
+  if (groups.length === 0) r.failed = true;
+  return { ...chunk, groups };
+}

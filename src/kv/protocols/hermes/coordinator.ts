@@ -326,14 +326,11 @@ export function retransmit(s: Core, installed: InstalledView, rec: KeyRecord): v
     if (!isUnacknowledged && s.options.x4) continue;
     s.counters.retransmissions++;
     s.out.send(id, inv, 0);
-    if (isUnacknowledged && shouldSuspect) suspect(s, installed.members[id] as NodeRef);
+    // The event is only for traces. The membership service rates links itself, since a large value is slow too.
+    if (isUnacknowledged && shouldSuspect && s.out.quiet !== true)
+      s.out.event({ type: 'suspect', detail: installed.members[id] });
   }
   waitForAcks(s, installed, rec, pending);
-}
-
-function suspect(s: Core, ref: NodeRef): void {
-  if (s.out.quiet !== true) s.out.event({ type: 'suspect', detail: ref });
-  s.hints.suspect(ref);
 }
 
 /** Restarts the collection of acknowledgements after a view change, from the new members only. */

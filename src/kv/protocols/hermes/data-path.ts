@@ -23,7 +23,7 @@ export const hermesDataPath: Protocol<
 > = {
   ...COMMON,
   name: 'hermes-fixed',
-  revision: 5,
+  revision: 6,
   about: 'the data path of hermes, without membership',
   machine: composeReplica(HERMES_DATA, scriptedMembership),
   messages: hermesCodec,

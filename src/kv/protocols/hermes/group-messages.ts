@@ -14,11 +14,14 @@ export interface GroupId {
   readonly serial: number;
 }
 
-export interface GroupInv extends GroupId {
-  readonly kind: 'GROUP_INV';
-  readonly epoch: number;
+export interface GroupWrites extends GroupId {
   /** The keys and values in turn, each with its length. They stay encoded, which saves two allocations per write. */
   readonly writes: Bytes;
+}
+
+export interface GroupInv extends GroupWrites {
+  readonly kind: 'GROUP_INV';
+  readonly epoch: number;
 }
 
 /** The sender's claim on the key of one write (R-9.1). */
@@ -65,7 +68,7 @@ export function formatGroupMessage(m: GroupMessage): string {
   return m.superseded === 0 ? head : `${head} sup ${m.superseded.toString(2)}`;
 }
 
-const WRITES: Codec<Bytes> = {
+export const WRITES: Codec<Bytes> = {
   write: BYTES.write,
   read(r) {
     const writes = BYTES.read(r);

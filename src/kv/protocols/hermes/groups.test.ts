@@ -168,6 +168,29 @@ test('a state transfer waits for the open groups, and no new one starts during i
   expect(listKinds(cluster)).toEqual(['INV', 'INV']);
 });
 
+test('a state transfer carries overlapping groups that an unreachable member keeps open (G-5)', () => {
+  const cluster = new GroupCluster(3).agree();
+  cluster.decide([0, 1]);
+  cluster.heal();
+  cluster.agree().send(1, [set('y', 8), set('z', 8)]);
+  cluster.settle(() => true);
+  cluster.send(0, [set('x', 7), set('y', 7)]);
+  const isToDeaf = (_: string, to: number): boolean => to === 0;
+  cluster.settle(isToDeaf);
+  expect(cluster.core(1).groups?.open).toHaveLength(2);
+  cluster.world.crash(cluster.node(2));
+  cluster.world.restart(cluster.node(2), false);
+  cluster.decide([0, 1], [2]);
+  for (const id of [1, 2]) cluster.install(id);
+  for (let timeouts = 0; timeouts < 2; timeouts++) cluster.world.fire(cluster.node(1), 'groups');
+  cluster.world.fire(cluster.node(2), 'transfer');
+  cluster.settle((kind, to) => isToDeaf(kind, to) || kind === 'GROUP_INV');
+  expect(cluster.core(2).transfer?.done).toBe(true);
+  expect(cluster.core(2).groups?.open).toHaveLength(2);
+  cluster.decide([2]);
+  expect(readBoth(cluster, 2)).toEqual([7, 8]);
+});
+
 test('a stream of groups does not starve a read-modify-write', () => {
   const cluster = new GroupCluster(2, { maxAttempts: 3 }).agree();
   cluster.send(

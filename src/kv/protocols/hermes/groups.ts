@@ -86,19 +86,27 @@ export function onGroupInv(s: Core, from: NodeRef, m: GroupInv): void {
   const { epoch, ts, serial, writes } = m;
   const records = loadWrites(s, writes);
   if (records.some((rec) => deferIfLocked(s, from, m, rec))) return;
+  adoptGroup(s, from, m, records);
   const claims: GroupClaim[] = [];
   for (let index = 0; index < records.length; index++) {
+    const since = records[index]?.turns?.own;
+    if (since !== undefined) claims.push({ index, since });
+  }
+  const superseded = findSuperseded(s, records, ts);
+  s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, 0);
+}
+
+/** Adopts the writes of a group, whose `records` must come from the latest call of `loadWrites`. */
+export function adoptGroup(s: Core, from: NodeRef, m: GroupInv, records: KeyRecord[]): void {
+  for (let index = 0; index < records.length; index++) {
     const rec = records[index] as KeyRecord;
-    if (s.compare(ts, rec.ts) > 0) adoptWrite(s, from, m, index, rec);
-    if (rec.turns?.own !== undefined) claims.push({ index, since: rec.turns.own });
+    if (s.compare(m.ts, rec.ts) > 0) adoptWrite(s, from, m, index, rec);
   }
   // A key can be Valid at this timestamp or a higher one only after the group has committed.
   const hasCommitted = records.some((rec) => rec.state === 'V');
   const isOpen = records[0]?.locks !== 0 && findGroup(s, m) !== undefined;
   if (!hasCommitted && !isOpen && !isClosed(getGroups(s).closed, m))
-    openGroup(s, m, writes, records);
-  const superseded = findSuperseded(s, records, ts);
-  s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, 0);
+    openGroup(s, m, m.writes, records);
 }
 
 function adoptWrite(s: Core, from: NodeRef, m: GroupInv, index: number, rec: KeyRecord): void {

@@ -11,6 +11,10 @@ const MEMBERSHIP_NOT_EXPLORED = {
   cannot: 'the bug is in the membership service, which the explorer replaces with a model',
 } as const;
 
+const AVAILABILITY_ONLY = {
+  cannot: 'the result is an unavailable store, which any history allows; liveness.test.ts finds it',
+} as const;
+
 export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-check',
@@ -201,5 +205,32 @@ export const MEMBERSHIP_BUGS = [
     smallest: '3 nodes, 2 writes, 1 restart, 1 removal: no further progress',
     explore: LIVENESS_ONLY,
     run: { cannot: 'the result is an indeterminate operation, which any history allows' },
+  },
+  {
+    name: 'evict-last-copies',
+    id: 'M42',
+    breaks: 'a running member is evicted even if fewer copies than a majority remain',
+    anomaly: 'a node with bad links evicts all others, and its crash then loses the data',
+    smallest: '3 nodes, 2 links of one node that fail in turn, 1 restart',
+    explore: MEMBERSHIP_NOT_EXPLORED,
+    run: AVAILABILITY_ONLY,
+  },
+  {
+    name: 'ignore-slow-member',
+    id: 'M43',
+    breaks: 'a member whose heartbeats arrive stays in the view, however late it responds',
+    anomaly: 'no incorrect value, but all writes time out',
+    smallest: '3 nodes, 1 with a round trip of over a second',
+    explore: MEMBERSHIP_NOT_EXPLORED,
+    run: AVAILABILITY_ONLY,
+  },
+  {
+    name: 'trust-unsteady-member',
+    id: 'M44',
+    breaks: 'a member is evicted in favour of one that has just failed or recovered',
+    anomaly: 'no incorrect value, but the failure of one node evicts a healthy one',
+    smallest: '3 nodes, 1 crash',
+    explore: MEMBERSHIP_NOT_EXPLORED,
+    run: AVAILABILITY_ONLY,
   },
 ] as const satisfies readonly BugInfo[];

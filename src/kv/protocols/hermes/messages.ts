@@ -7,7 +7,7 @@ import { type KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import type { TransferChunk } from '../state-transfer.ts';
 import { formatValue } from '../script/operation-syntax.ts';
-import { type GroupMessage, formatGroupMessage } from './group-messages.ts';
+import { type GroupMessage, type GroupWrites, formatGroupMessage } from './group-messages.ts';
 import { type Ts, ZERO, copyTs, formatTs } from './timestamp.ts';
 
 interface KeyMessageHeader {
@@ -68,7 +68,12 @@ export interface ChunkItem {
   readonly lastWriter: NodeRef;
 }
 
-export type Chunk = TransferChunk<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
+export interface Chunk extends TransferChunk<ChunkItem> {
+  readonly kind: 'CHUNK';
+  readonly epoch: number;
+  /** The open groups that write any of the keys (G-5). The field is absent if there are none. */
+  readonly groups?: readonly GroupWrites[];
+}
 
 /** The messages that replicate an update. */
 export type KeyMessage<V = Bytes> = Inv<V> | Ack | Val;

@@ -75,7 +75,7 @@ export const HERMES_OPTIONS = {
   batchBytes: { ...BATCH_BYTES, sinceRevision: 5 },
   suspectAfter: {
     default: 5,
-    about: 'number of unacknowledged retransmissions before a peer is suspected',
+    about: 'number of unacknowledged retransmissions before a trace marks a peer as suspected',
   },
   maxValueBytes: {
     default: 8 * 1024 * 1024,

@@ -371,7 +371,6 @@ describe('the membership interface', () => {
       received.push(got.kind);
       if (got.kind === 'message') out.append('seen');
     },
-    suspect: (_s, ref) => received.push(`suspect ${ref.id}/${ref.inc}`),
     behind: (_s, epoch, from) => received.push(`behind ${epoch} from ${from.id}`),
     caughtUp: () => received.push('caught up'),
     standing: () => ({ left: false }),
@@ -394,7 +393,7 @@ describe('the membership interface', () => {
     self: 0,
     members: [0, 1],
     timing: scaledTiming({ timing: HERMES_TIMING }),
-    options: { suspectAfter: 1 },
+    options: {},
     bugs: new Set(),
     seed: undefined,
   };
@@ -413,10 +412,7 @@ describe('the membership interface', () => {
     expect(s.membership.steps).toBe(4);
     const val = { kind: 'VAL', key: 'k', epoch: 4, ts: { v: 1, c: 1, g: 1 } } as const;
     machine.step(s, { kind: 'message', from, message: val }, 0, out);
-    machine.step(s, { kind: 'request', id: 1, command: set('a'), deadlineUs: Infinity }, 0, out);
-    machine.step(s, { kind: 'timer', timer: 'retransmit k' }, 100, out);
-    machine.step(s, { kind: 'timer', timer: 'retransmit k' }, 200, out);
-    expect(received.splice(0)).toEqual(['behind 4 from 1', 'suspect 1/1']);
+    expect(received.splice(0)).toEqual(['behind 4 from 1']);
   });
 
   test('ends the lease at the time that the membership sets', () => {

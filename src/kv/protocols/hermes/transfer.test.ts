@@ -44,7 +44,7 @@ class RecordingNode {
       event() {},
       reborn() {},
     } as unknown as Effects<HermesMessage, never>;
-    this.core.hints = { suspect() {}, behind() {}, caughtUp: () => this.caughtUp++ };
+    this.core.hints = { behind() {}, caughtUp: () => this.caughtUp++ };
     for (const view of views) install(this.core, view);
   }
 

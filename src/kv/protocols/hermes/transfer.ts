@@ -9,6 +9,9 @@
  */
 import type { NodeRef } from '../../../base/operation.ts';
 import { advanceTransfer, nextChunk } from '../state-transfer.ts';
+import type { GroupWrites } from './group-messages.ts';
+import type { Group } from './group-state.ts';
+import { adoptGroup, loadWrites } from './groups.ts';
 import { emitEvent } from './responses.ts';
 import type { Chunk, ChunkItem, ChunkRequest } from './messages.ts';
 import {
@@ -24,6 +27,9 @@ import {
 import { ZERO, copyTs } from './timestamp.ts';
 
 export const TRANSFER_TIMER = 'transfer';
+
+/** A group of this age has stayed open for a whole timeout, probably because a member is unreachable. */
+const BLOCKED_GROUP_AGE = 2;
 
 /** Continues the transfer at a shadow after a view change, or ends it at a full member. */
 export function updateTransfer(s: Core, installed: InstalledView): void {
@@ -59,8 +65,9 @@ export function onChunkRequest(
   from: NodeRef,
   { cursor }: ChunkRequest,
 ): void {
-  // G-5: a chunk could contain a part of an open group.
-  if (!installed.full || (s.groups?.open.length ?? 0) > 0) return;
+  const open = s.groups?.open ?? [];
+  // Older builds reject a chunk with groups, so the source first waits for them to close.
+  if (!installed.full || open.some(({ age }) => age < BLOCKED_GROUP_AGE)) return;
   const { epoch } = installed.view;
   s.counters.chunks++;
   const chunk = nextChunk(s, s.keys, { epoch, cursor, most: s.options.chunkKeys }, (key) => {
@@ -69,7 +76,17 @@ export function onChunkRequest(
       ? undefined
       : toChunkItem(keyRecord);
   });
-  s.out.send(from.id, { kind: 'CHUNK', epoch, ...chunk }, 0);
+  const groups = listGroups(open, chunk.items);
+  s.out.send(from.id, { kind: 'CHUNK', epoch, ...chunk, ...(groups.length > 0 && { groups }) }, 0);
+}
+
+/** G-5: a chunk with a part of an open group also carries the whole group. */
+function listGroups(open: readonly Group[], items: readonly ChunkItem[]): GroupWrites[] {
+  if (open.length === 0) return [];
+  const keys = new Set(items.map(({ key }) => key));
+  return open
+    .filter(({ records }) => records.some(({ key }) => keys.has(key)))
+    .map(({ ts, serial, writes }) => ({ ts, serial, writes }));
 }
 
 function toChunkItem(rec: KeyRecord): ChunkItem {
@@ -78,10 +95,18 @@ function toChunkItem(rec: KeyRecord): ChunkItem {
 }
 
 /** Merges a chunk by keeping the higher timestamp of each key, so chunks and INVs may arrive in any order. */
-export function onChunk(s: Core, installed: InstalledView, _from: NodeRef, m: Chunk): void {
+export function onChunk(s: Core, installed: InstalledView, from: NodeRef, m: Chunk): void {
   const { transfer } = s;
   if (installed.full || transfer === undefined || transfer.done || m.cursor !== transfer.cursor)
     return;
+  // No acknowledgement follows, so G-3 does not defer these groups.
+  for (const group of m.groups ?? [])
+    adoptGroup(
+      s,
+      from,
+      { kind: 'GROUP_INV', epoch: m.epoch, ...group },
+      loadWrites(s, group.writes),
+    );
   for (const item of m.items) merge(s, item);
   advanceTransfer(transfer, m);
   if (!m.done) return requestChunk(s, installed, transfer);

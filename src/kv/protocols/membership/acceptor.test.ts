@@ -82,13 +82,26 @@ describe('acceptor', () => {
     expect(n.fire(HOLD_TIMER)).toEqual([]);
   });
 
-  test('a higher PREPARE cancels a held proposal but not an accepted one', () => {
+  test('a held proposal is cancelled only by a higher PREPARE of its own proposer', () => {
     const n = member();
     n.get(ref(1), { kind: 'ACCEPT', slot: 2, ballot: ballot(1), view: without(2) });
-    n.get(ref(2), { kind: 'PREPARE', slot: 2, ballot: ballot(2, 2) });
+    expect(n.get(ref(2), { kind: 'PREPARE', slot: 2, ballot: ballot(2, 2) })).toEqual([]);
+    expect(n.state.waiting).not.toBeNull();
+    n.get(ref(1), { kind: 'PREPARE', slot: 2, ballot: ballot(2) });
     expect(n.state.waiting).toBeNull();
     n.hear(ref(2));
     expect(n.last('HB_ACK')).toMatchObject({ grant: true });
+  });
+
+  test('a repeated PREPARE does not delay its own proposals again', () => {
+    const n = member();
+    const prepare = { kind: 'PREPARE', slot: 2, ballot: ballot(1) } as const;
+    n.get(ref(1), prepare);
+    const { quietUntilUs } = n.state;
+    expect(quietUntilUs).toBeGreaterThan(n.nowUs);
+    n.nowUs = quietUntilUs;
+    n.get(ref(1), prepare);
+    expect(n.state.quietUntilUs).toBe(quietUntilUs);
   });
 
   test('drops no member after a restart until forgotten grants have expired (N5)', () => {
@@ -119,7 +132,7 @@ describe('acceptor', () => {
     for (const incarnation of [n, new IsolatedNode({}, 6, [...n.records])]) {
       expect(incarnation.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) })).toEqual([]);
       expect(incarnation.get(ref(1), { ...acceptWithout(2), slot: 1 })).toEqual([]);
-      expect(receivers(incarnation.hear(ref(1)), 'HB_ACK')).toEqual([]);
+      expect(incarnation.hear(ref(1))).toMatchObject([{ message: { grant: false } }]);
       expect(receivers(incarnation.beat(), 'HB')).toEqual([1, 2]);
     }
   });

@@ -7,13 +7,14 @@ import { type View, includesRef, isMember } from '../membership.ts';
 import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
+import { trackViewChange } from './admission.ts';
+import { chooseView, createObserver } from './choose-view.ts';
 import type { AcceptorRecord } from './codec.ts';
 import { shouldDeferPromise } from './dead-views.ts';
 import { pruneGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { validateView } from './validate-view.ts';
 import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
-import { desiredView } from './desired-view.ts';
 
 export const HOLD_TIMER = 'membership hold';
 
@@ -49,6 +50,7 @@ export function persist({ s, out }: MembershipStep): void {
 export function learnView(step: MembershipStep, view: View): void {
   const { s, nowUs, out, port } = step;
   if (view.epoch <= s.chosen.epoch) return;
+  trackViewChange(s.detector, { before: s.chosen, after: view }, nowUs, s.config.timing.stableUs);
   s.chosen = view;
   if (s.acceptor !== null) openSlot(s.acceptor, view.epoch + 1);
   s.waiting = null;
@@ -81,11 +83,14 @@ export function onPrepare(step: MembershipStep, from: NodeId, m: Prepare): void 
   const { s } = step;
   const a = s.acceptor;
   if (a === null || !isOpen(step, from, m)) return;
+  // Proposers that cannot hear each other would otherwise keep restarting the wait for the leases.
+  if (s.waiting !== null && s.waiting.from !== from) return;
   s.round = Math.max(s.round, m.ballot.round);
   const isHigherBallot = compareBallots(m.ballot, a.promised) > 0;
   if (!promiseAndPersist(step, a, m.ballot)) return sendNack(step, from, m, 'ballot');
   if (isHigherBallot) s.waiting = null;
-  if (from !== s.self.id) backOff(step);
+  // A proposer that cannot receive repeats its request forever, so only the first copy delays this node's proposals.
+  if (isHigherBallot && from !== s.self.id) backOff(step);
   const response = {
     kind: 'PROMISE',
     slot: m.slot,
@@ -147,11 +152,10 @@ export function tryAccept(step: MembershipStep): void {
   if (a.accepted === null || compareBallots(a.accepted.ballot, w.ballot) !== 0) {
     accept(a, w.ballot, w.view);
     persist(step);
+    // Other acceptors may delay the proposal for up to one more lease, so no competing one starts before then.
+    const { leaseUs } = s.config.timing;
+    if (w.from !== s.self.id) s.quietUntilUs = Math.max(s.quietUntilUs, nowUs + leaseUs);
   }
-  // Other acceptors may delay the proposal for up to one more lease duration, so do not start a competing one before
-  // then.
-  const { leaseUs } = s.config.timing;
-  if (w.from !== s.self.id) s.quietUntilUs = Math.max(s.quietUntilUs, nowUs + leaseUs);
   sendTo(step, w.from, { kind: 'ACCEPTED', slot: a.slot, ballot: w.ballot }, s.recordLsn);
 }
 
@@ -234,7 +238,9 @@ export function onPromised(
   if (proposal === undefined || shouldDeferPromise(step, m.accepted?.value)) return;
   for (const [id, accepted] of proposal.promises)
     if (shouldDeferPromise(step, accepted?.value)) proposal.promises.delete(id);
-  const phase = onPromise(proposal, from, m.accepted, step.s.quorum, () => desiredView(step));
+  const phase = onPromise(proposal, from, m.accepted, step.s.quorum, () =>
+    chooseView(createObserver(step)),
+  );
   if (phase === 'begun') sendProposal(step);
   else if (phase === 'idle') step.s.proposal = null;
 }

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, firstView, printView } from '../membership.ts';
+import { type View, firstView, includesRef, printView } from '../membership.ts';
 import { nextView } from '../next-view.ts';
-import { type ChooseInput, chooseView, trackNonMembers } from './choose-view.ts';
+import { trackNonMembers, trackViewChange } from './admission.ts';
+import { chooseView } from './choose-view.ts';
+import type { Observer } from './connectivity.ts';
 import { recordHeartbeat, newDetector } from './detector.ts';
 import { ref } from './isolated-node.case.ts';
 import type { Heartbeat } from './messages.ts';
@@ -24,12 +26,15 @@ interface Situation {
   readonly reborn?: readonly NodeId[];
   /** The non-members that have been stably connected for a long time. */
   readonly steady?: readonly NodeId[];
+  /** The nodes whose link to n1 was disturbed a moment ago. */
+  readonly unsteady?: readonly NodeId[];
 }
 
 const NOW_US = 1_000_000;
+const TIMING = { heartbeatUs: 50, leaseUs: 400, suspectUs: 500, stepUs: 100, stableUs: 1000 };
 
 /** Builds the input that n1 would have in this situation. */
-function buildInput(situation: Situation): ChooseInput {
+function buildInput(situation: Situation): Observer {
   const { chosen, alive, cut = [], says = {} } = situation;
   const ids = alive.map(({ id }) => id);
   const hears = (b: NodeId): NodeId[] =>
@@ -39,9 +44,10 @@ function buildInput(situation: Situation): ChooseInput {
     if (!hears(0).includes(one.id)) continue;
     const message: Heartbeat = {
       kind: 'HB',
-      seq: 1,
+      seq: situation.reborn?.includes(one.id) === true ? 1 : 100,
       epoch: chosen.epoch,
       hears: hears(one.id),
+      impaired: [],
       join: false,
       caughtUp: false,
       leaving: false,
@@ -49,9 +55,10 @@ function buildInput(situation: Situation): ChooseInput {
     };
     if (situation.newborn !== true && situation.reborn?.includes(one.id) !== true)
       recordHeartbeat(detector, one, message, 0, 500);
-    recordHeartbeat(detector, one, message, NOW_US, 500);
+    const peer = recordHeartbeat(detector, one, message, NOW_US, 500)!;
+    if (situation.unsteady?.includes(one.id) === true) peer.disturbedUs = NOW_US;
   }
-  for (const id of situation.steady ?? []) detector.steadySince.set(id, 0);
+  for (const id of situation.steady ?? []) detector.connectedSinceUs.set(id, 0);
   const acceptors =
     situation.acceptors ?? [0, 1, 2, 3, 4].slice(0, Math.max(3, chosen.full.length));
   return {
@@ -61,11 +68,8 @@ function buildInput(situation: Situation): ChooseInput {
     quorum: Math.floor(acceptors.length / 2) + 1,
     detector,
     nowUs: NOW_US,
-    suspectUs: 500,
-    bootGraceUs: situation.newborn === true ? 1 : 0,
-    freshUs: 100,
-    stableUs: 1000,
-    promoteEarly: situation.promoteEarly ?? false,
+    timing: TIMING,
+    bugs: new Set(situation.promoteEarly === true ? ['promote-early'] : []),
   };
 }
 
@@ -126,8 +130,7 @@ describe('retaining members', () => {
       alive: [ref(0), ref(1), ref(3, 2)],
       says: { 3: { hears: [0, 3] } },
     };
-    expect(chosen({ ...situation, reborn: [3] })).toBe('view 3 {n1 n2}');
-    expect(chosen(situation)).toBe('view 3 {n1}');
+    expect(chosen({ ...situation, reborn: [3] })).toBeUndefined();
   });
 
   test('proposes nothing when all full members are down, because that would lose the data', () => {
@@ -146,9 +149,9 @@ describe('retaining members', () => {
     expect(chosen({ chosen: five, alive: refs(0, 1, 2, 3, 4), cut })).toBe('view 2 {n1 n2 n3}');
   });
 
-  test('keeps a largest clique with the lowest ids in a majorities ring', () => {
+  test('evicts no member in a majorities ring, whose cliques have only two copies', () => {
     const cut = [...both(0, 2), ...both(1, 3), ...both(2, 4), ...both(3, 0), ...both(4, 1)];
-    expect(chosen({ chosen: five, alive: refs(0, 1, 2, 3, 4), cut })).toBe('view 2 {n1 n2}');
+    expect(chosen({ chosen: five, alive: refs(0, 1, 2, 3, 4), cut })).toBeUndefined();
   });
 
   test('prefers the clique with more full members when sizes are equal', () => {
@@ -162,6 +165,61 @@ describe('retaining members', () => {
     const alive = [ref(0, 2), ref(1, 2), ref(2)];
     expect(chosen({ chosen: view, alive, cut: [...both(1, 2), ...both(0, 2)] })).toBeUndefined();
   });
+});
+
+describe('running members', () => {
+  const two = nextView(three, refs(0, 1));
+  const withJoiner = { alive: [ref(0), ref(1), ref(2, 7)], says: { 2: { join: true } } };
+  const isDeaf = [
+    [0, 1],
+    [2, 1],
+  ] as const;
+
+  test('are replaced before they are evicted, without a link from them to the replacement (V-3)', () => {
+    expect(chosen({ ...withJoiner, chosen: two, cut: isDeaf })).toBe(
+      'view 3 {n1 n2 | shadow n3.7}',
+    );
+    const filling = { ...withJoiner, chosen: nextView(two, refs(0, 1), [ref(2, 7)]), cut: isDeaf };
+    expect(chosen(filling)).toBeUndefined();
+    expect(chosen({ ...filling, says: { 2: { caughtUp: true } } })).toBe('view 4 {n1 n3.7}');
+  });
+
+  test('stay if there is no replacement, unless no acceptor hears them (V-1)', () => {
+    const situation = { chosen: two, alive: [ref(0), ref(1), ref(2, 7)] };
+    expect(chosen({ ...situation, cut: both(0, 1) })).toBeUndefined();
+    const isolated = { ...situation, cut: [...both(0, 1), ...both(1, 2)] };
+    expect(chosen(isolated)).toBe('view 3 {n1}');
+    expect(chosen({ ...isolated, reborn: [2] })).toBeUndefined();
+  });
+
+  test('are evicted for an impaired link too', () => {
+    const says = { 0: { impaired: [1] }, 2: { impaired: [1] } };
+    expect(chosen({ chosen: three, alive: refs(0, 1, 2), says })).toBe('view 2 {n1 n3}');
+    expect(chosen({ chosen: two, alive: [ref(0), ref(1), ref(2, 7)], says })).toBeUndefined();
+  });
+
+  test('are evicted in favour of steady members, or after a long wait (V-4)', () => {
+    const situation = { chosen: three, alive: refs(0, 1, 2), cut: both(1, 2) };
+    expect(chosen({ ...situation, unsteady: [1] })).toBe('view 2 {n1 n3}');
+    const input = buildInput({ ...situation, unsteady: [1, 2] });
+    input.detector.evictSinceUs = NOW_US - 2999;
+    expect(chooseView(input)).toBeUndefined();
+    input.detector.evictSinceUs--;
+    expect(chooseView(input)?.full).toEqual(refs(0, 1));
+  });
+});
+
+test('doubles the probation of a node that is removed soon after its admission (V-5)', () => {
+  const detector = newDetector();
+  const without = nextView(three, refs(0, 1));
+  let nowUs = 0;
+  const removeAfter = (tenureUs: number): number | undefined => {
+    trackViewChange(detector, { before: without, after: three }, nowUs, 1000);
+    trackViewChange(detector, { before: three, after: without }, (nowUs += tenureUs), 1000);
+    return detector.probationUs.get(2);
+  };
+  const tenures = [1, 1999, 1, 1, 1, 2000];
+  expect(tenures.map(removeAfter)).toEqual([1000, 2000, 4000, 8000, 8000, 1000]);
 });
 
 describe('indirect reachability', () => {
@@ -186,10 +244,10 @@ describe('indirect reachability', () => {
 });
 
 describe('members that are trusted to hold the data (N18)', () => {
-  test('excludes members that only others can reach, because they may have restarted', () => {
+  test('evicts none in favour of members that only others can reach, which may have restarted', () => {
     const alive = [ref(0, 2), ref(1, 2), ref(2, 2), ref(3, 2), ref(4)];
     const cut = [...both(0, 2), ...both(0, 3), ...both(2, 4), ...both(3, 4)];
-    expect(chosen({ chosen: five, alive, cut })).toBeUndefined();
+    expect(chosen({ chosen: five, alive, cut })).toBe('view 2 {n3 n4 n5}');
   });
 
   test('excludes members that have been silent for a while but are not yet suspected', () => {
@@ -224,7 +282,7 @@ describe('admitting members', () => {
     expect(chosen(situation)).toBeUndefined();
     expect(chosen({ ...situation, steady: [2] })).toBe('view 3 {n1 n2 | shadow n3.7}');
     const input = buildInput({ ...situation, steady: [2] });
-    expect(chooseView({ ...input, stableUs: NOW_US + 1 })).toBeUndefined();
+    expect(chooseView({ ...input, timing: { ...TIMING, stableUs: NOW_US + 1 } })).toBeUndefined();
   });
 
   test('admits a node with a new id immediately', () => {
@@ -320,16 +378,16 @@ test('considers a non-member stable from the moment it is connected to all live 
   const good = buildInput(situation);
   trackNonMembers(good);
   trackNonMembers({ ...good, nowUs: NOW_US + 100 });
-  expect([...good.detector.steadySince]).toEqual([[2, NOW_US]]);
+  expect([...good.detector.connectedSinceUs]).toEqual([[2, NOW_US]]);
   const broken = buildInput({ ...situation, cut: [[1, 2]], steady: [2] });
   trackNonMembers(broken);
-  expect(broken.detector.steadySince.size).toBe(0);
+  expect(broken.detector.connectedSinceUs.size).toBe(0);
   const dead = buildInput({ ...situation, alive: [ref(0), ref(2, 7)] });
   trackNonMembers(dead);
-  expect([...dead.detector.steadySince.keys()]).toEqual([2]);
+  expect([...dead.detector.connectedSinceUs.keys()]).toEqual([2]);
 });
 
-test('proposes only valid views for any connectivity, and is stable once they are installed', () => {
+test('proposes only valid views for any connectivity, which keep enough copies and converge', () => {
   const bit = fc.boolean();
   const knownNodes = fc.record({
     inc: fc.constantFrom(1, 2),
@@ -352,21 +410,19 @@ test('proposes only valid views for any connectivity, and is stable once they ar
         nodes.flatMap((node, id) => (node ? [[id, node]] : [])),
       );
       const input = buildInput({ chosen: view, alive, cut, says: heartbeats, steady });
-      const next = chooseView(input);
-      if (next === undefined) return;
-      expect(validateView(view, next)).toBeUndefined();
-      const healed = Object.fromEntries(
-        alive.map(({ id }) => [id, { join: false, caughtUp: false, leaving: false }]),
-      );
-      const members = [...next.full, ...next.shadow];
-      const stable = buildInput({
-        chosen: next,
-        alive: members,
-        cut,
-        says: healed,
-        acceptors: [0],
-      });
-      if (members.some(({ id }) => id === 0)) expect(chooseView(stable)).toBeUndefined();
+      const mustStay = (one: NodeRef): boolean =>
+        input.detector.peers.get(one.id)?.ref.inc === one.inc && !nodes[one.id]!.leaving;
+      const hasLeaver = nodes.some((node) => node?.leaving === true);
+      let current = view;
+      for (let changes = 0, next; (next = chooseView({ ...input, chosen: current })); changes++) {
+        expect(validateView(current, next)).toBeUndefined();
+        const { full } = next;
+        const evicted = current.full.filter((one) => mustStay(one) && !includesRef(full, one));
+        if (evicted.length > 0 && !hasLeaver)
+          expect(full.length).toBeGreaterThanOrEqual(input.quorum);
+        expect(changes).toBeLessThan(6);
+        current = next;
+      }
     }),
     { numRuns: 2000 },
   );

@@ -28,15 +28,18 @@ const slot = n;
 const flag = fc.boolean();
 const kind = <K extends string>(name: K) => fc.constant(name);
 const messages: readonly fc.Arbitrary<MembershipMessage>[] = [
-  fc.record({
-    kind: kind('HB'),
-    seq: n,
-    epoch: n,
-    hears: fc.array(id, { maxLength: 64 }),
-    join: flag,
-    caughtUp: flag,
-    leaving: flag,
-  }),
+  fc.uniqueArray(id, { maxLength: 32 }).chain((hears) =>
+    fc.record({
+      kind: kind('HB'),
+      seq: n,
+      epoch: n,
+      hears: fc.constant(hears),
+      impaired: fc.subarray(hears),
+      join: flag,
+      caughtUp: flag,
+      leaving: flag,
+    }),
+  ),
   fc.record({ kind: kind('HB_ACK'), to: ref, seq: n, grant: flag, leaseUs: n }),
   fc.record({ kind: kind('PREPARE'), slot, ballot }),
   fc.record({ kind: kind('PROMISE'), slot, ballot, accepted }),

@@ -50,9 +50,10 @@ const BEAT = struct<Pick<Heartbeat, 'seq' | 'epoch' | 'hears'>>({
   hears: IDS,
 });
 
+/** Older builds reject unknown fields and flags, so an impaired peer is encoded by listing its id a second time. */
 const HEARTBEAT: Codec<Heartbeat> = {
   write(w, m) {
-    BEAT.write(w, m);
+    BEAT.write(w, { ...m, hears: [...m.hears, ...m.impaired].slice(0, MAX_NODES) });
     w.u8((m.join ? 1 : 0) | (m.caughtUp ? 2 : 0) | (m.leaving ? 4 : 0));
   },
   read(r) {
@@ -62,6 +63,8 @@ const HEARTBEAT: Codec<Heartbeat> = {
     return {
       kind: 'HB',
       ...beat,
+      hears: [...new Set(beat.hears)],
+      impaired: beat.hears.filter((id, i) => beat.hears.indexOf(id) < i),
       join: (flags & 1) !== 0,
       caughtUp: (flags & 2) !== 0,
       leaving: (flags & 4) !== 0,

@@ -8,6 +8,7 @@ const hb: Heartbeat = {
   seq: 1,
   epoch: 1,
   hears: [],
+  impaired: [],
   join: false,
   caughtUp: false,
   leaving: false,
@@ -23,24 +24,24 @@ test('considers a node alive for exactly the suspicion timeout after each heartb
 
 test('ignores heartbeats from an earlier incarnation', () => {
   const d = newDetector();
-  expect(recordHeartbeat(d, { id: 1, inc: 3 }, hb, 1000, SUSPECT_US)).toBe(true);
-  expect(recordHeartbeat(d, { id: 1, inc: 2 }, hb, 1100, SUSPECT_US)).toBe(false);
+  expect(recordHeartbeat(d, { id: 1, inc: 3 }, hb, 1000, SUSPECT_US)).toBeDefined();
+  expect(recordHeartbeat(d, { id: 1, inc: 2 }, hb, 1100, SUSPECT_US)).toBeUndefined();
   expect(d.peers.get(1)).toMatchObject({ ref: { inc: 3 }, heardUs: 1000 });
-  expect(recordHeartbeat(d, { id: 1, inc: 4 }, hb, 1200, SUSPECT_US)).toBe(true);
+  expect(recordHeartbeat(d, { id: 1, inc: 4 }, hb, 1200, SUSPECT_US)).toBeDefined();
   expect(d.highestInc.get(1)).toBe(4);
 });
 
 test('restarts the stable period after a gap or a new incarnation', () => {
   const d = newDetector();
   recordHeartbeat(d, { id: 1, inc: 1 }, hb, 1000, SUSPECT_US);
-  d.steadySince.set(1, 1000);
+  d.connectedSinceUs.set(1, 1000);
   recordHeartbeat(d, { id: 1, inc: 1 }, hb, 1400, SUSPECT_US);
-  expect(d.steadySince.get(1)).toBe(1000);
+  expect(d.connectedSinceUs.get(1)).toBe(1000);
   recordHeartbeat(d, { id: 1, inc: 1 }, hb, 1900, SUSPECT_US);
-  expect(d.steadySince.has(1)).toBe(false);
-  d.steadySince.set(1, 1900);
+  expect(d.connectedSinceUs.has(1)).toBe(false);
+  d.connectedSinceUs.set(1, 1900);
   recordHeartbeat(d, { id: 1, inc: 2 }, hb, 1950, SUSPECT_US);
-  expect(d.steadySince.has(1)).toBe(false);
+  expect(d.connectedSinceUs.has(1)).toBe(false);
 });
 
 test('lists live ids in ascending order', () => {

@@ -10,7 +10,13 @@ export interface Peer {
   readonly sinceUs: number;
   /** The local time at which the peer's latest heartbeat arrived, in µs. */
   heardUs: number;
-  readonly last: Heartbeat;
+  last: Heartbeat;
+  /** The heartbeats that the peer has not answered in time, as the time that they cover. See `link-quality.ts`. */
+  backlogUs: number;
+  /** The last time at which the link was not steady. */
+  disturbedUs: number;
+  /** Whether the peer has responded to a heartbeat. In older builds, only acceptors do. */
+  responds: boolean;
 }
 
 export interface Detector {
@@ -18,29 +24,55 @@ export interface Detector {
   /** The highest known incarnation of each id, including this node's. */
   readonly highestInc: Map<NodeId, number>;
   /** For each non-member, the time since which it has been connected to all members. */
-  readonly steadySince: Map<NodeId, number>;
+  readonly connectedSinceUs: Map<NodeId, number>;
+  /** For each node that was removed, how long it must be connected before it is readmitted. */
+  readonly probationUs: Map<NodeId, number>;
+  /** For each of those nodes, the time of its latest readmission. */
+  readonly admittedUs: Map<NodeId, number>;
+  /** The time since which this node has wanted to evict a running member. */
+  evictSinceUs: number | null;
 }
 
 export function newDetector(): Detector {
-  return { peers: new Map(), highestInc: new Map(), steadySince: new Map() };
+  return {
+    peers: new Map(),
+    highestInc: new Map(),
+    connectedSinceUs: new Map(),
+    probationUs: new Map(),
+    admittedUs: new Map(),
+    evictSinceUs: null,
+  };
 }
 
-/** Records a heartbeat. Returns false if it is from an incarnation that has been superseded. */
+/** Records a heartbeat, and returns its sender unless that incarnation has been superseded. */
 export function recordHeartbeat(
   d: Detector,
   from: NodeRef,
   message: Heartbeat,
   nowUs: number,
   suspectUs: number,
-): boolean {
-  if (from.inc < (d.highestInc.get(from.id) ?? 0)) return false;
-  const previousPeer = d.peers.get(from.id);
-  const isSameIncarnation = previousPeer !== undefined && previousPeer.ref.inc === from.inc;
-  if (!isSameIncarnation || !isAlive(d, from.id, nowUs, suspectUs)) d.steadySince.delete(from.id);
+): Peer | undefined {
+  if (from.inc < (d.highestInc.get(from.id) ?? 0)) return undefined;
+  if (!isAliveAs(d, from, nowUs, suspectUs)) d.connectedSinceUs.delete(from.id);
   d.highestInc.set(from.id, from.inc);
-  const sinceUs = isSameIncarnation ? previousPeer.sinceUs : nowUs;
-  d.peers.set(from.id, { ref: from, sinceUs, heardUs: nowUs, last: message });
-  return true;
+  const known = d.peers.get(from.id);
+  const peer = known?.ref.inc === from.inc ? known : newPeer(from, message, nowUs);
+  d.peers.set(from.id, peer);
+  peer.heardUs = nowUs;
+  peer.last = message;
+  return peer;
+}
+
+function newPeer(ref: NodeRef, last: Heartbeat, nowUs: number): Peer {
+  return {
+    ref,
+    sinceUs: nowUs,
+    heardUs: nowUs,
+    last,
+    backlogUs: 0,
+    disturbedUs: nowUs,
+    responds: false,
+  };
 }
 
 /** Reports whether the node sent a heartbeat within the suspicion timeout. */

@@ -3,13 +3,15 @@ import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, includesRef, isMember } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
-import { trackNonMembers } from './choose-view.ts';
+import { trackNonMembers } from './admission.ts';
+import { chooseView, createObserver } from './choose-view.ts';
 import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
+import { assessMembers, trackEviction } from './eviction.ts';
+import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
 import { type MembershipStep, hasBug } from './state.ts';
-import { buildChooseInput, desiredView } from './desired-view.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 
@@ -20,6 +22,7 @@ export function sendHeartbeats(step: MembershipStep): void {
   out.setTimer(HEARTBEAT_TIMER, heartbeatUs);
   const lateUs = nowUs - s.beatUs - heartbeatUs;
   if (lateUs > 0) discountPause(s.detector, lateUs, nowUs);
+  chargeLinks(s.detector, s.config.timing, lateUs, nowUs);
   s.beatUs = nowUs;
   const intendsToStay = s.intent === 'member' && !s.lease.stopped;
   const message: Heartbeat = {
@@ -27,6 +30,7 @@ export function sendHeartbeats(step: MembershipStep): void {
     seq: newLeaseRequest(s.lease, nowUs),
     epoch: s.chosen.epoch,
     hears: [...new Set([...liveIds(s.detector, nowUs, suspectUs), s.self.id])],
+    impaired: hasBug(s, 'ignore-slow-member') ? [] : listImpaired(s.detector, nowUs, suspectUs),
     join: intendsToStay && !isMember(s.chosen, s.self),
     caughtUp: s.caughtUp,
     leaving: !intendsToStay,
@@ -40,11 +44,12 @@ export function sendHeartbeats(step: MembershipStep): void {
 
 export function onHeartbeat(step: MembershipStep, from: NodeRef, m: Heartbeat): void {
   const { s, nowUs } = step;
-  if (!recordHeartbeat(s.detector, from, m, nowUs, s.config.timing.suspectUs)) return;
+  const peer = recordHeartbeat(s.detector, from, m, nowUs, s.config.timing.suspectUs);
+  if (peer === undefined) return;
+  if (!peer.responds) creditLink(peer, s.config.timing, 0, nowUs);
   if (m.epoch < s.chosen.epoch) sendTo(step, from.id, { kind: 'DECIDE', view: s.chosen });
   if (m.epoch > s.chosen.epoch) sendTo(step, from.id, { kind: 'VIEW_REQ', epoch: s.chosen.epoch });
-  if (s.acceptor === null) return;
-  const grant = mayGrant(step, from);
+  const grant = s.acceptor !== null && mayGrant(step, from);
   const { leaseUs } = s.config.timing;
   if (grant) recordGrant(step, from, nowUs + holdUs(leaseUs));
   sendTo(step, from.id, { kind: 'HB_ACK', to: from, seq: m.seq, grant, leaseUs });
@@ -69,7 +74,9 @@ function mayGrant({ s }: MembershipStep, to: NodeRef): boolean {
 
 export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatAck): void {
   const { s, nowUs, out, port } = step;
-  if (!m.grant || m.to.id !== s.self.id || m.to.inc !== s.self.inc) return;
+  if (m.to.id !== s.self.id || m.to.inc !== s.self.inc) return;
+  recordResponse(step, from, m.seq);
+  if (!m.grant) return;
   const countFrom = hasBug(s, 'lease-from-receipt') ? nowUs : undefined;
   const wasExtended = onGrant(s.lease, from, m.seq, m.leaseUs, s.quorum, countFrom);
   if (out.quiet !== true)
@@ -82,6 +89,13 @@ export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatA
   if (s.serves || s.lease.untilUs <= nowUs) return;
   s.serves = true;
   out.event({ type: 'serves', detail: { self: s.self, epoch: s.chosen.epoch } });
+}
+
+function recordResponse({ s, nowUs }: MembershipStep, from: NodeId, seq: number): void {
+  const peer = s.detector.peers.get(from);
+  if (peer === undefined) return;
+  peer.responds = true;
+  creditLink(peer, s.config.timing, nowUs - (s.lease.sentAt.get(seq) ?? -Infinity), nowUs);
 }
 
 /** Reports that the lease has expired. The data path has already been rejecting requests since then. */
@@ -113,7 +127,10 @@ function checkDataLoss({ s, out, port }: MembershipStep): void {
 /** Proposes a new view if one is needed and the acceptors with lower ids have had time to propose first. */
 function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
   const { s, nowUs } = step;
-  trackNonMembers(buildChooseInput(step));
+  const observer = createObserver(step);
+  const assessment = assessMembers(observer);
+  trackEviction(observer, assessment);
+  trackNonMembers(observer);
   if (s.proposal !== null && shouldAbandon(step, s.proposal)) {
     s.proposal = null;
     s.defeats++;
@@ -121,7 +138,8 @@ function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void 
   }
   if (s.proposal !== null) return sendProposal(step);
   // An accepted view may have been chosen without any node learning it, so a proposal must find out.
-  const needsProposal = acceptor.accepted !== null || desiredView(step) !== undefined;
+  const needsProposal =
+    acceptor.accepted !== null || chooseView(observer, assessment) !== undefined;
   if (!needsProposal) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
   if (s.wantSinceUs !== null && mayProposeNow(step, s.wantSinceUs)) propose(step);

@@ -90,9 +90,10 @@ export class IsolatedNode {
   hear(from: NodeRef, overrides: Partial<Heartbeat> = {}): readonly Sent[] {
     return this.get(from, {
       kind: 'HB',
-      seq: 1,
+      seq: 100,
       epoch: this.state.chosen.epoch,
       hears: [0, 1, 2],
+      impaired: [],
       join: false,
       caughtUp: false,
       leaving: false,

@@ -101,6 +101,5 @@ export function onGrant(
 export function stopLease(lease: Lease): void {
   lease.stopped = true;
   lease.untilUs = 0;
-  lease.sentAt.clear();
   lease.ends.clear();
 }

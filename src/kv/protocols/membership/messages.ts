@@ -17,6 +17,8 @@ export interface Heartbeat {
   readonly epoch: number;
   /** The ids from which the sender receives heartbeats, including its own. */
   readonly hears: readonly NodeId[];
+  /** Those of them to which the sender's link is too slow or too unreliable. */
+  readonly impaired: readonly NodeId[];
   /** Whether the sender is not in a view and wants to join. */
   readonly join: boolean;
   /** Whether the sender is a shadow that has copied all data. */
@@ -25,7 +27,7 @@ export interface Heartbeat {
   readonly leaving: boolean;
 }
 
-/** An acceptor's response to a heartbeat, which may grant a lease of `leaseUs` counted from the request (L-2). */
+/** The response to a heartbeat. That of an acceptor may grant a lease of `leaseUs`, counted from the request (L-2). */
 export interface HeartbeatAck {
   readonly kind: 'HB_ACK';
   /** The grantee, so that a late grant to an earlier incarnation is not mistaken for a current one. */
@@ -108,7 +110,8 @@ export function formatMembershipMessage(m: MembershipMessage): string {
       const flags = [m.join && 'join', m.caughtUp && 'caught-up', m.leaving && 'leaving'].filter(
         Boolean,
       );
-      const words = ['hears', ...m.hears.map(nodeName), ...flags];
+      const impaired = m.impaired.length === 0 ? [] : ['impaired', ...m.impaired.map(nodeName)];
+      const words = ['hears', ...m.hears.map(nodeName), ...impaired, ...flags];
       return `HB ${m.seq} epoch ${m.epoch} ${words.join(' ')}`;
     }
     case 'HB_ACK':

@@ -25,7 +25,6 @@ describe('heartbeats', () => {
     const behind = (epoch: number) =>
       n.hint((m, out) => m.behind(n.state, epoch, ref(2), n.nowUs, out)).length;
     expect([behind(1), behind(3), behind(3), behind(4)]).toEqual([0, 1, 0, 1]);
-    n.hint((m, out) => m.suspect(n.state, ref(2), n.nowUs, out));
     n.hint((m, out) => m.caughtUp(n.state, n.nowUs, out));
     n.beat();
     expect(n.last('HB')?.caughtUp).toBe(false);
@@ -72,7 +71,7 @@ test('saves and restores its state in the middle of a proposal', () => {
   n.beat(heartbeatUs);
   n.get(ref(1), acceptWithout(2));
   n.state.wantSinceUs ??= 7;
-  n.state.detector.steadySince.set(9, stableUs);
+  n.state.detector.connectedSinceUs.set(9, stableUs);
   const save = (s: typeof n.state): Uint8Array => {
     const w = new Writer();
     reliableMembership.save(s, w);

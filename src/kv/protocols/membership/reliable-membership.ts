@@ -66,8 +66,6 @@ export const reliableMembership: Membership<
     if (s.orders.length > 0) settleAdminCommands(step);
   },
 
-  suspect() {},
-
   // Request each newer epoch only once, because peers also send the view in response to heartbeats.
   behind(s, epoch, from, _nowUs, out) {
     if (epoch > s.chosen.epoch && epoch > s.askedFor) {

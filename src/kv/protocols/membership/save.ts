@@ -32,7 +32,15 @@ import type { MembershipTiming } from './timing.ts';
 const TIMES = map(UINT, UINT);
 
 const PEER_LIST = list(
-  struct<Peer>({ ref: REF, sinceUs: UINT, heardUs: UINT, last: MESSAGE as Codec<Heartbeat> }),
+  struct<Peer>({
+    ref: REF,
+    sinceUs: UINT,
+    heardUs: UINT,
+    last: MESSAGE as Codec<Heartbeat>,
+    backlogUs: UINT,
+    disturbedUs: UINT,
+    responds: BOOL,
+  }),
 );
 
 const PEERS: Codec<Map<NodeId, Peer>> = {
@@ -76,7 +84,14 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
   recordLsn: UINT,
   wantSinceUs: nullable(UINT),
   lease: struct<Lease>({ seq: UINT, sentAt: TIMES, ends: TIMES, untilUs: UINT, stopped: BOOL }),
-  detector: struct<Detector>({ peers: PEERS, highestInc: TIMES, steadySince: TIMES }),
+  detector: struct<Detector>({
+    peers: PEERS,
+    highestInc: TIMES,
+    connectedSinceUs: TIMES,
+    probationUs: TIMES,
+    admittedUs: TIMES,
+    evictSinceUs: nullable(UINT),
+  }),
   intent: oneOf('member', 'left'),
   serves: BOOL,
   caughtUp: BOOL,

@@ -4,6 +4,7 @@ import { getBatchBytes, takeBatch } from '../batching.ts';
 import { durableLsnFor } from '../rsm/log.ts';
 import { addPeer, newPeer, receiveChunk, electionTimeout } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
+import { PRE_VOTE } from './ballot.ts';
 import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
 import { isActiveVoter } from './members.ts';
 import type { Accept, Prepare, Promise } from './messages.ts';
@@ -29,7 +30,7 @@ export function stepDown(s: PaxosState): void {
     s.out.cancelTimer(HEARTBEAT);
     if (s.out.quiet !== true) s.out.event({ type: 'steps down', detail: s.promised });
   }
-  Object.assign(s, { role: 'acceptor', leader: null, agreed: 0, arriving: null });
+  Object.assign(s, { role: 'acceptor', leader: null, agreed: 0, arriving: null, preVotes: null });
   Object.assign(s, emptyLeaderState());
   resetElectionTimer(s);
 }
@@ -40,6 +41,7 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
     if (s.role === 'leader' && !s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
     return;
   }
+  if (m.ballot === PRE_VOTE) return onPreVote(s, id);
   if (m.ballot < s.promised) return rejectBallot(s, id);
   const whole = buildPromise(s, m.behind);
   const spareBytes = getBatchBytes(s.config) - (whole.state?.bytes.length ?? 0);
@@ -56,6 +58,14 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
   if (kind === 'PROMISE_PART') resetElectionTimer(s);
   // The promise is sent only once it and the entries that it reports are durable.
   s.out.send(id, { ...whole, kind, ballot: m.ballot, entries });
+}
+
+/** PX-13: a node that cannot hear the leader must not depose it while the others can. */
+function onPreVote(s: PaxosState, from: NodeId): void {
+  const { role, leader, nowUs, heardUs, config } = s;
+  const isFollowing =
+    leader !== null && leader !== from && nowUs - heardUs < config.timing.electionUs;
+  if (role !== 'leader' && !isFollowing) rejectBallot(s, from);
 }
 
 /** PX-3: rejects a low ballot by reporting the promised one. */
@@ -101,6 +111,8 @@ function followLeader(s: PaxosState, id: NodeId): void {
   if (s.role !== 'acceptor') stepDown(s);
   else resetElectionTimer(s);
   s.leader = id;
+  s.heardUs = s.nowUs;
+  s.preVotes = null;
 }
 
 export function onSnapshotChunk(s: PaxosState, from: NodeRef, m: SnapshotChunk): void {

@@ -16,3 +16,9 @@ export function printBallot(ballot: number): string {
     ? '0'
     : `${Math.floor(ballot / BALLOTS_PER_ROUND)}.n${(ballot % BALLOTS_PER_ROUND) + 1}`;
 }
+
+/**
+ * A pre-vote is a request for a ballot that no node uses, and the rejection of that ballot grants it. Older builds thus
+ * take part without knowing of pre-votes.
+ */
+export const PRE_VOTE = 0;

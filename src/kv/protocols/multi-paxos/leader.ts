@@ -37,13 +37,30 @@ import {
 } from './members.ts';
 import type { Accept, Accepted, Preempted, Promise } from './messages.ts';
 import type { PaxosState } from './state.ts';
-import { nextBallot } from './ballot.ts';
+import { PRE_VOTE, nextBallot } from './ballot.ts';
 
-/** PX-1: starts phase 1 with a new ballot. It is persisted before it is sent, so it is never reused. */
+/** PX-13: handles the election timeout. The node starts with a pre-vote, which changes no ballot. */
 export function startElection(s: PaxosState): void {
   if (s.role === 'leader') return;
   s.leader = null;
   if (!isActiveVoter(s, s.config.self)) return;
+  if (s.config.options['prevote'] === false) return campaign(s);
+  stepDown(s);
+  s.preVotes = [];
+  const preVote = { kind: 'PREPARE', ballot: PRE_VOTE, behind: s.commit } as const;
+  for (const id of otherMembers(s)) s.out.send(id, preVote, 0);
+  countPreVote(s, s.config.self);
+}
+
+function countPreVote(s: PaxosState, id: NodeId): void {
+  const { preVotes } = s;
+  if (preVotes === null || preVotes.includes(id)) return;
+  preVotes.push(id);
+  if (hasActiveQuorum(s, (voter) => preVotes.includes(voter))) campaign(s);
+}
+
+/** PX-1: starts phase 1 with a new ballot. It is persisted before it is sent, so it is never reused. */
+function campaign(s: PaxosState): void {
   promise(s, nextBallot(Math.max(s.promised, s.seen), s.config.self));
   Object.assign(s, { role: 'candidate', begin: s.commit });
   sendPrepares(s);
@@ -59,9 +76,10 @@ function sendPrepare(s: PaxosState, id: NodeId): void {
 }
 
 /** PX-8: steps down after preemption. Only a timeout starts a new ballot, which prevents duelling proposers. */
-export function onHigher(s: PaxosState, m: Preempted): void {
+export function onHigher(s: PaxosState, { id }: NodeRef, m: Preempted): void {
   s.seen = Math.max(s.seen, m.ballot);
   if (m.ballot > s.promised && s.role !== 'acceptor') stepDown(s);
+  countPreVote(s, id);
 }
 
 function hasPromised({ config, promisedBy }: PaxosState): (id: NodeId) => boolean {

@@ -67,7 +67,7 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
       case 'PROMISE_PART':
         return onPromise(s, from, m);
       case 'HIGHER':
-        return onHigher(s, m);
+        return onHigher(s, from, m);
       case 'ASK':
         return onHighestSlotRequest(s, from, m);
       case 'TOP':

@@ -20,7 +20,7 @@ import {
   SNAPSHOT,
   formatChunkMessage,
 } from '../rsm/snapshots.ts';
-import { printBallot } from './ballot.ts';
+import { PRE_VOTE, printBallot } from './ballot.ts';
 
 interface BallotHeader {
   readonly ballot: number;
@@ -89,6 +89,7 @@ export function formatPaxosMessage(m: PaxosMessage): string {
   if (isClientMessage(m)) return formatClientMessage(m);
   switch (m.kind) {
     case 'PREPARE':
+      if (m.ballot === PRE_VOTE) return 'PREPARE pre-vote';
       return `PREPARE ${printBallot(m.ballot)} after ${m.behind}`;
     case 'PROMISE':
     case 'PROMISE_PART':

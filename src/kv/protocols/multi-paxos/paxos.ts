@@ -34,7 +34,7 @@ import { PAXOS_TIMING } from './timing.ts';
 export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberCommand, LogGhost> = {
   ...LOG_PROTOCOL,
   name: 'paxos',
-  revision: 3,
+  revision: 4,
   about:
     'a leader orders updates into slots; quorum reads bypass the leader (TOCS 1998, HotStorage 2019)',
   machine: paxosMachine,
@@ -42,6 +42,11 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   records: paxosRecords,
   timing: PAXOS_TIMING,
   options: {
+    prevote: {
+      default: true,
+      sinceRevision: 4,
+      about: 'run a pre-vote before each election, which nodes with a live leader ignore',
+    },
     compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 3 },
     compact: {
@@ -84,7 +89,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
       new Map([['role', describeRole(s)], ...transcriptLines(s, 'slot', 'chosen to', formatSlot)]),
     ...LOG_TRANSCRIPT_OMISSIONS,
   },
-  models: { of: (bounds) => modelWithLeader(paxos, bounds, ELECTION, {}) },
+  models: { of: (bounds) => modelWithLeader(paxos, bounds, ELECTION, { prevote: false }) },
 };
 
 function formatSlot(entry: LogEntry): string {

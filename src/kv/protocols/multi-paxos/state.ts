@@ -26,6 +26,10 @@ export interface PaxosState extends LogState {
 
   role: 'acceptor' | 'candidate' | 'leader';
   leader: NodeId | null;
+  /** The time of the last message from the leader. */
+  heardUs: number;
+  /** The nodes that have responded to this node's pre-vote, or null if none is in progress. */
+  preVotes: NodeId[] | null;
 
   /** The previous configuration, which governs slots until the latest change takes effect. */
   before: Members;
@@ -61,6 +65,8 @@ export function newState(incarnation: BootContext<PaxosState>): PaxosState {
     promiseLsn: 0,
     seen: 0,
     role: 'acceptor',
+    heardUs: 0,
+    preVotes: null,
     before: state.members,
     changing: 0,
     ...emptyLeaderState(),

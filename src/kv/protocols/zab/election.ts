@@ -81,11 +81,27 @@ export function onNotification(s: ZabState, { id }: NodeRef, m: Notification): v
   if (m.search < s.search || !isActiveVoter(s)) return;
   if (m.search > s.search) beginRound(s, m.search);
   s.votes.set(id, m.vote.id);
-  if (!isBetter(s, m.vote, s.vote)) return;
+  if (!isBetter(s, m.vote, s.vote) || isUnreachable(s, m.vote.id)) return;
   s.vote = m.vote;
   s.votes.set(s.config.self, m.vote.id);
   s.agreedFor = 0;
   sendNotifications(s);
+}
+
+/** The number of election timeouts for which a leader is passed over. It outlasts a failed attempt with another one. */
+const UNREACHABLE_TIMEOUTS = 3;
+
+/**
+ * ZB-18: gives up on a leader that has timed out. If it has the best history and still reaches one node, which relays its
+ * vote, it would otherwise win every election without ever gaining a majority of followers.
+ */
+export function abandonLeader(s: ZabState, id: NodeId): void {
+  s.unreachable.set(id, s.nowUs + UNREACHABLE_TIMEOUTS * s.config.timing.electionUs);
+  startElection(s);
+}
+
+export function isUnreachable({ unreachable, nowUs }: ZabState, id: NodeId): boolean {
+  return nowUs < (unreachable.get(id) ?? 0);
 }
 
 /** The number of election timeouts without a leader after which a non-voter supports a candidate. */

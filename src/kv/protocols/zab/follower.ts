@@ -5,7 +5,7 @@ import { appendBatch } from '../rsm/member-log.ts';
 import { receiveChunk, findConflict } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
 import { commitTo, installSnapshot } from './log.ts';
-import { startElection } from './election.ts';
+import { abandonLeader } from './election.ts';
 import type { NewEpoch, NewLeader, Propose, Session } from './messages.ts';
 import type { ZabState } from './state.ts';
 
@@ -36,7 +36,8 @@ function currentSession({ incarnation, follows }: ZabState): Session {
  * FOLLOW until synchronization is complete.
  */
 export function waitForLeader(s: ZabState): void {
-  if (s.nowUs - s.heardUs >= s.config.timing.electionUs) startElection(s);
+  if (s.nowUs - s.heardUs >= s.config.timing.electionUs)
+    abandonLeader(s, s.prospectiveLeader as NodeId);
   else if (s.leader === null) sendFollow(s);
 }
 

@@ -31,6 +31,7 @@ import {
 import {
   HEARTBEAT,
   hasAgreed,
+  isUnreachable,
   startElection,
   onNotification,
   onProspectiveFollower,
@@ -73,7 +74,7 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
         if (shouldSupport(s, from, m)) return startFollowing(s, from.id);
         return onNotification(s, from, m);
       case 'NAMED':
-        if (s.role !== 'looking') return;
+        if (s.role !== 'looking' || (m.leader !== from.id && isUnreachable(s, m.leader))) return;
         if (m.leader !== s.config.self) return startFollowing(s, m.leader);
         return onProspectiveFollower(s, from.id);
       case 'FOLLOW':

@@ -46,6 +46,8 @@ export interface ZabState extends MemberLog, LogState {
   votes: Map<NodeId, NodeId>;
   /** The number of consecutive heartbeat intervals in which a majority has voted for this node's candidate. */
   agreedFor: number;
+  /** The leaders that this node failed to reach, each with the time until which it does not support them. */
+  unreachable: Map<NodeId, number>;
 
   /** The prospective or established leader that this node follows, or null if it is not following. */
   prospectiveLeader: NodeId | null;
@@ -79,6 +81,7 @@ export function newState(boot: BootContext<ZabState>): ZabState {
     vote: { epoch: 0, last: state.base, id: boot.config.self },
     votes: new Map(),
     agreedFor: 0,
+    unreachable: new Map(),
     prospectiveLeader: null,
     follows: 0,
     heardUs: 0,

@@ -1,0 +1,97 @@
+/** Decides which nodes join the view as shadows (rules V-3 and V-5). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import type { View } from '../membership.ts';
+import {
+  type Observer,
+  findHeartbeat,
+  isConnected,
+  isHeard,
+  receivesFrom,
+} from './connectivity.ts';
+import type { Detector, Peer } from './detector.ts';
+
+/** A node that is removed sooner after its admission has its probation doubled. This is a multiple of `stableUs`. */
+const SHORT_TENURE = 2;
+/** The longest probation, as a multiple of `stableUs`. */
+const MAX_PROBATION = 8;
+
+/** Returns the nodes that are connected to all `members` and to each other, and whose probation is over. */
+export function admitNodes(o: Observer, members: readonly NodeRef[]): NodeRef[] {
+  const admitted: NodeRef[] = [];
+  for (const peer of listApplicants(o, members)) {
+    const isLinked = [...members, ...admitted].every(({ id }) => mayConnect(o, peer, id));
+    if (isLinked && !isOnProbation(o, peer.ref.id)) admitted.push(peer.ref);
+  }
+  return admitted;
+}
+
+/** V-3: while copies are lacking, any node that can copy the data from a full member is admitted at once. */
+export function admitReplacements(o: Observer, members: readonly NodeRef[]): NodeRef[] {
+  const sources = members.filter((ref) => o.chosen.full.includes(ref));
+  return listApplicants(o, members)
+    .map(({ ref }) => ref)
+    .filter(({ id }) => sources.some((source) => isConnected(o, id, source.id)));
+}
+
+/** Lists the new incarnations that ask to join, in the order of their ids. */
+function listApplicants(o: Observer, members: readonly NodeRef[]): Peer[] {
+  const isApplicant = ({ ref: { id, inc } }: Peer): boolean =>
+    findHeartbeat(o, id)?.join === true &&
+    inc > (o.chosen.maxInc[id] ?? 0) &&
+    !members.some((member) => member.id === id);
+  return [...o.detector.peers.values()].filter(isApplicant).toSorted((a, b) => a.ref.id - b.ref.id);
+}
+
+/** A node that has just booted cannot list its peers yet, so only one direction of its links is checked. */
+function mayConnect(o: Observer, { ref, sinceUs }: Peer, other: NodeId): boolean {
+  return o.nowUs - sinceUs < o.timing.stepUs
+    ? receivesFrom(o, other, ref.id)
+    : isConnected(o, ref.id, other);
+}
+
+/** V-5: a removed node must stay connected for some time. A member that restarts is replaced at once. */
+function isOnProbation({ self, chosen, detector, nowUs, timing }: Observer, id: NodeId): boolean {
+  if (chosen.maxInc[id] === undefined || listIds(chosen).includes(id)) return false;
+  // A new incarnation does not remember how often it was removed, so it leaves its admission to the others.
+  const probationUs =
+    id === self
+      ? MAX_PROBATION * timing.stableUs
+      : (detector.probationUs.get(id) ?? timing.stableUs);
+  return nowUs - (detector.connectedSinceUs.get(id) ?? nowUs) < probationUs;
+}
+
+/** Records since when each other node has been connected to all live members. It must be called on every heartbeat. */
+export function trackNonMembers(o: Observer): void {
+  const { connectedSinceUs, peers } = o.detector;
+  const members = listIds(o.chosen);
+  for (const id of peers.keys()) {
+    const isLinked =
+      !members.includes(id) &&
+      findHeartbeat(o, id) !== undefined &&
+      members.every((other) => !isHeard(o, other) || isConnected(o, id, other));
+    if (!isLinked) connectedSinceUs.delete(id);
+    else if (!connectedSinceUs.has(id)) connectedSinceUs.set(id, o.nowUs);
+  }
+}
+
+/** Sets the probation of the nodes that a new view removes, because each failed admission stalls the writes. */
+export function trackViewChange(
+  { admittedUs, probationUs }: Detector,
+  { before, after }: Record<'before' | 'after', View>,
+  nowUs: number,
+  stableUs: number,
+): void {
+  const oldIds = listIds(before);
+  const newIds = listIds(after);
+  for (const id of newIds)
+    if (!oldIds.includes(id) && probationUs.has(id)) admittedUs.set(id, nowUs);
+  for (const id of oldIds.filter((other) => !newIds.includes(other))) {
+    const isRepeated = nowUs - (admittedUs.get(id) ?? -Infinity) < SHORT_TENURE * stableUs;
+    const nextUs = isRepeated ? 2 * (probationUs.get(id) as number) : stableUs;
+    probationUs.set(id, Math.min(nextUs, MAX_PROBATION * stableUs));
+  }
+}
+
+function listIds({ full, shadow }: View): NodeId[] {
+  return [...full, ...shadow].map(({ id }) => id);
+}

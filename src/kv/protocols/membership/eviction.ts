@@ -1,0 +1,105 @@
+/**
+ * Decides which members stay in the view (rules V-1 to V-4). An evicted member discards its copy of the data, so one that
+ * is still running is evicted only if enough copies remain, and only in favour of members with steady links.
+ */
+import { MAX_NODES } from '../../../base/node-name.ts';
+import type { NodeRef } from '../../../base/operation.ts';
+import { findHeaviestClique } from './clique.ts';
+import {
+  type Observer,
+  findHeartbeat,
+  isConnected,
+  isHeard,
+  isInformed,
+  reachesQuorum,
+  reportsFlag,
+} from './connectivity.ts';
+import { isSteady } from './link-quality.ts';
+
+/** How long a node without steady links waits for another to propose an eviction, as a multiple of `stableUs`. */
+const UNSTEADY_WAIT = 3;
+/** Each criterion of a clique outweighs the next one for any number of nodes. */
+const RANK = MAX_NODES + 1;
+
+export interface Assessment {
+  /** The members that may still hold their data. */
+  readonly running: readonly NodeRef[];
+  /** The best set of running members that could replicate among themselves. */
+  readonly clique: readonly NodeRef[];
+  /** Whether the clique has fewer copies of the data than a majority of the acceptors. */
+  readonly lacksCopies: boolean;
+  /** The running members outside the clique whose eviction would not endanger the data. */
+  readonly dispensable: readonly NodeRef[];
+}
+
+export function assessMembers(o: Observer): Assessment {
+  const { full, shadow } = o.chosen;
+  const running = [...full, ...shadow].filter((ref) => isRunning(o, ref));
+  const clique = findClique(o, running);
+  const lacksCopies =
+    clique.filter((ref) => hasCopy(o, ref)).length < o.quorum && !o.bugs.has('evict-last-copies');
+  const isOrHasSource = ({ id }: NodeRef): boolean =>
+    running.some((source) => full.includes(source) && isConnected(o, id, source.id));
+  // The links of a node that this one does not hear are only assumed to work.
+  const isKnown = clique.length > 0 && clique.every(({ id }) => findHeartbeat(o, id) !== undefined);
+  const dispensable = running.filter(
+    (ref) => isKnown && !clique.includes(ref) && !(lacksCopies && isOrHasSource(ref)),
+  );
+  return { running, clique, lacksCopies, dispensable };
+}
+
+/** Records since when some member has been dispensable. It must be called on every heartbeat. */
+export function trackEviction({ detector, nowUs }: Observer, { dispensable }: Assessment): void {
+  detector.evictSinceUs = dispensable.length === 0 ? null : (detector.evictSinceUs ?? nowUs);
+}
+
+/** Returns the members of the next view, apart from those that join. */
+export function retainMembers(o: Observer, assessment: Assessment): NodeRef[] {
+  const { running, clique, dispensable } = assessment;
+  const evicted = mayEvict(o, clique) ? dispensable : [];
+  // If all full members want to leave, one stays so that a joining node can still copy from it.
+  const sources = clique.filter((ref) => o.chosen.full.includes(ref));
+  const source = sources.find((ref) => !reportsFlag(o, ref, 'leaving')) ?? sources[0];
+  const leaves = (ref: NodeRef): boolean =>
+    source !== undefined && ref !== source && reportsFlag(o, ref, 'leaving');
+  return running.filter((ref) => !evicted.includes(ref) && !leaves(ref));
+}
+
+/** Reports whether the member is a full one, or a shadow that may be promoted. */
+export function hasCopy(o: Observer, ref: NodeRef): boolean {
+  return (
+    o.chosen.full.includes(ref) || reportsFlag(o, ref, 'caughtUp') || o.bugs.has('promote-early')
+  );
+}
+
+/** V-1: a member is running until a later incarnation replaces it, or a majority of acceptors no longer hears it. */
+function isRunning(o: Observer, { id, inc }: NodeRef): boolean {
+  const hasRestarted = (o.detector.peers.get(id)?.ref.inc ?? 0) > inc;
+  return !hasRestarted && (isHeard(o, id) || !isInformed(o));
+}
+
+/** V-2: prefers more copies, then more members, then more steady ones, and then full members with lower ids. */
+function findClique(o: Observer, running: readonly NodeRef[]): NodeRef[] {
+  return findHeaviestClique(
+    running.filter(({ id }) => reachesQuorum(o, id)),
+    {
+      weigh: (ref) => (Number(hasCopy(o, ref)) * RANK + 1) * RANK + Number(isTrusted(o, ref)),
+      isConnected: (a, b) => isConnected(o, a.id, b.id),
+      isRequired: (ref) => o.chosen.full.includes(ref),
+    },
+  );
+}
+
+/**
+ * V-4: a node that fails or recovers as a whole loses and regains its links one by one, which resembles a broken link. It
+ * is not steady at that time, and neither are its peers as it sees them.
+ */
+function mayEvict(o: Observer, clique: readonly NodeRef[]): boolean {
+  const { detector, nowUs, timing } = o;
+  const waitedUs = nowUs - (detector.evictSinceUs ?? nowUs);
+  return clique.every((ref) => isTrusted(o, ref)) || waitedUs >= UNSTEADY_WAIT * timing.stableUs;
+}
+
+function isTrusted({ detector, nowUs, timing, bugs }: Observer, { id }: NodeRef): boolean {
+  return isSteady(detector, id, nowUs, timing.stableUs) || bugs.has('trust-unsteady-member');
+}

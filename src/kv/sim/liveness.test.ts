@@ -1,0 +1,118 @@
+import { describe, expect, test } from 'vitest';
+import { IS_THOROUGH, selectVariants } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { FaultTrial } from './fault-trial.case.ts';
+import { checkLiveness } from './liveness.case.ts';
+import { SIMPLE_FAULTS, flap } from './minority-faults.case.ts';
+import { measureOutage } from './outages.case.ts';
+
+const load = (name: string) => loadProtocol(name) as Protocol;
+const REPLICATED = PROTOCOL_NAMES.filter((name) => name !== 'solo');
+const { isolated, dead, deaf, slow } = SIMPLE_FAULTS;
+
+/** Hermes gets ten times as many seeds as each other protocol. */
+const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 100) / (IS_THOROUGH ? 1 : 5);
+const TIMEOUT = { timeout: 60_000 + 20_000 * SEEDS };
+
+async function findViolation(name: string, seed: number, bugs: string[] = []) {
+  const size = seed % 2 === 0 ? 5 : 3;
+  // Checking the invariants takes longer than the simulation itself.
+  const invariants = IS_THOROUGH && seed % 10 === 1 ? 1 : 0;
+  return (await checkLiveness({ protocol: load(name), size, seed, bugs, invariants })).violation;
+}
+
+test.each(REPLICATED)(
+  '%s keeps its data and serves while a minority fails',
+  TIMEOUT,
+  async (name) => {
+    for (let seed = 1; seed <= (name === 'hermes' ? 10 : 1) * SEEDS; seed++)
+      expect(await findViolation(name, seed), `seed ${seed}`).toBeUndefined();
+  },
+);
+
+test.each([
+  ['evict-last-copies', 109, /^stall/],
+  ['ignore-slow-member', 41, /^stall/],
+  ['trust-unsteady-member', 66, /^eviction/],
+])('the liveness test detects the bug %s', async (bug, seed, violation) => {
+  expect(await findViolation('hermes', seed, [bug])).toMatch(violation);
+  expect(await findViolation('hermes', seed)).toBeUndefined();
+});
+
+describe.each(['hermes', 'craq'])('%s', (name) => {
+  const protocol = load(name);
+  const rng = random(1);
+
+  // n3 loses the tie of a broken link, and the other end of that link then fails. With CRAQ, n2 is the tail.
+  test.each(
+    selectVariants([
+      ['n2', 'n1', 'deaf'],
+      ['n1', 'n2', 'deaf'],
+      ['n2', 'n1', 'slow'],
+      ['n1', 'n2', 'slow'],
+    ]),
+  )('replaces %s in a view with %s if it is %s', async (node, other, kind) => {
+    const trial = new FaultTrial({ protocol, size: 3, seed: 1, invariants: 1 });
+    const fault =
+      kind === 'deaf'
+        ? deaf(node, [other, 'n3'])
+        : { ...slow(node, [other, 'n3'], rng), params: { delayMs: 230, jitterMs: 0 } };
+    await trial.run(
+      [
+        { ...isolated(node, ['n3']), fromMs: 1000 },
+        { ...fault, fromMs: 3000 },
+      ],
+      8000,
+    );
+    expect(trial.log).toMatch(/view 3 \{n1 n2 \| shadow n3/);
+    expect(trial.measureOutageMs(3000, 8000)).toBeLessThan(3000);
+    expect(trial.failure ?? trial.findAnomaly()).toBeUndefined();
+  });
+
+  test('keeps the data if the links of one node fail in turn and it then restarts', async () => {
+    const run = async (seed: number, bugs: string[] = []) => {
+      const trial = new FaultTrial({ protocol, size: 3, seed, bugs });
+      const faults = [
+        { ...isolated('n1', ['n3']), fromMs: 1000, untilMs: 2200 },
+        { ...deaf('n1', ['n2']), fromMs: 2200, untilMs: 3400 },
+        { ...dead('n1'), fromMs: 3400, untilMs: 3500 },
+      ];
+      await trial.run(faults, 6000);
+      return trial.findAnomaly();
+    };
+    for (const seed of [1, 2, 3]) expect(await run(seed)).toBeUndefined();
+    const broken = await Promise.all([1, 2, 3].map((seed) => run(seed, ['evict-last-copies'])));
+    expect(broken.join()).toMatch(/could not be read/);
+  });
+
+  test('readmits a flapping node ever less often (nightly)', async () => {
+    const trial = new FaultTrial({ protocol, size: 3, seed: 1 });
+    const periods = { on: [800, 800], off: [2000, 2000] } as const;
+    await trial.run(flap(isolated('n1', ['n2', 'n3']), [0, 30_000], periods, rng), 30_000);
+    expect(trial.log.match(/ n2 view \d+ \{n2 n3\}/g)).toHaveLength(2);
+    expect([...trial.evicted]).toEqual(['n1']);
+  });
+
+  test('resumes writes within 0.9 s of a crash, and evicts no other node', TIMEOUT, async () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { outageMs, violation, trial } = await measureOutage(protocol, 'dead', seed);
+      expect([violation, ...trial.evicted], `seed ${seed}`).toEqual([undefined]);
+      expect(outageMs, `seed ${seed}`).toBeLessThan(900);
+    }
+  });
+});
+
+test.each(selectVariants(['zab', ...REPLICATED.filter((name) => name !== 'zab')]))(
+  '%s resumes within 3 s of a partition that leaves a connected majority',
+  TIMEOUT,
+  async (name) => {
+    for (const fault of ['deaf', 'one-peer', 'links'] as const)
+      for (let seed = 1; seed <= Math.min(SEEDS, 24); seed++) {
+        const { outageMs, violation } = await measureOutage(load(name), fault, seed);
+        expect(violation, `${fault}, seed ${seed}`).toBeUndefined();
+        expect(outageMs, `${fault}, seed ${seed}`).toBeLessThan(3000);
+      }
+  },
+);

@@ -1,0 +1,123 @@
+/** Generates the faults of a minority, which never touch the other nodes or the links between those. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Link } from '../../nemesis/fault.ts';
+import type { TimedFault } from './fault-trial.case.ts';
+
+export type Untimed = Omit<TimedFault, 'fromMs' | 'untilMs'>;
+
+/** Creates a fault of `node` that concerns its links to `peers`. */
+type NodeFault = (node: NodeName, peers: readonly NodeName[], random: Random) => Untimed;
+
+const from = (node: NodeName, peers: readonly NodeName[]): Link[] => peers.map((p) => [node, p]);
+const to = (node: NodeName, peers: readonly NodeName[]): Link[] => peers.map((p) => [p, node]);
+const between = (node: NodeName, peers: readonly NodeName[]): Link[] => [
+  ...from(node, peers),
+  ...to(node, peers),
+];
+
+export function cut(links: readonly Link[]): Untimed {
+  return { kind: 'partition', shape: 'links', links };
+}
+
+/** The faults that affect a node as a whole, and so can never justify the eviction of another. */
+export const SIMPLE_FAULTS = {
+  dead: (node) => ({ kind: 'kill', shape: 'one', nodes: [node] }),
+  paused: (node) => ({ kind: 'pause', shape: 'one', nodes: [node] }),
+  isolated: (node, peers) => cut(between(node, peers)),
+  deaf: (node, peers) => cut(to(node, peers)),
+  mute: (node, peers) => cut(from(node, peers)),
+  slow: (node, peers, random) => ({
+    kind: 'link',
+    shape: 'delay',
+    links: between(node, peers),
+    params: { delayMs: random.pick([150, 200, 250, 400, 600, 2000]), jitterMs: random.below(30) },
+  }),
+} satisfies Record<string, NodeFault>;
+
+export const lossy: NodeFault = (node, peers, random) => ({
+  kind: 'loss',
+  shape: 'steady',
+  links: between(node, peers),
+  params: { percent: random.pick([5, 20, 50]) },
+});
+
+const losesMessages: NodeFault = (node, peers, random) => ({
+  kind: 'messages',
+  shape: 'lose',
+  links: between(node, peers),
+  params: { percent: random.pick([10, 30, 60]) },
+});
+
+const { isolated, deaf, mute, slow } = SIMPLE_FAULTS;
+const LINK_FAULTS = [isolated, deaf, mute, slow, lossy, losesMessages];
+
+/** Turns a fault on and off between two times, for periods that are drawn from `[low, high]` each. */
+export function flap(
+  fault: Untimed,
+  [fromMs, untilMs]: readonly [number, number],
+  periods: Record<'on' | 'off', readonly [number, number]>,
+  random: Random,
+): TimedFault[] {
+  const faults: TimedFault[] = [];
+  for (let ms = fromMs; ms < untilMs; ms += random.between(...periods.off)) {
+    const endMs = Math.min(untilMs, ms + random.between(...periods.on));
+    faults.push({ ...fault, fromMs: ms, untilMs: endMs });
+    ms = endMs;
+  }
+  return faults;
+}
+
+const FLAPPING = [
+  { on: [300, 900], off: [200, 2000] },
+  { on: [300, 380], off: [60, 120] },
+  { on: [50, 250], off: [30, 100] },
+  { on: [1000, 3000], off: [300, 600] },
+] as const;
+
+export interface Minority {
+  readonly nodes: readonly NodeName[];
+  readonly faulty: readonly NodeName[];
+  /** Whether to use only `SIMPLE_FAULTS`. */
+  readonly isSimple: boolean;
+  /** The time of the last change. The faults that start then last until `endMs`, and may flap. */
+  readonly settledMs: number;
+  readonly endMs: number;
+}
+
+export function drawMinorityFaults(minority: Minority, random: Random): TimedFault[] {
+  return minority.faulty.flatMap((node) => {
+    const starts: number[] = [];
+    for (let ms = random.below(1500); ms < minority.settledMs; ms += random.between(200, 2500))
+      starts.push(ms);
+    starts.push(minority.settledMs);
+    return starts.flatMap((ms, i) =>
+      random.chance(1, 6)
+        ? []
+        : drawPhase(minority, node, [ms, starts[i + 1] ?? minority.endMs], random),
+    );
+  });
+}
+
+function drawPhase(
+  { nodes, isSimple }: Minority,
+  node: NodeName,
+  [fromMs, untilMs]: readonly [number, number],
+  random: Random,
+): TimedFault[] {
+  const peers = nodes.filter((other) => other !== node);
+  const hold = (fault: Untimed): TimedFault[] =>
+    !isSimple && random.chance(1, 4)
+      ? flap(fault, [fromMs, untilMs], random.pick(FLAPPING), random)
+      : [{ ...fault, fromMs, untilMs }];
+  const kind = isSimple ? 'node' : random.pick(['node', 'node', 'cut', 'cut', 'loss', 'links']);
+  if (kind === 'node') return hold(random.pick(Object.values(SIMPLE_FAULTS))(node, peers, random));
+  if (kind === 'loss') return hold(random.pick([lossy, losesMessages])(node, peers, random));
+  const kinds = kind === 'cut' ? [isolated] : LINK_FAULTS;
+  // A node that keeps half of its links may stay in the view at the expense of a healthy one.
+  const count = random.between(1, kind === 'cut' ? peers.length / 2 : peers.length);
+  return random
+    .shuffle(peers)
+    .slice(0, count)
+    .flatMap((peer) => hold(random.pick(kinds)(node, [peer], random)));
+}
