@@ -117,20 +117,23 @@ export class FaultTrial {
    * nodes completed no update of one of the keys.
    */
   measureOutageMs(fromMs: number, untilMs: number): number {
-    const outages = this.nodes.map((node) => {
-      const lastMs = Array.from({ length: HOT_KEYS }, () => fromMs);
-      let longestMs = 0;
-      for (const event of this.#events) {
-        const key = event.key as number;
-        const ms = event.time / 1e6;
-        if (event.node !== node || !isUpdate(event) || key >= HOT_KEYS) continue;
-        if (ms < fromMs || ms > untilMs) continue;
-        longestMs = Math.max(longestMs, ms - (lastMs[key] as number));
-        lastMs[key] = ms;
-      }
-      return Math.max(longestMs, untilMs - Math.min(...lastMs));
-    });
+    const outages = this.nodes.map((node) => this.measureStallMs(fromMs, untilMs, [node]));
     return outages.toSorted((a, b) => a - b)[this.nodes.length >> 1] as number;
+  }
+
+  /** Returns the longest time in which none of the nodes completed an update of one of the keys. */
+  measureStallMs(fromMs: number, untilMs: number, nodes = this.nodes): number {
+    const lastMs = Array.from({ length: HOT_KEYS }, () => fromMs);
+    let longestMs = 0;
+    for (const event of this.#events) {
+      const key = event.key as number;
+      const ms = event.time / 1e6;
+      if (!nodes.includes(event.node as NodeName) || !isUpdate(event) || key >= HOT_KEYS) continue;
+      if (ms < fromMs || ms > untilMs) continue;
+      longestMs = Math.max(longestMs, ms - (lastMs[key] as number));
+      lastMs[key] = ms;
+    }
+    return Math.max(longestMs, untilMs - Math.min(...lastMs));
   }
 
   /** Describes an acknowledged write that could not be read at the end, or any other violation of linearizability. */

@@ -110,9 +110,9 @@ test.each(selectVariants(['zab', ...REPLICATED.filter((name) => name !== 'zab')]
   async (name) => {
     for (const fault of ['deaf', 'one-peer', 'links'] as const)
       for (let seed = 1; seed <= Math.min(SEEDS, 24); seed++) {
-        const { outageMs, violation } = await measureOutage(load(name), fault, seed);
+        const { stallMs, violation } = await measureOutage(load(name), fault, seed);
         expect(violation, `${fault}, seed ${seed}`).toBeUndefined();
-        expect(outageMs, `${fault}, seed ${seed}`).toBeLessThan(3000);
+        expect(stallMs, `${fault}, seed ${seed}`).toBeLessThan(3000);
       }
   },
 );

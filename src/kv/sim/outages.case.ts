@@ -67,7 +67,12 @@ export async function measureOutage(
   protocol: Protocol,
   fault: keyof typeof STATIC_FAULTS,
   seed: number,
-): Promise<{ trial: FaultTrial; outageMs: number; violation: string | undefined }> {
+): Promise<{
+  trial: FaultTrial;
+  outageMs: number;
+  stallMs: number;
+  violation: string | undefined;
+}> {
   const rng = random(seed).split('outage');
   const trial = new FaultTrial({ protocol, size: seed % 2 === 0 ? 5 : 3, seed, thinkMs: THINK_MS });
   const node = seed % 4 < 2 ? trial.findLeader() : rng.pick(trial.nodes);
@@ -75,5 +80,6 @@ export async function measureOutage(
   const fromMs = rng.below(2000);
   await trial.run(STATIC_FAULTS[fault]({ node, peers, fromMs, rng }), fromMs + HOLD_MS);
   const outageMs = trial.measureOutageMs(fromMs, fromMs + HOLD_MS);
-  return { trial, outageMs, violation: trial.failure ?? trial.findAnomaly() };
+  const stallMs = trial.measureStallMs(fromMs, fromMs + HOLD_MS);
+  return { trial, outageMs, stallMs, violation: trial.failure ?? trial.findAnomaly() };
 }
