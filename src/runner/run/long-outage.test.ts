@@ -78,6 +78,21 @@ test('a request starts an outage if overlapping faults stop every node that has 
   expect(outageMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(6000);
 });
 
+test('a request to a node that is down starts an outage if a client of another node is waiting too', () => {
+  const events = history([1, 7.5, undefined, ON_N2], [2, 2.5], [2.5, 8, 'timeout'], [8, 8]);
+  expect(outageMs(events, [record('pause', ['n1'])])).toBe(5000);
+});
+
+test('a rolling kill excuses the requests to one node, but not to two', () => {
+  const kill = record('kill', nodes);
+  const faults = [{ ...kill, fault: { ...kill.fault, shape: 'rolling' } }];
+  const between = (...operations: Parameters<typeof history>) =>
+    outageMs(history([0, 1, undefined, ON_N2], ...operations, [8, 9]), faults);
+  expect(between()).toBeUndefined();
+  expect(between([3, 4, 'timeout'])).toBeUndefined();
+  expect(between([3, 4, 'timeout'], [5, 6, 'timeout', ON_N2])).toBe(4000);
+});
+
 test('a stall ends only with a successful update, and names its fault', () => {
   const read = { f: 'read' };
   const events = history(

@@ -19,6 +19,8 @@ interface Interval {
 /** A period in which a fault keeps some nodes from serving, even in a correct system. */
 interface Downtime extends Interval {
   readonly nodes: readonly NodeName[];
+  /** Whether one more node is down. The record of a rolling fault does not say which one at what time. */
+  readonly isRolling: boolean;
 }
 
 /** The longest time for which updates were waiting and none succeeded. */
@@ -86,23 +88,30 @@ function findLongestWait(
   const clientNodes = [...new Set(events.flatMap(({ node }) => node ?? []))];
   const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
   const stops = faults.filter(
-    (fault) => silences(fault) && clientNodes.every((node) => fault.nodes.includes(node)),
+    (fault) => silences(fault) && clientNodes.every((node) => listStopped(fault).includes(node)),
   );
   const partners = pairEvents(events);
+  /** For each node, the time until which the requests that it has received so far are waiting. */
+  const waitsUntilNs = new Map<NodeName | undefined, number>();
   let longest: Interval = { fromNs: 0, toNs: 0 };
   let invoked = 0;
   let servedNs = 0;
   let fromNs: number | undefined;
   for (const [i, event] of events.entries()) {
-    const { type, time } = event;
+    const { type, time, node } = event;
     const partner = partners[i];
-    if (type === 'invoke' && fromNs === undefined && classify(event, partner).waits) {
+    const request = { fromNs: time, toNs: partner?.time ?? Infinity };
+    const waits = type === 'invoke' && classify(event, partner).waits;
+    if (waits) waitsUntilNs.set(node, Math.max(waitsUntilNs.get(node) ?? 0, request.toNs));
+    if (waits && fromNs === undefined) {
+      const isUnserved = (other: NodeName): boolean =>
+        other === node || (waitsUntilNs.get(other) ?? 0) > servedNs;
       // A client cannot invoke anything while its node is down, so a fault that stops them all also starts a wait.
       const stop = stops.find(
         ({ startNs = -1, endNs = Infinity }) => startNs >= servedNs && endNs <= time,
       );
       if (stop !== undefined && invoked < ops) fromNs = stop.startNs;
-      else if (!isLocalFailure(event, partner, downtimes, clientNodes)) fromNs = time;
+      else if (!isLocalFailure(request, downtimes, clientNodes, isUnserved)) fromNs = time;
     }
     if (type === 'invoke') invoked++;
     const isServed = type !== 'invoke' && classify(partner ?? event, event).isServed;
@@ -130,17 +139,19 @@ function pairEvents(events: readonly HistoryEvent[]): (HistoryEvent | undefined)
   return partners;
 }
 
-/** A request to a node that is down says nothing about the other nodes, whose clients may merely be idle. */
+/** Requests to nodes that are down say nothing about the other nodes, whose clients may merely be idle. */
 function isLocalFailure(
-  { node, time }: HistoryEvent,
-  completion: HistoryEvent | undefined,
+  request: Interval,
   downtimes: readonly Downtime[],
   clientNodes: readonly NodeName[],
+  isUnserved: (node: NodeName) => boolean,
 ): boolean {
-  const down = downtimes
-    .filter(({ fromNs, toNs }) => fromNs <= (completion?.time ?? Infinity) && toNs >= time)
-    .flatMap(({ nodes }) => nodes);
-  return down.includes(node as NodeName) && !clientNodes.every((other) => down.includes(other));
+  const active = downtimes.filter(
+    ({ fromNs, toNs }) => fromNs <= request.toNs && toNs >= request.fromNs,
+  );
+  const up = clientNodes.filter((node) => !active.some(({ nodes }) => nodes.includes(node)));
+  const excused = active.filter((downtime) => downtime.isRolling).length;
+  return up.length > excused && up.filter(isUnserved).length <= excused;
 }
 
 /** The nodes that are down are those that the fault stops, or that it cuts off from every majority. */
@@ -151,10 +162,19 @@ function findDowntime(record: TimedFault, allNodes: readonly NodeName[]): Downti
     const peers = new Set(links.filter((link) => link.includes(node)).flat());
     return fault.kind === 'partition' && peers.size - 1 >= allNodes.length / 2;
   };
-  const nodes = silences(record) ? record.nodes : allNodes.filter(isCutOff);
-  return [{ fromNs: startNs, toNs: stopNs, nodes }];
+  const nodes = silences(record) ? listStopped(record) : allNodes.filter(isCutOff);
+  return [{ fromNs: startNs, toNs: stopNs, nodes, isRolling: isRolling(record) }];
+}
+
+/** Lists the nodes that a fault stops for its whole duration. */
+function listStopped(record: TimedFault): readonly NodeName[] {
+  return silences(record) && !isRolling(record) ? record.nodes : [];
 }
 
 function silences({ fault }: TimedFault): boolean {
   return (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true;
+}
+
+function isRolling({ fault }: TimedFault): boolean {
+  return getShapeSpec(fault)?.rolling === true;
 }
