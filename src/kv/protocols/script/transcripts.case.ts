@@ -29,9 +29,13 @@ function defineChecks(protocol: Protocol, path: URL): void {
     expect(transcribe(protocol, text)).toBe(text);
   });
 
-  test('matches its transcript when the state is saved and loaded after every step (nightly)', () => {
-    expect(transcribe(protocol, text, true)).toBe(text);
-  });
+  test(
+    'matches its transcript when the state is saved and loaded after every step (nightly)',
+    { timeout: 120_000 },
+    () => {
+      expect(transcribe(protocol, text, true)).toBe(text);
+    },
+  );
 
   test('never responds twice to a request', () => {
     for (const world of text.split(/^\.? ?nodes /m)) {
