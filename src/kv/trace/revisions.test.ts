@@ -26,7 +26,13 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
   abd: ['c87bc7594cc5c079'],
   craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be'],
   raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
-  paxos: ['f627fe021880c61f', 'f627fe021880c61f', 'f627fe021880c61f', '127b19563654d042'],
+  paxos: [
+    'f627fe021880c61f',
+    'f627fe021880c61f',
+    'f627fe021880c61f',
+    '127b19563654d042',
+    '127b19563654d042',
+  ],
   zab: [
     'b218a00fbeee0b8e',
     'b218a00fbeee0b8e',

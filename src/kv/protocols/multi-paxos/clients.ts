@@ -6,7 +6,7 @@ import type { NodeRef } from '../../../base/operation.ts';
 import { type ReadBatchId, ClientHandler, sendReadIndex } from '../rsm/clients.ts';
 import { entriesBetween, toEntries, lastIndex } from '../rsm/log.ts';
 import { releaseConfirmedReads } from '../rsm/replication.ts';
-import { broadcastHeartbeat, fillUpTo, propose } from './leader.ts';
+import { broadcastHeartbeat, fillUpTo, knowsChosenSlots, propose } from './leader.ts';
 import { hasActiveQuorum, otherMembers, activeQuorumValue } from './members.ts';
 import type { HighestSlotRequest, HighestSlotResponse } from './messages.ts';
 import type { PaxosState } from './state.ts';
@@ -27,9 +27,8 @@ export const CLIENTS = new ClientHandler<PaxosState>({
 
   /** PX-12: a read must see every slot that earlier leaders may have chosen, and this node must still be the leader. */
   confirmRead(s, to, readRequest) {
-    // PX-10: while a configuration change is uncommitted, another leader may exist in the new configuration. Ignore the
-    // read request, which its sender will retry.
-    if (s.changing > s.commit) return;
+    // The sender of the read request will retry it.
+    if (!knowsChosenSlots(s)) return;
     const index = Math.max(s.commit, s.begin);
     s.confirmations.push({ to, question: readRequest, index, round: broadcastHeartbeat(s) });
     onConfirmed(s);

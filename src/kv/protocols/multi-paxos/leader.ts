@@ -86,6 +86,14 @@ function hasPromised({ config, promisedBy }: PaxosState): (id: NodeId) => boolea
   return (id) => id === config.self || promisedBy.includes(id);
 }
 
+/**
+ * PX-12: returns whether the promises cover every slot that an earlier leader may have chosen. Any inherited slot may
+ * change the configuration, whose members may have chosen further slots on their own.
+ */
+export function knowsChosenSlots(s: PaxosState): boolean {
+  return s.proposed >= s.begin && s.changing <= s.commit && hasActiveQuorum(s, hasPromised(s));
+}
+
 export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   if (s.role === 'acceptor' || m.ballot !== s.promised || s.promisedBy.includes(id)) return;
   // PX-10: a leader needs further promises only from newly added members.
@@ -94,6 +102,7 @@ export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   s.promisedBy.push(id);
   mergePromise(s, m);
   if (s.role === 'candidate') return becomeLeader(s);
+  s.fillThrough = Math.max(s.fillThrough, s.begin);
   fillSlots(s);
   replicateToAll(s);
 }
