@@ -143,6 +143,14 @@ describe('a node that crashed because of a disk fault', () => {
     expect(log.at(-1)).toBe('start n1');
   });
 
+  test('is restarted if it is down before its exit is reported', async () => {
+    const { program, down } = lab();
+    await injectFault(program, 1, 'disk', 'n1');
+    down.add('n1');
+    setTimeout(() => program.exited('n1'), 50);
+    expect(await program.heal(1)).toMatchObject({ died: 1, restarted: 1 });
+  });
+
   test('stays down while another fault keeps it down', async () => {
     const { program, down, kept, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
@@ -157,7 +165,11 @@ describe('a node that crashed because of a disk fault', () => {
     const { program, down, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
-    expect(await program.heal(1)).not.toHaveProperty('died');
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const healed = program.heal(1);
+    await vi.runAllTimersAsync();
+    expect(await healed).not.toHaveProperty('died');
     expect(log).not.toContain('start n1');
   });
 });

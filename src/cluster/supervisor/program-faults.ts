@@ -186,7 +186,13 @@ export class ProgramFaults {
         // A node that is removed in the meantime needs no healing.
         return void this.#untilUndone(fault, node, faults).catch(() => {});
     }
-    if (fault.kind !== 'disk' || !applied.ended.has(node)) return;
+    if (fault.kind !== 'disk') return;
+    // A container is down before its exit is reported, which waits for the end of its log.
+    await this.#retry(
+      DISK_EXIT_TIMEOUT_MS,
+      async () => applied.ended.has(node) || this.#context.keptDown(node),
+    );
+    if (!applied.ended.has(node)) return;
     add(counters, { died: 1 });
     if (this.#context.keptDown(node)) return;
     if (await this.#context.restart(node)) add(counters, { restarted: 1 });
