@@ -106,6 +106,10 @@ test('a stall ends only with a successful update, and names its fault', () => {
   const stall = (faults: ReturnType<typeof record>[]) =>
     findUpdateStall({ ops: 9, nodes }, events, faults);
   expect(stall([record('link', [])])).toEqual({ startMs: 3000, lengthMs: 6000, fault: 4 });
+  const delay = record('link', []);
+  const throughout = { ...delay, fault: { ...delay.fault, id: 1 }, startNs: 0, stopNs: 60e9 };
+  const partition = record('partition', ['n1']);
+  expect(stall([throughout, partition])?.fault).toBe(partition.fault.id);
   expect(stall([])?.fault).toBeNull();
   expect(findUpdateStall({ ops: 9, nodes }, history([0, 9, undefined, read]), [])).toBeUndefined();
 });

@@ -27,7 +27,7 @@ interface Downtime extends Interval {
 export interface UpdateStall {
   readonly startMs: number;
   readonly lengthMs: number;
-  /** The id of the fault that overlaps it most, if any does. */
+  /** The id of the fault that coincides with it best, if any does. */
   readonly fault: number | null;
 }
 
@@ -61,11 +61,13 @@ export function findUpdateStall(
     return { waits: isUpdate && !isMismatch, isServed: isUpdate && completion?.type === 'ok' };
   });
   if (toNs === fromNs) return undefined;
-  const overlapNs = ({ startNs = Infinity, stopNs = Infinity }: TimedFault): number =>
-    Math.min(toNs, stopNs) - Math.max(fromNs, startNs);
+  // The overlap is relative to both periods, because a fault that lasts for the whole run overlaps every stall.
+  const measureMatch = ({ startNs = Infinity, stopNs = toNs }: TimedFault): number =>
+    (Math.min(toNs, stopNs) - Math.max(fromNs, startNs)) /
+    (Math.max(toNs, stopNs) - Math.min(fromNs, startNs));
   const [cause] = faults
-    .filter((fault) => overlapNs(fault) > 0)
-    .toSorted((a, b) => overlapNs(b) - overlapNs(a));
+    .filter((fault) => measureMatch(fault) > 0)
+    .toSorted((a, b) => measureMatch(b) - measureMatch(a));
   return {
     startMs: Math.round(fromNs / 1e6),
     lengthMs: Math.round((toNs - fromNs) / 1e6),
