@@ -201,6 +201,10 @@ greedy
 The search that first tries a custom model. It finds an order for most valid histories in a few steps per operation, and leaves the others to the frontier search.
 checker      310 ms, greedy 5000 keys
 
+handover, handovers, classic
+A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A default run consists of handovers, because most replication bugs need several changes of leader while the logs differ. With --nemesis classic, each fault is healed before the next one starts.
+handovers    9 to a new majority that then served an update and a read
+
 heal
 To undo a fault, for example by restoring a link or resuming a process. Every run ends by healing all faults and reading every key on every node. If two faults cut the same link, it stays cut until both are healed.
 hermes cluster heal
@@ -546,7 +550,7 @@ Forms of a nonlinearizable history. A stale read misses a write that completed b
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
 stall
-The longest time for which updates were waiting and none succeeded on any node, with the fault that overlaps it most. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict.
+The longest time for which updates were waiting and none succeeded on any node, with the fault that coincides with it best. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict.
 stall        no update succeeded for 612 ms, during kill one n2
 
 stats, availability

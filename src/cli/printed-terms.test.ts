@@ -26,7 +26,7 @@ const PLAIN = new Set(
   client clients come completed counter deferred detected did does done down duplicates during each earlier elements end
   ended event events ever every everything explains failed final first for forbids found from fuzz had happen
   happened have help hermes hold i6 i8 imply in into is it its key keys kind last later left lie live longest max
-  middle more ms must name near needs never no node nodes none not nothing observations observed of older on one only
+  middle more ms must name near needs never new no node nodes none not nothing observations observed of older on one only
   operation operations or order out outcomes protocol proved put raise read reads recovered refuted replayed
   replicas requires return returned rule run same satisfy saw second seen serial show so still suffice suffices taken tested
   than that the their them then there this through to took two until up update value values verified via violated was

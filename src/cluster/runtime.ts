@@ -52,6 +52,8 @@ export interface RuntimeOptions {
   readonly beforeStart?: ((cluster: PreparedCluster) => Promise<void>) | undefined;
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
+  /** Whether the supervisor loads the target in advance. That can take seconds, which would delay the first kill. */
+  readonly preloadsTarget?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
   readonly clientTimeoutMs?: number | undefined;
   /** The factor of `--time-scale`. Above 1, it gives the nodes more time to start and to restart. */

@@ -2,7 +2,7 @@
 import type { NodeName } from '../base/operation.ts';
 import { formatStepTrigger } from './disk-steps.ts';
 import { parseDistribution } from './distribution.ts';
-import type { Fault, Schedule } from './fault.ts';
+import { type Fault, type Schedule, scheduleEndNs } from './fault.ts';
 import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
@@ -20,14 +20,37 @@ export function formatFault(
     .join(' ');
 }
 
-/** Returns one line per fault and one per skipped kind. */
-export function formatSchedule(schedule: Schedule, nodes: readonly NodeName[]): string[] {
-  const lines = schedule.faults.map((fault) => {
-    const from = (fault.atNs / 1e9).toFixed(3).padStart(8);
-    const to = ((fault.atNs + fault.forNs) / 1e9).toFixed(3).padStart(8);
-    return `${from} s to ${to} s  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
+/** Returns one line per fault and one per skipped kind. The handovers come last, because they have no times of their own. */
+export function formatSchedule(
+  { faults, skipped }: Schedule,
+  nodes: readonly NodeName[],
+): string[] {
+  const isTimed = ({ handover, accompanies }: Fault): boolean => !handover && !accompanies;
+  const untimed = faults.filter((fault) => !isTimed(fault));
+  return [
+    ...faults.filter(isTimed).map((fault) => {
+      const period = formatPeriod(fault.atNs, fault.atNs + fault.forNs);
+      return `${period}  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
+    }),
+    ...formatHandovers(untimed, nodes),
+    ...skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`),
+  ];
+}
+
+function formatHandovers(faults: readonly Fault[], nodes: readonly NodeName[]): string[] {
+  if (faults[0] === undefined) return [];
+  const period = formatPeriod(faults[0].atNs, scheduleEndNs(faults));
+  let count = 0;
+  const lines = faults.map((fault) => {
+    const label = fault.handover === undefined ? '' : `handover ${++count}`;
+    return `${label.padStart(period.length)}  ${formatFault(fault, nodes)}`;
   });
-  return [...lines, ...schedule.skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`)];
+  const rule = 'as many handovers as fit; each partition lasts until the majority takes over';
+  return [`${period}  ${rule}`, ...lines];
+}
+
+function formatPeriod(fromNs: number, toNs: number): string {
+  return [fromNs, toNs].map((ns) => `${(ns / 1e9).toFixed(3).padStart(8)} s`).join(' to ');
 }
 
 /** Formats what a fault interrupts, such as `before the sync of log during checkpoint`. */

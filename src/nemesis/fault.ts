@@ -51,8 +51,27 @@ export interface Fault extends FaultFields {
    * `unnoticedNs` if it causes no outage. A negative offset heals it before the reaction is expected.
    */
   readonly adaptive?: { readonly unnoticedNs: number; readonly offsetNs: number };
+  /**
+   * If set, this partition cuts off its nodes only until the others have taken over, and `forNs` is a limit. The next
+   * fault of its sequence is then injected before this one is healed.
+   */
+  readonly handover?: Handover;
+  /** If set, the fault keeps its planned distance from the start of the handover before it, and ends with it at the latest. */
+  readonly accompanies?: true;
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
   readonly messageTypes?: readonly string[];
+}
+
+/** What the connected nodes must do after a handover, before it ends. */
+export interface Handover {
+  /** The number of updates that they must acknowledge. */
+  readonly updates: number;
+  readonly awaitsRead?: true;
+  /** If set, each of them must serve an operation, which shows that it has copied the data. */
+  readonly awaitsCopies?: true;
+  readonly minNs: number;
+  /** The least duration if the responses do not show which side has served them. */
+  readonly holdNs: number;
 }
 
 /** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */
@@ -62,6 +81,10 @@ export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string
 
 export function hasStepTriggers(faults: readonly Pick<Fault, 'atStep'>[]): boolean {
   return faults.some(({ atStep }) => atStep !== undefined);
+}
+
+export function hasHandovers(faults: readonly Pick<Fault, 'handover'>[]): boolean {
+  return faults.some(({ handover }) => handover !== undefined);
 }
 
 /** Numbers the faults in their given order. Until then, a generated fault has the id 0. */
@@ -84,9 +107,11 @@ export function stretchFaults(faults: readonly Fault[], factor: number): readonl
   }));
 }
 
-/** Returns the end of the last fault, relative to the first operation. */
+/** Returns the end of the last fault, relative to the first operation. A handover usually ends long before its limit. */
 export function scheduleEndNs(faults: readonly Fault[]): number {
-  return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
+  const findEnd = ({ atNs, forNs, handover, accompanies }: Fault): number =>
+    atNs + (accompanies ? 0 : (handover?.holdNs ?? forNs));
+  return Math.max(0, ...faults.map(findEnd));
 }
 
 /** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */

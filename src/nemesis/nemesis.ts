@@ -85,7 +85,7 @@ function parseItem(item: string): FaultChoice {
     const kindNames = [...FAULT_KINDS, ...JEPSEN_ALIASES.keys()];
     throw new UserError(
       `Unknown fault "${item}" in --nemesis.`,
-      `${didYouMean(name, kindNames)}Kinds: ${kindNames.join(', ')}; none; all; swarm; fitted; sweep; combined; steps; maintenance. A shape follows a colon: partition:halves.`,
+      `${didYouMean(name, kindNames)}Kinds: ${kindNames.join(', ')}; none; all; swarm; fitted; sweep; combined; steps; maintenance; classic. A shape follows a colon: partition:halves.`,
     );
   }
   const shapes = (list ?? single ?? '')

@@ -17,7 +17,7 @@ export type DiskEffect =
   | { readonly disk: 'eio'; readonly onSync: boolean; readonly atOnce: boolean }
   /** Delays each fsync. */
   | { readonly disk: 'slow'; readonly delayMs: number }
-  /** Kills the process before its next fsync. Unsynced data is lost, or half of it with `torn`. */
-  | { readonly disk: 'lose-unsynced' | 'torn' };
+  /** Kills the process in its next fsync, which stalls for `delayMs` first. Unsynced data is lost, or half of it with `torn`. */
+  | { readonly disk: 'lose-unsynced' | 'torn'; readonly delayMs?: number };
 
 export type ProgramEffect = ClockEffect | DiskEffect;

@@ -69,9 +69,10 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
       'faults',
       hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
     ),
+    ['handovers', describeHandovers(results)],
     ...listStepLines(results.diskSteps, verbose),
     ...listMaintenanceLines(results),
-    ['not tested', results.untested?.join(', ') || undefined],
+    ['not tested', describeUntested(results)],
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
@@ -215,6 +216,26 @@ function latencyTable(results: Results): string[] {
 export function describeUpdates({ updates }: Results): string | undefined {
   if (updates === undefined || updates.succeeded === 0) return undefined;
   return `${count(updates.succeeded)} succeeded, of which ${count(updates.contended)} contended with another for a key`;
+}
+
+export function describeHandovers({ handovers }: Results): string | undefined {
+  if (handovers === undefined) return undefined;
+  return `${count(handovers)} to a new majority that then served an update and a read`;
+}
+
+export function describeUntested({
+  untested = [],
+  faults,
+  handovers,
+}: Pick<Results, 'untested' | 'faults' | 'handovers'>): string | undefined {
+  // Only during handovers does a kill of all nodes imply that the data is durable, and that partitions are possible.
+  const isDurable =
+    handovers !== undefined && faults.some(({ kind, shape }) => kind === 'kill' && shape === 'all');
+  const advice =
+    isDurable &&
+    untested.includes('power') &&
+    '--nemesis partition,pause,power also discards unsynced data';
+  return [untested.join(', '), advice].filter(Boolean).join('; ') || undefined;
 }
 
 export function describeLongestFaults({ longestFaultMs = {} }: Results): string | undefined {

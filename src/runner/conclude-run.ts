@@ -23,6 +23,8 @@ import { addDamage, excuseExhaustion } from './run/payload-verdict.ts';
 import { nameDiskSteps } from './run/name-disk-steps.ts';
 import { readSamples } from './run/read-samples.ts';
 import { makeResults, type Results } from './run/results.ts';
+import { hasHandovers } from '../nemesis/fault.ts';
+import { findModeTarget } from './plan/plan-context.ts';
 import { listUntestedFaults } from './run/untested-faults.ts';
 
 import type { ChartInput, FuzzResult, StartedRun } from './fuzz-types.ts';
@@ -150,9 +152,10 @@ function decideVerdict(
     needsContention:
       context.workload.needsContention === true &&
       (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
+    hasHandovers: hasHandovers(plan.faults),
     canFailOver:
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
-      context.subject.target.fixedLeader !== true,
+      findModeTarget(plan.mode?.name, context).fixedLeader !== true,
   });
   // With --expect, the user names the guarantee, so it does not matter what the system promises.
   const promised =

@@ -9,6 +9,7 @@ import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import type { TestSetup } from './setup/test-setup.ts';
+import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
 
 import { concludeRun } from './conclude-run.ts';
@@ -49,6 +50,8 @@ async function startRun(
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   await writePlan(directory, plan);
   const warnings = collectWarnings(plan, setup);
+  if (options.plan === undefined)
+    warnings.push(...warnOfBugFlags(setup.request, setup.context.subject));
   const { extensions } = setup;
   observer.onPlan?.(plan, directory, extensions.some((each) => each.findsClients) ? [] : warnings);
   // A simulated node writes the virtual time into each line itself, and a run elsewhere watches its own logs.

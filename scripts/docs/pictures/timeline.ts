@@ -8,7 +8,7 @@ import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle }
 const SECONDS = 8;
 /** With this seed, the fitted schedule consists of sequences, as it always does on real nodes. */
 const SEED = 4;
-const STRATEGIES = ['default', 'sweep', 'combined', 'fitted'];
+const STRATEGIES = ['classic', 'sweep', 'combined', 'fitted'];
 const COLORS: Readonly<Record<string, string>> = { partition: 'blue', pause: 'amber', kill: 'red' };
 
 /** The horizontal extent of the workload, which is the only phase that is drawn to scale. */
@@ -38,7 +38,7 @@ async function planFaults(strategy: string): Promise<readonly Fault[]> {
     protocol: 'raft',
     nodes: 3,
     timeLimitS: SECONDS,
-    nemesis: strategy === 'default' ? kinds : [strategy, ...kinds],
+    nemesis: [strategy, ...kinds],
   };
   const { context } = await prepareTest(request);
   return makePlan(request, SEED, context).faults;

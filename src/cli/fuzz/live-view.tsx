@@ -8,6 +8,7 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
 import { formatFaultRecord } from '../../runner/run/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
@@ -222,6 +223,11 @@ function latencyText(latency: { percentile(p: number): number; readonly max: num
 }
 
 function faultsText(plan: Plan, progress: Progress, healedFaults: number): string {
+  // Neither the number of handovers nor their length is known in advance, and the newest faults matter most.
+  if (hasHandovers(plan.faults)) {
+    const texts = activeFaults(progress).map((record) => formatFaultRecord(record, plan.nodes));
+    return [`${healedFaults} done`, ...texts.toReversed()].join(' · ');
+  }
   const activeTexts = activeFaults(progress).map((record) => {
     const leftS = Math.max(0, ((record.startNs ?? 0) + record.fault.forNs - progress.timeNs) / 1e9);
     return `${formatFaultRecord(record, plan.nodes)} ${leftS.toFixed(1)} s left`;

@@ -5,7 +5,7 @@
 import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
-import { scheduleEndNs } from '../../nemesis/fault.ts';
+import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
 import { formatFaultRecord } from '../../runner/run/fault-record.ts';
@@ -128,7 +128,9 @@ export function runLeftMs(
   { phase, timeNs, tally }: Progress,
 ): number | undefined {
   const nowMs = timeNs / 1e6;
-  const workMs = msLeft(tally.invoked, ops, nowMs);
+  // The outages of handovers hold the operations back, so their rate says little about the time that is left.
+  const isScheduled = hasHandovers(faults) && nowMs < scheduleEndNs(faults) / 1e6;
+  const workMs = isScheduled ? 0 : msLeft(tally.invoked, ops, nowMs);
   if (
     phase !== 'working' ||
     workMs === undefined ||

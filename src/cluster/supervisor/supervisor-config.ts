@@ -94,6 +94,7 @@ export interface ControlCalls {
   disk: { args: { node: NodeName; request: DiskRequest }; result: DiskResult };
   /** Returns whether a member serves, even if no client connects to it. */
   serves: { args: { node: NodeName }; result: boolean };
+  loadTarget: { args: Record<never, never>; result: void };
   keep: { args: Record<never, never>; result: void };
   /** Runs a command in a member's network namespace, and returns its stdout. */
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };

@@ -46,7 +46,7 @@ export class Supervisor {
   constructor(config: SupervisorConfig, driver: Driver) {
     const { signal } = this.#stopping;
     const cluster = new Cluster(config, driver, signal);
-    const target = (): Promise<Target> => (this.#target ??= this.#loadTarget(config.secret));
+    const target = (): Promise<Target> => this.#getTarget();
     const programs = new ProgramFaults({
       target,
       signal,
@@ -144,6 +144,12 @@ export class Supervisor {
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
       serves: ({ node }) => toPromise(this.#site.serves(node)),
+      // A target that cannot be loaded is reported by the first fault that needs it.
+      loadTarget: () =>
+        this.#getTarget().then(
+          () => {},
+          () => {},
+        ),
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),
@@ -158,7 +164,7 @@ export class Supervisor {
       undo: ({ id }) => this.#faults.undo(id),
       awaitReadiness: ({ ms }) => cluster.driver.awaitReadiness?.(ms),
       restart: ({ node }) => cluster.restart(node),
-      add: async () => cluster.add(await (this.#target ??= this.#loadTarget(this.#config.secret))),
+      add: async () => cluster.add(await this.#getTarget()),
       remove: ({ node }) => cluster.remove(node),
       retire: ({ node }) => cluster.retire(node),
       wipe: ({ node }) => cluster.wipe(node),
@@ -175,6 +181,10 @@ export class Supervisor {
         return { left };
       },
     };
+  }
+
+  #getTarget(): Promise<Target> {
+    return (this.#target ??= this.#loadTarget(this.#config.secret));
   }
 
   /** Loads the cluster's target. The secret is needed to start more nodes of the same cluster. */

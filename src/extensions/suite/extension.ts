@@ -8,7 +8,7 @@ import type { Target } from '../../cluster/target.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { requirePositive } from '../../runner/plan/plan-numbers.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { planFailover } from '../../runner/plan/plan-nemesis.ts';
+import { planFailover } from '../../runner/plan/plan-failover.ts';
 import type { Extension } from '../../runner/setup/extension.ts';
 import { wrapTarget } from '../../runner/setup/resolve-subject.ts';
 import { given } from '../../base/given.ts';
@@ -52,6 +52,7 @@ export function createSuiteExtension(request: PlanRequest): Extension | undefine
   const common: Extension = {
     // A process reports each assertion only once.
     needsOwnCluster: true,
+    isClassic: true,
     companion: new URL(`./suite-host${extname(import.meta.url)}`, import.meta.url).href,
     ...(request.suite && { defaultKinds: DEFAULT_KINDS, findsClients: true }),
     amendPlan: (plan, flags, context) => ({

@@ -8,7 +8,7 @@
  * | CLOCK RATE ppm | the clock runs faster or slower than true time by this many parts per million |
  * | CLOCK STROBE ms period | the clock jumps forward and back once per period (ms) |
  * | CLOCK SKEW ms | the wall clock is offset |
- * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE, TORN | see `faulty-disk.ts`; a trailing NOW forces an immediate log write |
+ * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE [ms], TORN | see `faulty-disk.ts`; a trailing NOW forces an immediate log write |
  * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends the faults; jumps are reverted, but accumulated drift remains |
  */
 import type { Reply } from '../../cluster/wire/resp.ts';
@@ -26,7 +26,7 @@ export interface FaultPointsOptions {
 }
 
 const USAGE =
-  'HERMES FAULT CLOCK OFFSET ms|RATE ppm|STROBE ms period|SKEW ms, DISK FULL|EIO WRITE|EIO SYNC|SLOW ms|LOSE|TORN [NOW], CLEAR [CLOCK|DISK]';
+  'HERMES FAULT CLOCK OFFSET ms|RATE ppm|STROBE ms period|SKEW ms, DISK FULL|EIO WRITE|EIO SYNC|SLOW ms|LOSE [ms]|TORN [NOW], CLEAR [CLOCK|DISK]';
 const PROBE_DELAY_MS = 10;
 const MAX_PPM = 500_000;
 const MAX_MS = 7 * 86_400_000;
@@ -162,7 +162,8 @@ function parseDiskFault(kind: string, [word, ...more]: readonly string[]): DiskF
   if (more.length > 0) return undefined;
   if (kind === 'eio' && (word === 'write' || word === 'sync')) return { kind, on: word };
   const ms = Number(word);
-  if (kind === 'slow' && word !== undefined && ms >= 0 && ms <= 60_000) return { kind, ms };
+  const isDelay = word !== undefined && ms >= 0 && ms <= 60_000;
+  if ((kind === 'slow' || kind === 'lose') && isDelay) return { kind, ms };
   if (word !== undefined) return undefined;
   return kind === 'full' || kind === 'lose' || kind === 'torn' ? { kind } : undefined;
 }

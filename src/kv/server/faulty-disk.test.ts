@@ -136,6 +136,16 @@ describe('a faulty disk', () => {
     expect((await new Incarnation().begin()).records).toEqual(['first']);
   });
 
+  test('completes a stalled sync if the fault is healed before the crash', async () => {
+    const incarnation = await new Incarnation().begin();
+    incarnation.disk.begin({ kind: 'lose', ms: 200 });
+    setTimeout(() => incarnation.disk.end(), 50);
+    await write(incarnation, 'first');
+    expect(incarnation.crashed).toBe(false);
+    await incarnation.end();
+    expect((await new Incarnation().begin()).records).toEqual(['first']);
+  });
+
   test('leaves half of a torn group, which the next start truncates', async () => {
     const incarnation = await new Incarnation().begin();
     await write(incarnation, 'first');

@@ -6,19 +6,20 @@
  * | full | writes and new files fail with ENOSPC |
  * | eio | writes or fsyncs fail with EIO |
  * | slow | each fsync is delayed |
- * | lose | writes stay in memory, and the process dies before they are synced |
+ * | lose | writes stay in memory, and the process dies before they are synced, optionally after a delay |
  * | torn | half of a write reaches the disk, and the process dies |
  *
  * The last two simulate a machine crash, which keeps none or only part of the unsynced data. Synced data always
  * survives.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LogFile, OpenFile } from './file-log.ts';
 
 export type DiskFault =
   | { readonly kind: 'full' }
   | { readonly kind: 'eio'; readonly on: 'write' | 'sync' }
   | { readonly kind: 'slow'; readonly ms: number }
-  | { readonly kind: 'lose' }
+  | { readonly kind: 'lose'; readonly ms?: number }
   | { readonly kind: 'torn' };
 
 /** Counts the effects of the current fault. */
@@ -108,14 +109,18 @@ export class FaultyDisk {
 
   async #beforeSync(path: string): Promise<void> {
     const fault = this.#fault;
-    if (fault?.kind === 'lose') await this.#crash();
+    if (fault?.kind === 'lose') {
+      if (fault.ms !== undefined) await sleep(fault.ms);
+      // Nothing would restart a process that dies after the fault has been healed.
+      if (this.#fault === fault) await this.#crash();
+    }
     if (fault?.kind === 'eio' && fault.on === 'sync') {
       this.#counters.syncsFailed++;
       this.#fail('EIO', 'i/o error, fsync', path);
     }
     if (fault?.kind !== 'slow') return;
     const startedAt = performance.now();
-    await new Promise((resolve) => setTimeout(resolve, fault.ms));
+    await sleep(fault.ms);
     this.#counters.syncsDelayed++;
     this.#counters.delayedMs += Math.round(performance.now() - startedAt);
   }

@@ -275,8 +275,12 @@ export class SimulatedNodes {
       );
     const hasFault = (callback: (effect: DiskEffect) => boolean): boolean =>
       [...node.disks.values()].some(callback);
-    const sync = (): void => {
-      if (hasFault(({ disk }) => disk === 'lose-unsynced' || disk === 'torn')) {
+    // A fault that stalls an fsync before it crashes the node spares one that has already begun.
+    const crashes = (effect: DiskEffect, isStalled: boolean): boolean =>
+      (effect.disk === 'lose-unsynced' || effect.disk === 'torn') &&
+      (effect.delayMs === undefined || isStalled);
+    const sync = (isStalled: boolean): void => {
+      if (hasFault((effect) => crashes(effect, isStalled))) {
         increment(node.diskCounters, 'died');
         this.crash(node.name, null, 'SIGKILL', `the machine crashed before its disk was synced`);
       } else if (hasFault((effect) => effect.disk === 'eio' && effect.onSync))
@@ -288,10 +292,11 @@ export class SimulatedNodes {
         return this.#diskFails(node, 'full', 'writesFailed');
       if (hasFault((effect) => effect.disk === 'eio' && !effect.onSync))
         return this.#diskFails(node, 'eio', 'writesFailed');
-      const slowFault = [...node.disks.values()].find((effect) => effect.disk === 'slow');
-      scheduleAfter(drawSpan(random, conditions.fsyncUs) + (slowFault?.delayMs ?? 0) * 1000, () => {
-        if (slowFault !== undefined) increment(node.diskCounters, 'syncsDelayed');
-        sync();
+      const stall = [...node.disks.values()].find((effect) => 'delayMs' in effect);
+      const delayMs = stall !== undefined && 'delayMs' in stall ? (stall.delayMs ?? 0) : 0;
+      scheduleAfter(drawSpan(random, conditions.fsyncUs) + delayMs * 1000, () => {
+        if (stall?.disk === 'slow') increment(node.diskCounters, 'syncsDelayed');
+        sync(stall !== undefined);
       });
     });
   }

@@ -52,7 +52,7 @@ function diskArgs(effect: DiskEffect): string[] {
     case 'slow':
       return ['DISK', 'SLOW', String(effect.delayMs)];
     case 'lose-unsynced':
-      return ['DISK', 'LOSE'];
+      return ['DISK', 'LOSE', ...(effect.delayMs === undefined ? [] : [String(effect.delayMs)])];
     case 'torn':
       return ['DISK', 'TORN'];
   }

@@ -2,6 +2,7 @@
  * Disk faults, which either make a node exit or slow it down. If `atOnce` is 1, the node writes immediately instead of
  * waiting for its next write. The built-in store injects them itself, and other systems get them from the file system.
  */
+import { given } from '../../base/given.ts';
 import type { Random } from '../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import type { DiskFailures, DiskRequest, DiskResult } from '../disk-requests.ts';
@@ -86,7 +87,7 @@ function atNextView(disk: 'lose-unsynced' | 'torn'): FaultShapeSpec {
       return selection && { ...selection, forNs: random.between(1500, 3500) * 1e6 };
     },
     drawExternal: onAnyNode((random) => ({ seed: random.next() })),
-    inside: () => ({ disk }),
+    inside: ({ delayMs }) => ({ disk, ...given({ delayMs }) }),
   };
 }
 

@@ -14,6 +14,7 @@ import { listMaintenanceLines, listStepLines } from '../disk-steps.ts';
 import {
   leadersText,
   logRows,
+  describeHandovers,
   describeLeaderChanges,
   describeLongestFaults,
   describeOutage,
@@ -186,6 +187,7 @@ function runFacts(results: Results): Line[] {
     ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
+    ['handovers', describeHandovers(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
     ['upgrade', describeUpgrade(results)],

@@ -7,6 +7,7 @@ import type { Random } from '../../base/random.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
@@ -27,6 +28,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly clients: number;
   readonly ops: number;
   readonly pacing: Pacing;
+  /** How long a client waits for a response. Only the pacing `handovers` needs it. */
+  readonly timeoutMs?: number;
   /** Whether several clients periodically update one key at the same moment. */
   readonly races?: boolean | undefined;
   /**
@@ -63,6 +66,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly system: ClientPoolOptions['system'];
   readonly count: number;
   readonly workers: readonly Worker[];
+  /** Chooses the operations, once a pool with the pacing `handovers` has started. */
+  handovers: HandoverLoad | undefined;
   readonly #options: ClientPoolOptions<S>;
   #startNs = 0;
   /** When the planned load began, which is time 0 for the workload. */
@@ -114,6 +119,10 @@ export class ClientPool<S = unknown> implements WorkerPool {
     return this.#pauses > 0 || this.#races?.active === true;
   }
 
+  get backsOff(): boolean {
+    return this.#options.pacing !== 'handovers';
+  }
+
   /** Invokes no operation until the returned function is called. */
   pause(): () => void {
     this.#pauses += 1;
@@ -155,6 +164,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#startNs = this.#workloadStartNs = this.system.nowNs();
     if (this.#options.operations !== undefined) return this.#runPlanned(this.#options.operations);
     if (pacing === 'max') return this.#closedLoop();
+    if (pacing === 'handovers') return this.#followHandovers();
     if (pacing !== 'bursts') return this.#runAtRate(pacing.opsPerSecond);
     const bursts = planBursts(random.split('bursts'), faults, endNs, {
       clients: this.count,
@@ -182,6 +192,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   stop(): void {
     this.#stopped = true;
     this.#surge.stop();
+    this.handovers?.stop();
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#checkDone();
   }
@@ -223,6 +234,10 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#checkDone();
   }
 
+  released(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
+    this.handovers?.take(worker, invocation, outcome);
+  }
+
   ended(): void {
     this.#checkDone();
   }
@@ -245,6 +260,19 @@ export class ClientPool<S = unknown> implements WorkerPool {
   #publish(event: HistoryEvent, invocation?: HistoryEvent): void {
     this.#options.workload.update?.(this.#options.state, event);
     this.#options.onEvent?.(event, invocation);
+  }
+
+  #followHandovers(): void {
+    const { workload, state, random, endNs, timeoutMs = 0 } = this.#options;
+    this.handovers = new HandoverLoad({
+      ...this.#options,
+      workers: this.workers,
+      random: random.split('handovers'),
+      lengthNs: Math.max(1, endNs),
+      timeoutNs: timeoutMs * MS,
+      countRemaining: () => this.#remaining,
+      generate: (worker, key) => workload.next(state, this.#locate(worker, key)),
+    });
   }
 
   #runPlanned(operations: readonly PlannedOperation[]): void {

@@ -9,7 +9,7 @@ import type { Random } from '../../base/random.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 
 /** The strategy for spreading a run's operations over time. */
-export type Pacing = 'bursts' | 'max' | { readonly opsPerSecond: number };
+export type Pacing = 'bursts' | 'handovers' | 'max' | { readonly opsPerSecond: number };
 
 /** A burst of operations, which starts `atNs` after the first operation of the run. */
 export interface Burst {

@@ -17,10 +17,14 @@ export interface WorkerPool {
   readonly count: number;
   /** Whether ordinary operations are suspended. The pool wakes the workers afterwards. */
   readonly suspended: boolean;
+  /** Whether a worker waits after a rejection. Otherwise the pool decides when to retry. */
+  readonly backsOff: boolean;
   /** Returns the worker's next operation, if any remain. */
   next(worker: Worker): Op | 'wait' | 'done';
   invoked(worker: Worker, op: Op): HistoryEvent;
   completed(invocation: HistoryEvent, outcome: Outcome): void;
+  /** Called after `completed`, once the worker may invoke another operation. */
+  released(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void;
   /** Called when a worker has finished. */
   ended(): void;
 }
@@ -113,8 +117,9 @@ export class Worker {
       const isDisconnected =
         reconnects ?? (outcome.type !== 'ok' && SESSION_LOST_ERRORS.has(outcome.error));
       if (isDisconnected && this.#connectCount === connectCount) this.#onDisconnected();
-      if (backsOff(outcome)) this.#backOff();
+      if (this.#pool.backsOff && backsOff(outcome)) this.#backOff();
       else this.#backOffNs = 0;
+      this.#pool.released(this, invocation, outcome);
       this.wake();
     });
   }

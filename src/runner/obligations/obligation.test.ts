@@ -80,7 +80,11 @@ test('a record without the evidence for any one obligation is never a plain pass
 });
 
 test('the default faults that do not fit into the time limit are still owed', () => {
-  const { faults, owedFaults = [] } = makePlan({ timeLimitS: 5, failoverS: 2 }, 1, context);
+  const { faults, owedFaults = [] } = makePlan(
+    { timeLimitS: 5, failoverS: 2, nemesis: ['classic'] },
+    1,
+    context,
+  );
   expect(new Set(faults.map(({ kind }) => kind)).size).toBe(1);
   expect(owedFaults.map(({ origin }) => origin)).toEqual(Array(5).fill('default'));
 });

@@ -390,7 +390,7 @@ export const PLAN_OPTIONS = {
     flag: 'concurrency',
     type: QUANTITY,
     group: 'WORKLOAD',
-    help: 'number of clients: 5, or 2n for two per node',
+    help: 'number of clients, such as 5, or 2n for two per node (default: 6n during handovers, otherwise 5)',
     inCompose: true,
   },
   ops: {
@@ -425,7 +425,7 @@ export const PLAN_OPTIONS = {
     flag: 'nemesis',
     type: WORDS,
     group: 'FAULT',
-    help: 'faults to inject, such as partition,kill:one, or none; also accepts all, swarm, fitted, sweep, combined, steps, maintenance, or a file such as ./faults.ts',
+    help: 'faults to inject, such as partition,kill:one, or none; also accepts classic, all, swarm, fitted, sweep, combined, steps, maintenance, or a file such as ./faults.ts',
     keyAlias: 'faults',
     path: 'or name',
     inCompose: true,

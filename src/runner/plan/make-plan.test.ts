@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import { FAULT_KINDS, type Nemesis } from '../../nemesis/fault.ts';
+import { FAULT_KINDS, type Nemesis, scheduleEndNs } from '../../nemesis/fault.ts';
 import store from '../../kv/target.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import rmw from '../../../workloads/rmw.ts';
@@ -81,7 +81,7 @@ describe('a plan', () => {
   test('contains every default, serializes to JSON and is frozen', () => {
     const made = plan({});
     expect(made.nodes).toHaveLength(5);
-    expect(made).toMatchObject({ seed: 7, ops: 2000, clients: { count: 5, pacing: 'bursts' } });
+    expect(made).toMatchObject({ seed: 7, ops: 2000, clients: { count: 30, pacing: 'handovers' } });
     expect(made.nemesis).toEqual(['partition', 'pause', 'disconnect', 'messages']);
     expect(made.faults.length).toBeGreaterThan(5);
     expect(JSON.parse(JSON.stringify(made))).toEqual(made);
@@ -91,7 +91,7 @@ describe('a plan', () => {
 
   test('schedules faults for the estimated duration of the workload', () => {
     const endS = (request: PlanRequest): number =>
-      Math.max(...plan(request).faults.map(({ atNs, forNs }) => atNs + forNs)) / 1e9;
+      scheduleEndNs(plan({ ...request, nemesis: ['classic'] }).faults) / 1e9;
     expect(endS({ ops: 20_000, concurrency: '10' })).toBeGreaterThan(35);
     expect(endS({ ops: 20_000, concurrency: '10' })).toBeLessThanOrEqual(40);
     expect(endS({ ops: 20_000, concurrency: '100' })).toBe(endS({}));
@@ -117,7 +117,7 @@ describe('a plan', () => {
       clients: { pacing: { opsPerSecond: 50 } },
     });
     expect(plan({ timeLimitS: 10, nemesis: ['none'] }).ops).toBe(1_000_000);
-    const long = plan({ timeLimitS: 30 });
+    const long = plan({ timeLimitS: 30, nemesis: ['classic'] });
     expect(Math.max(...long.faults.map(({ atNs, forNs }) => atNs + forNs))).toBeLessThanOrEqual(
       30e9,
     );

@@ -46,16 +46,16 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     '--time-scale',
     rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
   );
-  const count = planClientCount(request, context, nodes.length);
   const nemesis = planFaults(request, {
     context,
     bugs,
     nodes,
-    clients: count,
+    clients: planClientCount(request, context, nodes.length),
     random: random(seed),
   });
   const { faults } = nemesis;
   const pacing = planPacing(request, context, nemesis);
+  const count = planClientCount(request, context, nodes.length, pacing);
   checkNeeds(workload, context);
   const requestedMix = planMix(request.mix, workload, context);
   const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);

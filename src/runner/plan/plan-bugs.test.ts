@@ -3,6 +3,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { listBugs } from '../../kv/bugs/bug-list.ts';
 import { makePlan } from './make-plan.ts';
+import { warnOfBugFlags } from './plan-bugs.ts';
 
 test.each([
   ['sim', 'sim'],
@@ -30,4 +31,13 @@ test('a bug that needs a generated schedule gets it, unless the user chooses the
   const { request, context } = await prepareTest(flags);
   expect(makePlan(request, 1, context).nemesis).toEqual(['fitted']);
   expect(makePlan({ ...request, nemesis: ['kill'] }, 1, context).nemesis).toEqual(['kill']);
+});
+
+test("a run names the flags that a bug adds to the user's own", async () => {
+  const { context } = await prepareTest({ runtime: 'sim' });
+  const warn = (request: object) => warnOfBugFlags(request, context.subject);
+  expect(warn({ bugs: ['validate-current'], nodes: 5, ops: 100 })).toEqual([
+    '--bug adds the flags that expose the bug: --workload register --concurrency 20 --nemesis messages',
+  ]);
+  expect(warn({ bugs: ['read-while-invalid'] })).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { GENERATORS } from '../../nemesis/schedules/generators.ts';
 import type { InjectableBug, Subject } from './subject.ts';
-import type { PlanRequest } from './plan-request.ts';
+import { formatFlags, type PlanRequest } from './plan-request.ts';
 
 /** Resolves bugs by name or number, in the given order. */
 export function planBugs(names: readonly string[], subject: Subject): readonly InjectableBug[] {
@@ -13,6 +13,23 @@ export function planBugs(names: readonly string[], subject: Subject): readonly I
       'Remove either --bug or --target.',
     );
   });
+}
+
+/** Tells the user that the run is not a plain one, because the injected bugs have chosen some of its settings. */
+export function warnOfBugFlags(request: PlanRequest, subject: Subject): string[] {
+  const bugs = planBugs(request.bugs ?? [], subject);
+  const needs = bugs.flatMap(({ run }) => run ?? []);
+  const faults = needs.flatMap(({ nemesis }) => nemesis ?? []);
+  const settings = {
+    ...withBugDefaults(request, bugs),
+    nemesis: faults.length > 0 ? faults : undefined,
+    workload: needs.find(({ workload }) => workload !== undefined)?.workload,
+  };
+  const added = Object.entries(settings).filter(
+    ([field]) => Reflect.get(request, field) === undefined,
+  );
+  const flags = formatFlags(Object.fromEntries(added), {}).join(' ');
+  return flags === '' ? [] : [`--bug adds the flags that expose the bug: ${flags}`];
 }
 
 /** Fills unset fields of the request with the settings that the injected bugs need. */

@@ -1,16 +1,19 @@
 /** Plans the clients: their number, their timeout and their rate. */
 import { UserError } from '../../base/user-error.ts';
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasHandovers, hasStepTriggers } from '../../nemesis/fault.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import { isUrl } from '../../cluster/target/address.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlannedFaults } from './plan-faults.ts';
-import { planFailover } from './plan-nemesis.ts';
+import { planFailover } from './plan-failover.ts';
+import { canSteerLoad } from './plan-handovers.ts';
 import { requireInteger } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const DEFAULT_CLIENTS = 5;
+/** Outages block most clients, so each node needs several readers and writers during handovers. */
+const HANDOVER_CLIENTS = '6n';
 const CLIENT_TIMEOUT_MS = 1500;
 const MAX_CLIENT_TIMEOUT_MS = 5000;
 /** The operation rate of a long run with faults, at which every fault overlaps some operations. */
@@ -30,9 +33,11 @@ export function planClientCount(
   { concurrency }: PlanRequest,
   { workload, subject }: PlanContext,
   nodes: number,
+  pacing?: Pacing,
 ): number {
   const defaults = { ...subject.target.defaults, ...workload.defaults };
-  const text = concurrency ?? String(defaults.concurrency ?? DEFAULT_CLIENTS);
+  const usual = pacing === 'handovers' ? HANDOVER_CLIENTS : DEFAULT_CLIENTS;
+  const text = concurrency ?? String(defaults.concurrency ?? usual);
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
@@ -43,10 +48,13 @@ export function planClientCount(
 }
 
 export function planPacing(
-  { rate }: PlanRequest,
-  { extensions, upgrade }: PlanContext,
+  request: PlanRequest,
+  context: PlanContext,
   { faults, untilHealed }: PlannedFaults,
 ): Pacing {
+  const { rate } = request;
+  const { extensions, upgrade } = context;
+  if (hasHandovers(faults) && canSteerLoad(request, context)) return 'handovers';
   if (rate !== undefined) return parseRate(rate);
   const hasFaults = faults.length > 0;
   const opsPerSecond = extensions.find((each) => each.opsPerSecond)?.opsPerSecond?.(hasFaults);

@@ -64,6 +64,8 @@ export interface PlanHooks {
   withDefaults?(request: PlanRequest): PlanRequest;
   /** Limits the default faults to these kinds. */
   readonly defaultKinds?: readonly string[];
+  /** Whether the run keeps the classic schedule and its load, instead of handing the majority over. */
+  readonly isClassic?: boolean;
   /** Replaces the schedule of faults, which `planNemesis` draws otherwise. */
   planFaults?(request: PlanRequest, planning: FaultPlanning): DrawnFaults;
   /** Returns the default rate of the operations. */
@@ -93,6 +95,15 @@ export interface DrawnFaults {
   readonly schedule: Schedule;
   /** The faults that the request calls for, whether or not the schedule has room for them. */
   readonly owed: readonly OwedFault[];
+}
+
+/** Returns the target in the requested mode, on which its declarations may depend. */
+export function findModeTarget(
+  requested: string | undefined,
+  { subject: { target }, mode }: PlanContext,
+): Subject['target'] {
+  const name = requested ?? mode;
+  return name === undefined ? target : (target.inMode?.(name) ?? target);
 }
 
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */

@@ -5,7 +5,8 @@ import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 import type { Plan } from './plan.ts';
 import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
-import { MAINTENANCE, planFailover, planNemesis } from './plan-nemesis.ts';
+import { planFailover } from './plan-failover.ts';
+import { planNemesis, usesDefaultFaults } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
@@ -35,7 +36,7 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const isExcluded = ({ kind, origin }: OwedFault): boolean =>
     origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
   const remaining = owed.filter((each) => !isExcluded(each));
-  const isDefault = request.nemesis?.every((word) => word === MAINTENANCE) ?? true;
+  const isDefault = usesDefaultFaults(request.nemesis);
   if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
     remaining.push(...oweUnsupportedPartition(context));
   return { words, faults, owed: remaining, skipped: schedule.skipped, untilHealed };

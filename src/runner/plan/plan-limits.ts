@@ -1,6 +1,6 @@
 /** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
 import type { Pacing } from '../clients/pacing.ts';
-import { scheduleEndNs } from '../../nemesis/fault.ts';
+import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { OPS_PER_SECOND } from './plan-clients.ts';
 import type { PlanContext } from './plan-context.ts';
@@ -42,7 +42,7 @@ export function planOps(
 
 /** Returns the time limit in milliseconds. `--time-limit` does not apply to a rolling upgrade, which must finish. */
 export function planTimeLimit(
-  { timeLimitS }: PlanRequest,
+  { timeLimitS, ops }: PlanRequest,
   { upgrade }: PlanContext,
   { faults, untilHealed }: PlannedFaults,
 ): number {
@@ -50,7 +50,9 @@ export function planTimeLimit(
   const recoveryMs = NODE_RECOVERY_MS * awaited.flatMap((fault) => fault.nodes).length;
   if (timeLimitS !== undefined && upgrade === undefined)
     return recoveryMs + Math.round(requirePositive('--time-limit', timeLimitS) * 1000);
-  const endNs = scheduleEndNs(faults);
-  const remainderMs = endNs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
-  return recoveryMs + Math.ceil(endNs / 1e6) + remainderMs;
+  const endMs = Math.ceil(scheduleEndNs(faults) / 1e6);
+  const remainderMs = endMs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
+  // The schedule is as long as the requested operations need, but the outages of handovers hold most of them back.
+  const heldBackMs = ops !== undefined && hasHandovers(faults) ? endMs : 0;
+  return recoveryMs + endMs + heldBackMs + remainderMs;
 }

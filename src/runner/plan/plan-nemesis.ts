@@ -4,7 +4,6 @@ import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { type FaultChoice, parseNemesis, splitNemesis } from '../../nemesis/nemesis.ts';
-import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import {
   DEFAULT_SCHEDULE_NS,
   type GeneratorName,
@@ -16,6 +15,8 @@ import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts
 import { selectDefaultFaults } from './default-faults.ts';
 import { selectFittedFaults } from './fitted-faults.ts';
 import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
+import { planFailover, planFittedFailover } from './plan-failover.ts';
+import { planHandovers } from './plan-handovers.ts';
 import { requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
@@ -29,6 +30,9 @@ const RANDOM_UPGRADE = 'upgrade:random';
 
 /** The word in `--nemesis` with which faults interrupt maintenance operations. `steps` implies it. */
 export const MAINTENANCE = 'maintenance';
+
+/** The word in `--nemesis` that selects the schedule without handovers, and its load. */
+export const CLASSIC = 'classic';
 
 /** The estimated operations per second of one client between faults, on a moderately busy machine. */
 const OPS_PER_CLIENT_SECOND = 50;
@@ -45,21 +49,6 @@ function estimateWorkloadNs(
   return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
 }
 
-/** Returns the time that faults must outlast, if there is one. */
-export function planFailover(
-  { failoverS }: PlanRequest,
-  { failoverMs, services }: PlanContext,
-): number | undefined {
-  if (failoverS !== undefined) return requirePositive('--failover', failoverS) * 1000;
-  return failoverMs ?? (services === undefined ? undefined : ASSUMED_FAILOVER_MS.services);
-}
-
-/** Returns the unit of time of a fitted schedule, in milliseconds. */
-export function planFittedFailover(request: PlanRequest, context: PlanContext): number {
-  const scale = request.timeScale ?? regionTimeScale(context.regions);
-  return planFailover(request, context) || ASSUMED_FAILOVER_MS.fitted * scale;
-}
-
 /** Returns the schedule, and the `--nemesis` arguments that reproduce it. */
 export function planNemesis(request: PlanRequest, planning: FaultPlanning): DrawnFaults {
   const { context, random } = planning;
@@ -67,9 +56,12 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const upgrade = planUpgrade(others.includes(RANDOM_UPGRADE), request, planning);
   const options = planGeneratorOptions(generator, request, planning);
   const nodes = context.services ? placeholderNodes(context.services) : planning.nodes;
+  const handovers = planHandovers(request, planning);
+  // The kinds that accompany handovers need no time of their own, so even a short run keeps them all.
+  const fitting = handovers === undefined ? options : { ...options, durationNs: undefined };
   const { words, wanted, ...selected } =
     generator === 'default' || kinds === undefined
-      ? selectDefaultFaults(kinds, nodes, planning, options)
+      ? selectDefaultFaults(kinds, nodes, planning, fitting)
       : {
           ...(generator === 'steps'
             ? selectStepFaults(parseNemesis(kinds), request, nodes, context, random)
@@ -81,6 +73,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     ...options,
     ...selected,
     generator,
+    handovers,
     nemeses: others.flatMap((word) => context.nemeses.get(word) ?? []),
     adaptive: request.adaptive === true,
     after: planTrigger(request, context),
@@ -107,6 +100,11 @@ function listOwed(
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));
 }
 
+/** Returns whether `--nemesis` is absent, or has only words that modify the default faults. */
+export function usesDefaultFaults(texts: PlanRequest['nemesis'] = []): boolean {
+  return texts.flatMap(splitNemesis).every((word) => word === MAINTENANCE || word === CLASSIC);
+}
+
 /** Separates the generator, its kinds of faults, and the other words: the user's nemeses and the modifiers of a schedule. */
 function classifyWords(
   texts: PlanRequest['nemesis'],
@@ -115,15 +113,14 @@ function classifyWords(
   if (texts === undefined) return { generator: 'default', kinds: undefined, others: [] };
   const words = texts.flatMap((text) => (nemeses.has(text) ? [text] : splitNemesis(text)));
   const others = words.filter((word) => nemeses.has(word));
-  others.push(...[RANDOM_UPGRADE, MAINTENANCE].filter((word) => words.includes(word)));
+  others.push(...[RANDOM_UPGRADE, MAINTENANCE, CLASSIC].filter((word) => words.includes(word)));
   const named = (Object.keys(GENERATORS) as GeneratorName[]).filter(
     (name) => name !== 'default' && words.includes(name),
   );
   const kinds = words.filter((word) => ![...others, ...named].includes(word));
   // The parser rejects `none` only if it also sees another word.
   if (named.length > 0 && kinds.includes('none')) parseNemesis([...kinds, ...named]);
-  // Alone, this word modifies the default faults.
-  if (words.every((word) => word === MAINTENANCE) && words.length > 0)
+  if (words.length > 0 && usesDefaultFaults(words))
     return { generator: 'default', kinds: undefined, others };
   return { generator: named[0] ?? 'default', kinds, others };
 }

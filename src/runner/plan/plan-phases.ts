@@ -1,7 +1,7 @@
 /** Plans the phases around the workload: the initial check of the client, and the final reads and write. */
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
-import { planFailover } from './plan-nemesis.ts';
+import { planFailover } from './plan-failover.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { usedOperations, usesTransactions } from './plan-workload.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';

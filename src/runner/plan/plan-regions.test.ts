@@ -13,15 +13,16 @@ const plan = (request: PlanRequest, more = {}): Plan =>
 
 test('timeouts and faults slow down with the longest round trip', () => {
   const { regions: _, ...local } = context;
-  const { faults } = makePlan({}, 1, local);
-  expect(plan({})).toMatchObject({
+  const nemesis = ['classic'];
+  const { faults } = makePlan({ nemesis }, 1, local);
+  expect(plan({ nemesis })).toMatchObject({
     regions: EXAMPLE_REGIONS,
     timing: { scale: 3 },
     clients: { timeoutMs: 4500 },
     faults: faults.map(({ atNs, forNs }) => ({ atNs: 3 * atNs, forNs: 3 * forNs })),
   });
   expect(plan({ timeScale: 2 }).timing.scale).toBe(2);
-  const ends = plan({ timeLimitS: 20 }).faults.map(({ atNs, forNs }) => atNs + forNs);
+  const ends = plan({ nemesis, timeLimitS: 20 }).faults.map(({ atNs, forNs }) => atNs + forNs);
   expect(Math.max(...ends)).toBeLessThanOrEqual(20e9);
 });
 

@@ -78,6 +78,7 @@ function buildParts(verdict: Verdict, faults: readonly FaultRecord[] = []): Resu
       runtime: 'process',
       nodes: ['n1', 'n2'],
       clients: { count: 2 },
+      faults: faults.map(({ fault }) => fault),
       skipped: [],
     } as unknown as Plan,
     verdict,

@@ -5,12 +5,13 @@ import type { Coverage } from '../../checkers/steps/step-events.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { countRaces } from '../clients/count-races.ts';
-import { type Fault, nameKind } from '../../nemesis/fault.ts';
+import { type Fault, hasHandovers, nameKind } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
+import { countHandovers } from './handover-watch.ts';
 import { given } from '../../base/given.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -112,6 +113,8 @@ export interface Results
   /** Client errors, most frequent first. `#` stands for a number that varies. */
   readonly errors: readonly { readonly error: string; readonly count: number }[];
   readonly faults: readonly FaultResult[];
+  /** The handovers after which an update and a read succeeded, if the schedule has any. */
+  readonly handovers?: number;
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
   /** What the schedules of an application's steps have covered. */
@@ -223,6 +226,7 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
+    ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
     ...given({ stall: findUpdateStall(plan, events.filter(isOnLiveHost), runRecord.faults) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },

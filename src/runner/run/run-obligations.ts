@@ -7,6 +7,7 @@ import { findUnmet, type Obligation } from '../obligations/obligation.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 import type { Plan } from '../plan/plan.ts';
 import { measureFaultMs } from './fault-record.ts';
+import { countHandovers } from './handover-watch.ts';
 import type { RunEvents } from './unknown-reasons.ts';
 
 export interface Requirements {
@@ -22,6 +23,7 @@ export interface Requirements {
   readonly needsContention?: boolean | undefined;
   /** Whether another node can take over from the leader. */
   readonly canFailOver?: boolean | undefined;
+  readonly hasHandovers?: boolean | undefined;
 }
 
 /** Fewer updates than this, or a smaller share of those that got a response, rarely expose a bug. */
@@ -39,7 +41,9 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   ];
   const exercise = [
     checkVacuity(run, requirements) ?? checkUpdates(run, requirements),
-    checkFaultLength(run, requirements) ?? checkFailover(run, requirements),
+    checkHandovers(run, requirements) ??
+      checkFaultLength(run, requirements) ??
+      checkFailover(run, requirements),
   ];
   // A failure to recover ends the faults, and so it is the cause of the missing ones.
   const rank = ({ reason }: Obligation): number => Number(reason !== 'not-recovered');
@@ -105,6 +109,17 @@ function checkFaultLength(
   return describeShortfall(
     `no pause or partition lasted longer than ${duration(longestMs)}, so no longer lease or timeout expired`,
     'set --failover to its length, and allow for it in --time-limit',
+  );
+}
+
+function checkHandovers(
+  { faults }: RunEvents,
+  { canFailOver, hasHandovers }: Requirements,
+): Obligation | undefined {
+  if (hasHandovers !== true || canFailOver !== true || countHandovers(faults) > 0) return undefined;
+  return describeShortfall(
+    'no majority served an update and a read while the other nodes were cut off',
+    'set --failover to the time that the system needs, and allow for it in --time-limit',
   );
 }
 

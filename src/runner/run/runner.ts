@@ -357,6 +357,7 @@ export class Runner {
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
         if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
+        this.#load.clients.handovers?.finish();
         this.#onWorkDone('nemesis');
       },
     });
@@ -406,6 +407,8 @@ export class Runner {
     const { id, kind, shape } = fault;
     this.#sample({ type: 'fault', phase, id, kind, shape, nodes, links, counters, bitten, error });
     this.#load.clients.race();
+    if (fault.handover !== undefined && phase === 'start')
+      this.#load.clients.handovers?.handOver(nodes, fault.handover);
     if (phase === 'stop' && error !== undefined && KINDS[kind].endsRunOnError) this.#stopWork();
   }
 

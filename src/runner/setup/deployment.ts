@@ -21,7 +21,7 @@ import type { Runtime, RuntimeOptions, Timing } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasHandovers, hasStepTriggers } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { observeGroups } from './observe-groups.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -188,6 +188,7 @@ export async function deployOn(
         upgrade,
         beforeStart,
         detached: false,
+        preloadsTarget: hasHandovers(plan.faults),
         ...getTiming(plan),
       } as const;
       return runtime.open(runTarget, settings, onPhase, signal);

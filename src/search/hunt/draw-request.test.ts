@@ -35,6 +35,7 @@ async function draw(request: PlanRequest, count: number, more: Partial<PlanConte
     modes: subject.modes,
     nemeses: new Map(),
     extensions: [],
+    workload: (await loadWorkload('rmw')).value,
     ...base,
   } as PlanContext;
   const { space, skipped } = await surveySystem({
@@ -236,12 +237,13 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
     async (isolatesRuns) => {
       const { space } = await draw({ system }, 0);
       const rounds = listFirstRounds(1, { ...space, isolatesRuns });
-      const [opening, second] = rounds.filter(hasFaults).map(([first]) => first);
+      const [opening, plain, third] = rounds.filter(hasFaults).map(([first]) => first);
       const [{ mode, nodes, args, nemesis }] = rounds[0] as Round;
       expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
       expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
       expect(nemesis).toEqual(isolatesRuns ? ['none'] : opening?.nemesis);
-      expect(second?.nemesis).toEqual(['steps']);
+      expect(plain).toEqual({ system, mode, nodes, workload: 'rmw' });
+      expect(third?.nemesis).toEqual(['steps']);
     },
   );
 
@@ -269,12 +271,18 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
   });
 });
 
+test('a hunt with named kinds starts with their handovers, and then draws all their shapes', async () => {
+  const { space, runs } = await draw({ system: 'etcd', nemesis: ['partition', 'kill'] }, 5);
+  expect(listFirstRounds(1, space)).toMatchObject([[{ nemesis: ['partition', 'kill'] }]]);
+  for (const { drawn } of runs) expect(drawn.nemesis).toEqual(['partition', 'kill', 'classic']);
+});
+
 test('the first faults use the extreme knobs, repeat crashes and follow store-wide operations', async () => {
   const { space, context } = await draw({ system: 'etcd', args: ['--snapshot-count=77'] }, 0);
   const firsts = listFirstRounds(1, space)
     .map(([first]) => first)
     .filter(({ nemesis }) => nemesis?.[0] !== 'none')
-    .slice(1);
+    .slice(2);
   expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
   expect(firsts.shift()).toMatchObject({ nemesis: ['sweep', 'kill'], valueBytes: 100_000 });
   expect(firsts.pop()).toMatchObject({

@@ -5,6 +5,8 @@
  */
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
+import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
+import { CLASSIC } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { KnobSetting } from '../../runner/plan/subject.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
@@ -19,6 +21,8 @@ export interface SearchSpace {
   /** Whether one log orders the updates of all keys. */
   readonly sharedLog: boolean;
   readonly failoverMs: number;
+  /** The workload of a plain `hermes fuzz` with the hunt's flags. */
+  readonly plainWorkload?: string;
   /** Whether runs may share a cluster, unless they invoke one of the `storeWide` operations. */
   readonly isolatesRuns: boolean;
   readonly storeWide: readonly string[];
@@ -121,7 +125,10 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     races: (!space.simulated && source.split('races').chance(1, 2)) || undefined,
     nemesis: [hasFaults ? source.split('style').pick(styles) : 'none'],
   };
-  return given({ ...drawn, ...given(fixed), ...settings });
+  // One round tries the handovers, so the others get all shapes of the kinds that the user has named.
+  const classic = fixed.nemesis &&
+    allowsHandovers(fixed.nemesis) && { nemesis: [...fixed.nemesis, CLASSIC] };
+  return given({ ...drawn, ...given(fixed), ...settings, ...classic });
 }
 
 /** Returns the flags that configure a cluster with these knobs and the user's settings. */

@@ -5,6 +5,7 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
+import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
 import { MAINTENANCE } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
@@ -35,7 +36,8 @@ const CONTENDED = {
 };
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
-const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
+const PLAIN_FAULTS = ['partition', 'kill', 'pause'];
+const BASIC_FAULTS = [...PLAIN_FAULTS, 'power'];
 const OPENING_FAULTS = ['kill', 'partition', 'pause'];
 const MIN_OPENING_S = 5;
 const DISK_FAULTS = ['power', 'disk', 'corrupt'];
@@ -56,7 +58,8 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
     return listFirstSuiteRequests(fixed, space.suiteFaults).map((request) => [request]);
   if (space.test !== undefined)
     return listFirstTestRequests(fixed, space.test).map((request) => [request]);
-  if (hasSingleRuns(space) || fixed.nemesis?.includes('none') === false) return [];
+  if (hasSingleRuns(space)) return [];
+  if (fixed.nemesis?.includes('none') === false) return listPlainRounds(space);
   if (isHeavy(fixed) && space.heavy?.length) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
@@ -86,7 +89,18 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   // The first cluster must get faults, and only a shared one outlives its first round.
   const first = space.isolatesRuns ? [...contended, ...opening] : [...opening, ...contended];
   const basic = listBasicRounds(random(seed), space, mode, nodes);
-  return [...first, ...steps, ...(heavy ? [heavy] : []), ...basic];
+  return [...first, ...listPlainRounds(space), ...steps, ...(heavy ? [heavy] : []), ...basic];
+}
+
+/** Returns the run of a plain `hermes fuzz`, if it has handovers and the default mode tolerates its faults. */
+function listPlainRounds({ fixed, workloads, nodeCounts, plainWorkload }: SearchSpace): Round[] {
+  const workload = workloads.find(({ name }) => name === plainWorkload);
+  const [mode] = workload?.modes ?? [];
+  const tolerated = PLAIN_FAULTS.filter((kind) => mode?.faults.includes(kind));
+  const { nemesis = tolerated.length < PLAIN_FAULTS.length ? tolerated : undefined } = fixed;
+  if (mode === undefined || isHeavy(fixed) || !allowsHandovers(nemesis)) return [];
+  const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
+  return [[given({ mode: mode.name, nodes, ...given(fixed), workload: plainWorkload, nemesis })]];
 }
 
 export function hasFaults([{ nemesis }]: Round): boolean {

@@ -11,7 +11,8 @@ import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
 import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { listMaintenance, planFittedFailover } from '../../runner/plan/plan-nemesis.ts';
+import { planFittedFailover } from '../../runner/plan/plan-failover.ts';
+import { listMaintenance } from '../../runner/plan/plan-nemesis.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
@@ -111,6 +112,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       storeWide: context.subject.target.storeWide ?? [],
       nodeCounts,
       workloads,
+      plainWorkload: request.workload ?? context.workload.name,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
       ...given({ steps: surveySteps(nodeCounts, context) }),
       heavy: surveyHeavy(workloads, request, context, skipped),

@@ -1,0 +1,108 @@
+/** Chooses the pauses, crashes and connection resets that accompany handovers. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { nodeSelection } from '../draw.ts';
+import type { Fault } from '../fault.ts';
+import { type FaultKind, getSelector } from '../kinds.ts';
+import type { Selection } from '../selection.ts';
+
+export interface CompanionOptions {
+  /** The nodes among which the majority moves. */
+  readonly replicas: readonly NodeName[];
+  /** Where the system keeps its data, if it declares that. */
+  readonly data: 'memory' | 'disk' | undefined;
+  /** The kind of fault that crashes all nodes at once, if the run may do that. Only `disk` discards unsynced data. */
+  readonly crashAll: 'kill' | 'disk' | undefined;
+}
+
+/** One handover. */
+interface Turn {
+  readonly index: number;
+  /** Whether it waits for several updates. Only such a handover has time for a crash. */
+  readonly isBusy: boolean;
+  readonly cutOff: readonly NodeName[];
+  /** The node that belongs to the majorities before and after it. */
+  readonly shared: NodeName;
+  readonly forNs: number;
+}
+
+type Untimed = Omit<Fault, 'id' | 'atNs'>;
+
+/** A crash matters most if the node returns before the others have noticed. */
+const BRIEF_NS = 30e6;
+/** Syncs stall for this long before the crash that discards them, so that an early acknowledgement can reach a client. */
+const STALL_MS = 250;
+const STALLED_CRASH_NS = 350e6;
+
+export class Companions {
+  /** The kinds that accompany the first handovers, one each. Only the first is certain to find the data on every node. */
+  readonly firstTurns: readonly FaultKind[];
+  readonly #kinds: readonly FaultKind[];
+  readonly #options: CompanionOptions;
+  #crashes = 0;
+
+  constructor(kinds: readonly FaultKind[], options: CompanionOptions) {
+    this.#kinds = kinds;
+    this.#options = options;
+    this.firstTurns = (['kill', 'power', 'pause'] as const).filter((kind) => kinds.includes(kind));
+  }
+
+  /** Returns the faults that precede the first handover. On a whole network, followers alone can acknowledge an update. */
+  listPreceding(): Untimed[] {
+    return this.#options.crashAll === 'disk' ? [this.#crashAll()] : [];
+  }
+
+  draw(random: Random, turn: Turn): Untimed[] {
+    const faults = [this.#chooseStop(turn)];
+    if (turn.index % 5 === 0 && this.#kinds.includes('disconnect')) {
+      const shape = random.pick(['one', 'links', 'all']);
+      const selector = getSelector({ kind: 'disconnect', shape });
+      faults.push(
+        brief('disconnect', shape, selector?.(random, this.#options.replicas) as Selection),
+      );
+    }
+    return faults.filter((fault) => fault !== undefined);
+  }
+
+  #chooseStop(turn: Turn): Untimed | undefined {
+    const { index, isBusy, cutOff, forNs } = turn;
+    const first = this.firstTurns[index];
+    if (first === 'kill') return this.#killCutOff(turn);
+    const crash =
+      first === 'power' || (first === undefined && isBusy) ? this.#chooseCrash(turn) : undefined;
+    // A deposed leader that is paused still believes in its leadership when it resumes. One that runs may campaign.
+    const pauses = this.#kinds.includes('pause') && (first === 'pause' || index % 6 !== 4);
+    return (
+      crash ??
+      (pauses ? { ...nodeSelection(cutOff), kind: 'pause', shape: 'minority', forNs } : undefined)
+    );
+  }
+
+  #chooseCrash(turn: Turn): Untimed | undefined {
+    const { replicas, data, crashAll } = this.#options;
+    if (this.#kinds.includes('power')) return brief('power', 'all', nodeSelection(replicas));
+    if (!this.#kinds.includes('kill') || data === undefined) return undefined;
+    if (data === 'memory') return this.#killCutOff(turn);
+    // Only the shared node connects the two majorities, so whatever it forgets is lost.
+    const crashes = [brief('kill', 'one', nodeSelection([turn.shared])), this.#killCutOff(turn)];
+    if (crashAll === 'kill') crashes.unshift(this.#crashAll());
+    if (crashAll === 'disk') crashes.push(this.#crashAll());
+    return crashes[this.#crashes++ % crashes.length];
+  }
+
+  #killCutOff({ cutOff }: Turn): Untimed {
+    const params = this.#options.data === 'disk' ? {} : { survivors: 1 };
+    return brief('kill', 'minority', nodeSelection(cutOff, params));
+  }
+
+  #crashAll(): Untimed {
+    const { replicas, crashAll } = this.#options;
+    if (crashAll === 'kill') return brief('kill', 'all', nodeSelection(replicas));
+    const selection = nodeSelection(replicas, { delayMs: STALL_MS });
+    return { ...selection, kind: 'disk', shape: 'lose-unsynced', forNs: STALLED_CRASH_NS };
+  }
+}
+
+function brief(kind: FaultKind, shape: string, selection: Selection): Untimed {
+  return { ...selection, kind, shape, forNs: BRIEF_NS };
+}

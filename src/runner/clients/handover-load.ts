@@ -1,0 +1,260 @@
+/**
+ * The load of a run with handovers. It spends the run's operations where a lost or stale value is most likely to show:
+ *
+ * - Right after a handover, each connected node reads the last acknowledged update, and retries until it serves again.
+ * - Once they acknowledge an update, the nodes that are cut off read it.
+ * - Half of the handovers retire the keys in use, so that nothing overwrites a lost update, and later majorities read them again.
+ * - The remaining operations go to bursts, in which many clients contend for a few keys.
+ */
+import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import { isResponse } from '../../base/outcomes.ts';
+import type { Random } from '../../base/random.ts';
+import type { System } from '../../cluster/system.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Handover } from '../../nemesis/fault.ts';
+import type { KeyPool } from './key-pool.ts';
+import type { Worker } from './worker.ts';
+
+export interface HandoverLoadOptions {
+  readonly system: Pick<System, 'nodes' | 'nowNs' | 'at'>;
+  readonly workers: readonly Worker[];
+  readonly keys: KeyPool;
+  readonly random: Random;
+  readonly ops: number;
+  /** The time over which the operations are spread. */
+  readonly lengthNs: number;
+  readonly timeoutNs: number;
+  readonly countRemaining: () => number;
+  /** Returns the operation that the workload chooses. */
+  readonly generate: (worker: Worker, key: number) => Op | 'wait' | 'done';
+}
+
+/** The clients of one node. Some only read, because a client that also writes is blocked during most of an outage. */
+interface NodeClients {
+  readonly node: NodeName;
+  readonly readers: readonly Worker[];
+  readonly writers: readonly Worker[];
+  /** The key that the node must read, however often it fails. */
+  awaitedKey: number | undefined;
+  /** The keys that it reads once, if a reader is free. */
+  keys: number[];
+  retryNs: number;
+}
+
+const MS = 1e6;
+const TICK_NS = 10 * MS;
+const MIN_RETRY_NS = 25 * MS;
+const BURST_NS = 200 * MS;
+/** The shares of the run's operations that a burst needs to start, and that reads may take ahead of their time. */
+const BURST_SHARE = 0.03;
+const RESERVE_SHARE = 0.05;
+/** The operations are spent earlier than evenly, because outages leave few chances to spend them. */
+const PACE_EXPONENT = 0.45;
+const MAX_HOT_KEYS = 3;
+/** An outage gets few updates, because a new leader may append all of them to its log. */
+const PROBES_PER_TIMEOUT = 3;
+const MAX_DRAWS = 20;
+
+export class HandoverLoad {
+  readonly #options: HandoverLoadOptions;
+  readonly #nodes: readonly NodeClients[];
+  /** The delay before a retry, at which the retries of all nodes stay within the run's operations. */
+  readonly #retryNs: number;
+  readonly #startNs: number;
+  /** The keys with acknowledged updates, the newest last. */
+  #written: number[] = [];
+  /** The clients that have invoked their operation since the last handover, and whether it is an awaited read. */
+  readonly #recent = new Map<Worker, boolean>();
+  #burst = new Set<Worker>();
+  #hotSlots: readonly number[] = [];
+  #cutOff: readonly NodeName[] = [];
+  #handover: Handover | undefined;
+  #awaitsUpdate = false;
+  #hasFlooded = false;
+  #isFinishing = false;
+  #nextUpdateNs = 0;
+  #nextBurstNs = 0;
+  #cancelTick: (() => void) | undefined;
+
+  /** Starts the load. */
+  constructor(options: HandoverLoadOptions) {
+    const { workers, system, ops, lengthNs } = options;
+    this.#options = options;
+    this.#nodes = system.nodes.map((node) => {
+      const own = workers.filter((worker) => worker.node === node);
+      const readers = own.slice(0, Math.max(1, Math.floor(own.length / 3)));
+      const writers = own.length > 1 ? own.slice(readers.length) : own;
+      return { node, readers, writers, awaitedKey: undefined, keys: [], retryNs: 0 };
+    });
+    this.#retryNs = Math.max(MIN_RETRY_NS, (system.nodes.length * lengthNs) / ops);
+    this.#startNs = system.nowNs();
+    this.#pickHotSlots();
+    this.#cancelTick = system.at(this.#startNs, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
+  }
+
+  /** Spends the remaining operations, because the faults have ended. */
+  finish(): void {
+    this.#isFinishing = true;
+    this.#cutOff = [];
+    this.#handover = undefined;
+    this.#awaitsUpdate = false;
+  }
+
+  handOver(cutOff: readonly NodeName[], handover: Handover): void {
+    if (this.#cancelTick === undefined) return;
+    const { keys, random } = this.#options;
+    // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
+    const floods = this.#isQuiet && handover.updates === 1 && !this.#hasFlooded;
+    this.#hasFlooded = floods;
+    this.#cutOff = cutOff;
+    this.#handover = handover;
+    this.#awaitsUpdate = true;
+    this.#nextUpdateNs = 0;
+    this.#burst.clear();
+    this.#recent.clear();
+    if (random.chance(1, 2)) for (const slot of this.#hotSlots) keys.renew(slot);
+    const earlier = [4, 16].flatMap((count) =>
+      random.shuffle(this.#written.slice(-count)).slice(0, 1),
+    );
+    for (const clients of this.#nodes) {
+      const isCutOff = cutOff.includes(clients.node);
+      clients.awaitedKey = isCutOff ? undefined : this.#written.at(-1);
+      clients.keys = isCutOff ? [] : [...earlier];
+      const idle = isCutOff ? clients.writers.filter((worker) => worker.idle) : [];
+      for (const worker of floods ? idle : idle.slice(0, 1)) this.#update(worker);
+    }
+    this.#dispatch();
+  }
+
+  /** Receives an outcome once its client is free again. */
+  take(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
+    if (this.#cancelTick === undefined) return;
+    const key = invocation.key as number;
+    const clients = this.#nodes.find(({ node }) => node === worker.node) as NodeClients;
+    const retryNs = this.#options.system.nowNs() + this.#retryNs;
+    const isAwaitedRead = this.#recent.get(worker);
+    const isRecent = this.#recent.delete(worker);
+    if (!isResponse(invocation.f, outcome)) {
+      if (isAwaitedRead) clients.awaitedKey ??= key;
+      clients.retryNs = retryNs;
+      this.#burst.delete(worker);
+    }
+    if (invocation.f !== 'read' && outcome.type === 'ok') this.#takeUpdate(worker, key, isRecent);
+    if (invocation.f !== 'read' && outcome.type !== 'ok' && isRecent)
+      this.#nextUpdateNs = Math.min(this.#nextUpdateNs, retryNs);
+    this.#dispatch();
+  }
+
+  /** Whether the handover ends with its first update, so that a burst would only lengthen the new leader's log. */
+  get #isQuiet(): boolean {
+    return this.#handover?.updates === 1;
+  }
+
+  #takeUpdate({ node }: Worker, key: number, isRecent: boolean): void {
+    const { system, random } = this.#options;
+    this.#written = [...this.#written.filter((each) => each !== key).slice(-20), key];
+    const isConnected = !this.#cutOff.includes(node);
+    const isFirst = this.#awaitsUpdate && isRecent && isConnected;
+    if (this.#awaitsUpdate && isConnected) this.#nextUpdateNs = system.nowNs() + this.#retryNs;
+    if (isFirst) this.#awaitsUpdate = false;
+    for (const clients of this.#nodes) {
+      const isCutOff = this.#cutOff.includes(clients.node);
+      if (isCutOff && isFirst) clients.awaitedKey = key;
+      else if (isCutOff ? isConnected : random.chance(1, 3))
+        clients.keys = [key, ...clients.keys.slice(0, 2)];
+    }
+  }
+
+  #tick(): void {
+    const { system } = this.#options;
+    this.#cancelTick = system.at(system.nowNs() + TICK_NS, () => this.#tick());
+    this.#dispatch();
+  }
+
+  /** Returns the share of the run's operations by which the load is behind its pace. */
+  #measureCredit(): number {
+    const { system, ops, lengthNs, countRemaining } = this.#options;
+    if (this.#isFinishing) return 1;
+    const due = Math.min(1, (system.nowNs() - this.#startNs) / lengthNs) ** PACE_EXPONENT;
+    return (1 - 2 * RESERVE_SHARE) * due - (ops - countRemaining()) / ops;
+  }
+
+  #dispatch(): void {
+    const credit = this.#measureCredit();
+    if (credit <= 0) this.#burst.clear();
+    if (credit < -RESERVE_SHARE) return;
+    const nowNs = this.#options.system.nowNs();
+    for (const clients of this.#nodes) if (nowNs >= clients.retryNs) this.#read(clients);
+    const connected = this.#nodes.filter(({ node }) => !this.#cutOff.includes(node));
+    const mayBurst = !this.#awaitsUpdate && !this.#isQuiet && credit > BURST_SHARE;
+    if (mayBurst && nowNs >= this.#nextBurstNs) this.#startBurst(connected, nowNs);
+    if (this.#burst.size === 0 && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
+    for (const worker of this.#burst) if (worker.idle) this.#submit(worker, this.#generate(worker));
+  }
+
+  #read(clients: NodeClients): void {
+    const { readers, writers, awaitedKey, keys } = clients;
+    const first = [...readers, ...writers].find((worker) => worker.idle);
+    if (awaitedKey !== undefined && first !== undefined) {
+      clients.awaitedKey = undefined;
+      this.#submit(first, { f: 'read', key: awaitedKey, value: null }, true);
+    }
+    // One of several readers stays free for the next awaited read.
+    const spare = readers.filter((worker) => worker.idle)[readers.length > 1 ? 1 : 0];
+    if (spare !== undefined && keys.length > 0)
+      this.#submit(spare, { f: 'read', key: keys.shift() as number, value: null });
+  }
+
+  /** Sends one update. A system without a leader may drop it, so an outage gets further ones while clients are left. */
+  #probe(connected: readonly NodeClients[], nowNs: number): void {
+    const { random, timeoutNs } = this.#options;
+    const writers = connected.flatMap((clients) => clients.writers);
+    const idle = writers.filter((worker) => worker.idle);
+    if (idle.length === 0) return;
+    this.#nextUpdateNs =
+      nowNs + (this.#awaitsUpdate ? timeoutNs / PROBES_PER_TIMEOUT : 2 * this.#retryNs);
+    this.#update(random.pick(idle));
+  }
+
+  #startBurst(connected: readonly NodeClients[], nowNs: number): void {
+    const { random } = this.#options;
+    this.#nextBurstNs = nowNs + BURST_NS;
+    this.#pickHotSlots();
+    // The next handover may block every client of the burst, so one writer of each node stays out.
+    const all = connected.flatMap(({ writers }) => writers.slice(writers.length > 2 ? 1 : 0));
+    const count = random.chance(1, 2) ? all.length : random.between(2, Math.max(2, all.length));
+    this.#burst = new Set(random.shuffle(all).slice(0, count));
+  }
+
+  #pickHotSlots(): void {
+    const { keys, random } = this.#options;
+    this.#hotSlots = Array.from({ length: random.between(1, MAX_HOT_KEYS) }, () =>
+      keys.pickSlot(random),
+    );
+  }
+
+  #generate(worker: Worker): Op | 'wait' | 'done' {
+    const { keys, generate } = this.#options;
+    return generate(worker, keys.at(worker.random.pick(this.#hotSlots)));
+  }
+
+  /** Sends an update that does not depend on a comparison, if the workload has one. */
+  #update(worker: Worker): void {
+    const isUnsuitable = (op: Op | string): boolean =>
+      typeof op === 'object' && (op.f === 'read' || op.f === 'cas');
+    let op = this.#generate(worker);
+    for (let draws = 1; draws < MAX_DRAWS && isUnsuitable(op); draws++) op = this.#generate(worker);
+    this.#submit(worker, op);
+  }
+
+  #submit(worker: Worker, op: Op | 'wait' | 'done', isAwaitedRead = false): void {
+    if (typeof op !== 'object' || this.#options.countRemaining() <= 0) return;
+    this.#recent.set(worker, isAwaitedRead);
+    worker.submit(op);
+  }
+}

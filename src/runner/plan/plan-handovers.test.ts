@@ -1,0 +1,129 @@
+import { describe, expect, test } from 'vitest';
+import { fromKeys } from '../../base/from-keys.ts';
+import { prepareTest } from '../../extensions/extensions.ts';
+import { FAULT_KINDS, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { makePlan } from './make-plan.ts';
+import { findModeTarget, type PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+/** Plans a run on a machine that supports every kind of fault. */
+async function plan(flags: PlanRequest, more: Partial<PlanContext> = {}) {
+  const { request, context } = await prepareTest({ runtime: 'process', ...flags });
+  const capabilities = fromKeys(FAULT_KINDS, () => true as const);
+  return makePlan(request, 1, { ...context, capabilities, ...more });
+}
+
+async function listShapes(flags: PlanRequest, more?: Partial<PlanContext>) {
+  const { faults } = await plan(flags, more);
+  return [...new Set(faults.map(({ kind, shape }) => `${kind}:${shape}`))];
+}
+
+describe('a run has handovers', () => {
+  test.each<PlanRequest>([
+    {},
+    { nodes: 3, concurrency: '10', ops: 2000 },
+    { nemesis: ['partition'] },
+    { nemesis: ['kill,partition', 'clock'] },
+    { protocol: 'raft', bugs: ['short-log-wins'] },
+    { workload: 'append' },
+  ])('with %j', async (flags) => {
+    expect(hasHandovers((await plan(flags)).faults)).toBe(true);
+  });
+
+  test.each<PlanRequest>([
+    { nemesis: ['classic'] },
+    { nemesis: ['partition,classic'] },
+    { nemesis: ['kill'] },
+    { nemesis: ['partition:one'] },
+    { nemesis: ['all'] },
+    { nemesis: ['sweep'] },
+    { nodes: 2 },
+    { maxOutageS: 5 },
+    { nemesisIntervalS: 2 },
+    { nemesisAfter: 'write' },
+    { adaptive: true },
+    { bugs: ['no-lease-check'] },
+  ])('but not with %j', async (flags) => {
+    const { faults, clients } = await plan(flags);
+    expect(faults.length).toBeGreaterThan(0);
+    expect(hasHandovers(faults)).toBe(false);
+    expect(clients.pacing).toBe('bursts');
+  });
+});
+
+test('the flags of the load keep their meaning', async () => {
+  expect(await plan({ concurrency: '7', ops: 500 })).toMatchObject({
+    ops: 500,
+    clients: { count: 7, pacing: 'handovers' },
+  });
+  expect((await plan({ rate: '50' })).clients.pacing).toEqual({ opsPerSecond: 50 });
+  expect((await plan({ mix: 'read=1,write=9' })).clients.pacing).toBe('bursts');
+  expect((await plan({ opsPerKey: 0 })).clients.pacing).toBe('bursts');
+});
+
+test('a system without a leader skips nothing', async () => {
+  const all = fromKeys(FAULT_KINDS, () => true as const);
+  const capabilities = { ...all, 'partition:leader': 'it has no leader' };
+  expect((await plan({ nemesis: ['partition,classic'] }, { capabilities })).skipped).toHaveLength(
+    1,
+  );
+  expect((await plan({}, { capabilities })).skipped).toEqual([]);
+});
+
+test('a short run keeps every default kind', async () => {
+  const { faults, owedFaults = [] } = await plan({ timeLimitS: 5, failoverS: 2 });
+  expect(owedFaults.length).toBeGreaterThan(4);
+  for (const { kind } of owedFaults) expect(faults.map((fault) => fault.kind)).toContain(kind);
+});
+
+test.each([['partition'], ['partition', 'kill'], ['partition', 'pause', 'clock']])(
+  'no kind is added to the list %s %s %s',
+  async (...nemesis) => {
+    const shapes = await listShapes({ protocol: 'raft', nemesis });
+    expect(new Set(shapes.map((shape) => shape.split(':')[0]))).toEqual(new Set(nemesis));
+    expect(shapes).not.toContain('kill:all');
+  },
+);
+
+describe('all nodes crash at once', () => {
+  const listCrashes = async (flags: PlanRequest, more?: Partial<PlanContext>) =>
+    (await listShapes(flags, more)).filter((shape) => /^(kill:all|disk:|power:)/.test(shape));
+
+  test('in the built-in store, which then also loses its unsynced data', async () => {
+    expect(await listCrashes({ protocol: 'raft' })).toEqual(['disk:lose-unsynced']);
+  });
+
+  test('in a durable system, which loses power only on request', async () => {
+    expect(await listCrashes({ system: 'etcd' })).toEqual(['kill:all']);
+    const nemesis = ['partition', 'power'];
+    expect(await listCrashes({ system: 'etcd', nemesis })).toEqual(['power:all']);
+  });
+
+  test('unless the data is in memory, or the mode has a caveat', async () => {
+    expect(await listCrashes({ protocol: 'hermes' })).toEqual([]);
+    const faultCaveats = { 'kill:all': 'Writes are synced once a second.' };
+    const modes = [{ name: 'lazy', promises: ['linearizable'], about: '', faultCaveats }];
+    expect(await listCrashes({ system: 'etcd' }, { modes })).toEqual([]);
+  });
+});
+
+describe('the declarations are those of the selected mode', () => {
+  test('so a mode that keeps its data in memory never loses all nodes', async () => {
+    const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
+    const inMode = () => ({ ...subject.target, survives: { data: 'memory' } }) as never;
+    const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
+    const shapes = await listShapes({ system: 'etcd', mode: 'serializable' }, more);
+    expect(shapes.filter((shape) => shape.startsWith('kill'))).toEqual(['kill:minority']);
+  });
+
+  test('so a mode without failover owes no handover', async () => {
+    const { context } = await prepareTest({ runtime: 'process', system: 'redis' });
+    expect(findModeTarget(undefined, context).fixedLeader).toBe(false);
+    expect(findModeTarget('no-failover', context).fixedLeader).toBe(true);
+  });
+});
+
+test('a large --ops gets time for the operations that the handovers hold back', async () => {
+  const { faults, timeLimitMs } = await plan({ system: 'etcd', ops: 50_000 });
+  expect(timeLimitMs * 1e6).toBeGreaterThan(2 * scheduleEndNs(faults));
+});
