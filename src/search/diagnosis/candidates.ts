@@ -28,6 +28,11 @@ const MAX_OPS_PER_SECOND = 300;
  */
 export function listCandidates({ recipe, suspects, later }: CutRun, attempt: number): Recipe[] {
   const steps = listRepeated(recipe.steps);
+  // Handovers are tried alone and with all other faults, of which weakening then removes the unnecessary ones.
+  if (recipe.schedule !== undefined)
+    return selectDistinct([steps, [...recipe.steps], []]).map((list) =>
+      amplify(withSteps(recipe, list), attempt),
+    );
   const background = recipe.steps.filter(({ isBackground }) => isBackground);
   const positions = suspects.map((id) => steps.findIndex((step) => step.id === id));
   const singles = selectDistinct(positions.map((i) => steps.slice(i, i + 1)));

@@ -7,10 +7,10 @@ import { getSignature } from '../../checkers/signature.ts';
 import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { scheduleEndNs } from '../../nemesis/fault.ts';
+import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Target } from '../../cluster/target.ts';
-import { readSteps } from './read-steps.ts';
+import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
 import type { FailedRun } from '../trials/failed-run.ts';
@@ -22,7 +22,9 @@ export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'kn
 
 export function cutRun(run: RunToCut): CutRun[] {
   const { plan, history, target, knobs, logPatterns } = run;
-  const steps = readSteps(plan, history.nemesis);
+  const recorded = readSteps(plan, history.nemesis);
+  const schedule = hasHandovers(plan.faults) ? plan.faults : undefined;
+  const steps = schedule === undefined ? recorded : summarizeHandovers(recorded);
   const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));
   return Array.from(Map.groupBy(run.anomalies, getSymptom), ([symptom, anomalies]): CutRun => {
     const { anomaly, evidence, endNs } = findFirstViolation(anomalies, history);
@@ -37,7 +39,7 @@ export function cutRun(run: RunToCut): CutRun[] {
       knobs,
       uncited: listUncited(plan, evidence),
       stopsEarly: observed.size === 1 && observed.has(symptom),
-      ...given({ logPatterns }),
+      ...given({ logPatterns, schedule }),
     };
     return {
       recipe,
@@ -70,6 +72,10 @@ function findFirstViolation(
 /** Returns a plan without faults that ends at the violation and sends operations at the run's measured rate. */
 function toTemplate(plan: Plan, history: History, endNs: number): Plan {
   const { adaptive: _, untilHealed: __, ...rest } = plan;
+  if (hasHandovers(plan.faults)) {
+    const scheduleMs = Math.ceil(scheduleEndNs(plan.faults) / 1e9) * 1000;
+    return { ...rest, faults: [], timeLimitMs: Math.min(plan.timeLimitMs, scheduleMs) };
+  }
   const { pacing } = plan.clients;
   const invoked = history.events.filter(({ type }) => type === 'invoke').slice(0, plan.ops);
   const loadNs = Math.max(1e6, invoked.at(-1)?.time ?? 0);

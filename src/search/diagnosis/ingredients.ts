@@ -38,9 +38,10 @@ export function listControls(recipe: Recipe): Variant[] {
 
 /** Returns the weaker recipes in the order in which they are worth trying. */
 export function listWeakenings(recipe: Recipe): Variant[] {
-  const { steps, knobs } = recipe;
-  // A background fault may be needed by either half, so both keep it.
-  const repeated = listRepeated(steps);
+  const { steps, knobs, schedule } = recipe;
+  // A background fault or the handovers may be needed by either half, so both keep them.
+  const repeated =
+    schedule === undefined ? listRepeated(steps) : steps.filter(({ handover }) => !handover);
   const half = Math.floor(repeated.length / 2);
   const isLong = steps.length > MAX_STEPS;
   const halves = isLong && half > 0 ? [repeated.slice(0, half), repeated.slice(half)] : [];
@@ -68,7 +69,8 @@ export function listWeakenings(recipe: Recipe): Variant[] {
 }
 
 /** A system that must tolerate a fault must also tolerate these. */
-function listMilder(step: Step, { plan, steps }: Recipe): [change: string, step: Step][] {
+function listMilder(step: Step, { plan, steps, schedule }: Recipe): [change: string, step: Step][] {
+  if (schedule !== undefined) return [];
   const { kind, shape, nodes, links, params } = step;
   const { maintenance, ...withoutMaintenance } = step;
   const milder: [string, Step][] = [];

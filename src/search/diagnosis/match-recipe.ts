@@ -37,6 +37,7 @@ function containsSequence(steps: readonly Step[], sequence: readonly Step[]): bo
 /** Returns whether a fault does at least what the needed one does. For example, a power loss also kills its nodes. */
 function covers(step: Step, needed: Step | undefined): boolean {
   if (needed === undefined || step.role !== needed.role) return false;
+  if (needed.handover !== undefined) return step.handover !== undefined;
   const hasKind = step.kind === needed.kind || (needed.kind === 'kill' && killsNodes(step));
   const isWider = needed.kind !== 'custom' && (needed.shape === 'one' || step.shape === 'all');
   return hasKind && (step.shape === needed.shape || isWider) && hasMoment(step, needed);

@@ -3,6 +3,7 @@ import { REJOIN_NS } from '../../nemesis/constraints.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { cutRun } from './cut-run.ts';
 import { planTrial, withSteps } from './plan-trial.ts';
+import { nameStep } from './recipe-text.ts';
 import { createRun, parseFaults, S } from './recipe.case.ts';
 import type { CutRun, Recipe } from './recipe.ts';
 
@@ -73,4 +74,30 @@ test('keeps the overlap of faults, and a fault that spanned the run', () => {
   expect(faults[0]).toMatchObject({ kind: 'disk', atNs: 0, forNs: timeLimitMs * 1e6 });
   const offsets = [1, 3].map((i) => (faults[i + 1]?.atNs ?? 0) - (faults[i]?.atNs ?? 0));
   expect(offsets).toEqual([0.5 * S, 0.5 * S]);
+});
+
+test('the trial of a run with handovers keeps them all, and loses a shape of fault with its step', () => {
+  const handover = { updates: 1, minNs: S, holdNs: S };
+  const faults = parseFaults(
+    'partition:majority n1',
+    'kill:one n1',
+    'partition:majority n2',
+    'pause:minority n2',
+    'partition:majority n3',
+  ).map((fault) => ({
+    ...fault,
+    ...(fault.kind === 'partition' ? { handover } : { accompanies: true as const }),
+  }));
+  const { recipe } = cutRun(createRun(faults))[0] as CutRun;
+  const listKinds = (steps: Recipe['steps']) =>
+    planTrial(withSteps(recipe, steps), 1).faults.map(({ kind }) => kind);
+  expect(recipe.steps.map(nameStep)).toEqual(['handovers', 'kill:one', 'pause:one']);
+  expect(listKinds(recipe.steps)).toEqual(faults.map(({ kind }) => kind));
+  expect(listKinds(recipe.steps.toSpliced(1, 1))).toEqual([
+    'partition',
+    'partition',
+    'pause',
+    'partition',
+  ]);
+  expect(listKinds(recipe.steps.slice(1))).toEqual([]);
 });

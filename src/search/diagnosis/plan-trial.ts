@@ -3,10 +3,17 @@ import type { NodeName } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
 import type { StepTrigger } from '../../nemesis/disk-steps.ts';
-import { type Fault, type Link, numberFaults } from '../../nemesis/fault.ts';
+import { type Fault, hasHandovers, type Link, numberFaults } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
-import { listRepeated, overlaps, type Recipe, type Step, withDuration } from './recipe.ts';
+import {
+  listRepeated,
+  nameShape,
+  overlaps,
+  type Recipe,
+  type Step,
+  withDuration,
+} from './recipe.ts';
 
 /** The clients run alone for this long, so that the first fault finds some data. */
 const OPENING_NS = 1e9;
@@ -24,6 +31,10 @@ export function planTrial(recipe: Recipe, seed: number): Plan {
   const source = random(seed).split('recipe');
   const endNs = plan.timeLimitMs * 1e6;
   const peers = recipe.peers.map((group) => source.shuffle(group));
+  if (recipe.schedule !== undefined) {
+    const faults = selectLike(recipe.schedule, steps).map((fault) => rotate(fault, peers, 1));
+    return { ...plan, seed, faults };
+  }
   const faults: Fault[] = steps
     .filter(({ isBackground }) => isBackground)
     .map((step, i) => ({ ...toFault(step), atNs: 0, forNs: endNs, sequence: 2 + i }));
@@ -39,6 +50,7 @@ export function planTrial(recipe: Recipe, seed: number): Plan {
 /** Replaces the steps, and gives the trial enough time to repeat them. */
 export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
   const changed = { ...recipe, steps };
+  if (recipe.schedule !== undefined) return changed;
   if (steps.length === 0)
     return withDuration(changed, clamp(2 * recipe.plan.timeLimitMs, FAULTLESS_MS));
   const waitNs = listRepeated(steps).reduce(
@@ -47,6 +59,14 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
   );
   const onceMs = (layOut(changed, 0, random(0)).endNs + waitNs) / 1e6;
   return withDuration(changed, Math.max(onceMs, clamp(REPETITIONS * onceMs, FAULTY_MS)));
+}
+
+/** Returns the faults with the kind and the planned shape of a step. Those that accompany a handover need it. */
+function selectLike(schedule: readonly Fault[], steps: readonly Step[]): Fault[] {
+  const wanted = schedule.filter(({ id }) => steps.some((step) => step.id === id)).map(nameShape);
+  return schedule.filter(
+    (fault) => wanted.includes(nameShape(fault)) && (!fault.accompanies || hasHandovers(steps)),
+  );
 }
 
 /**

@@ -4,10 +4,17 @@ import type { NemesisEvent } from '../../history/event.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
-import type { Step } from './recipe.ts';
+import { nameShape, type Step } from './recipe.ts';
 
 /** These shapes are the same as `one` if they affect a single node, as they do in a cluster of three. */
 const SMALL_GROUPS: ReadonlySet<string> = new Set(['minority', 'halves', 'majority']);
+
+/** Returns one step for the handovers, and a background step for each other shape of fault. */
+export function summarizeHandovers(steps: readonly Step[]): Step[] {
+  return steps
+    .filter((step) => step === steps.find((other) => nameShape(other) === nameShape(step)))
+    .map((step) => (step.handover === undefined ? { ...step, isBackground: true } : step));
+}
 
 /** Returns the faults that started, except for those that demonstrably had no effect. */
 export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
@@ -27,7 +34,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
   // The end of the run may have cut the fault short.
   const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
   const { awaitsRestart, awaitsServices, checksRecovery } = planned ?? {};
-  const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs } = planned ?? {};
+  const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
   return {
@@ -41,7 +48,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
     ...given({ awaitsRestart, awaitsServices, checksRecovery }),
-    ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs }),
+    ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover }),
     ...given({ atStep: readTrigger(start, planned), maintenance }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
     ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),

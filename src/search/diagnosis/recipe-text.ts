@@ -5,12 +5,18 @@ import { formatMoment } from '../../nemesis/fault-text.ts';
 import { describePayloads } from '../../runner/plan/plan-payloads.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
-import { findCommonNode, listRepeated, overlaps, type Recipe, type Step } from './recipe.ts';
+import {
+  findCommonNode,
+  listRepeated,
+  nameShape,
+  overlaps,
+  type Recipe,
+  type Step,
+} from './recipe.ts';
 
 /** Returns a name such as `kill:one`, or `pause:one of db` if the system has several kinds of services. */
-export function nameStep({ kind, shape, role }: Step): string {
-  const name = kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
-  return role === undefined ? name : `${name} of ${role}`;
+export function nameStep(step: Step): string {
+  return step.role === undefined ? nameShape(step) : `${nameShape(step)} of ${step.role}`;
 }
 
 /** Adds what the fault interrupts, as in `kill:one before the sync of log`. */
@@ -43,7 +49,7 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
   ];
 }
 
-export function formatTitle({ steps, plan }: Recipe): string {
+export function formatTitle({ steps, plan, schedule }: Recipe): string {
   if (steps.length === 0) return `${plan.workload.name}, without faults`;
   const name = (step: Step): string => `${nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>
@@ -51,13 +57,18 @@ export function formatTitle({ steps, plan }: Recipe): string {
   );
   return [
     `${sequence.join('')}${findCommonNode(steps) === undefined ? '' : ' on the same node'}`,
-    ...steps.filter(({ isBackground }) => isBackground).map((step) => `${name(step)} throughout`),
+    ...steps
+      .filter(({ isBackground }) => isBackground)
+      .map((step) => (schedule === undefined ? `${name(step)} throughout` : name(step))),
   ]
     .filter(Boolean)
     .join(', with ');
 }
 
-function describeStep(step: Step, { steps }: Recipe): string {
+function describeStep(step: Step, { steps, schedule }: Recipe): string {
+  if (step.handover !== undefined)
+    return `${nameStep(step)}: the majority moves after each acknowledged update`;
+  if (schedule !== undefined) return `${nameStep(step)}, as in the failed run`;
   const { nodes, forNs, after, afterOnNode, isBackground, shape } = step;
   const target = nodes === 'leader' && shape !== 'leader' ? ' on the leader' : '';
   const length = isBackground ? 'throughout' : `for ${duration(Math.round(forNs / 1e6))}`;

@@ -13,6 +13,11 @@ export interface Recipe {
   readonly plan: Plan;
   /** The faults in the order in which they started. */
   readonly steps: readonly Step[];
+  /**
+   * The faults of a run with handovers, which depend on each other and so cannot be repeated one by one. A trial has all
+   * of those that are like one of the steps.
+   */
+  readonly schedule?: readonly Fault[];
   /** The sets of interchangeable nodes. Each repetition moves the faults to the next node of their set. */
   readonly peers: readonly (readonly NodeName[])[];
   /** Whether a killed node must copy the data again before the next fault, because it may not keep it on disk. */
@@ -50,6 +55,12 @@ export interface CutRun {
   readonly later: readonly Step[];
   /** The signatures of the symptom in this run, starting with that of the first violation. */
   readonly signatures: readonly string[];
+}
+
+/** Returns a name such as `kill:one`. */
+export function nameShape({ kind, shape, handover }: Fault): string {
+  if (handover !== undefined) return 'handovers';
+  return kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
 }
 
 export function listRepeated(steps: readonly Step[]): Step[] {

@@ -6,7 +6,7 @@
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import {
@@ -29,12 +29,13 @@ export interface ShrinkPlanOptions {
 }
 
 /**
- * Gives the faults of an adaptive plan the times at which they occurred. They would otherwise move whenever operations
- * are removed.
+ * Gives the faults of an adaptive plan, or of one with handovers, the times at which they occurred. They would otherwise
+ * move whenever operations are removed.
  */
 export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
   const { adaptive, ...rest } = plan;
-  if (adaptive === undefined || plan.sim !== undefined) return plan;
+  const isAdaptive = adaptive !== undefined && plan.sim === undefined;
+  if (!isAdaptive && !hasHandovers(plan.faults)) return plan;
   const faults = plan.faults.flatMap(
     ({ id, kind, shape, nodes, links, params, forNs }): Fault[] => {
       const [start, stop] = nemesis.filter(({ value }) => value.id === id);
