@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { type BlindBug, listBlindBugs, runBlind } from './blind-run.case.ts';
+
+const SIM = { runtime: 'sim' };
+const LOG_BASED = new Set(['raft', 'paxos', 'zab']);
+
+test('a plain run hands the majority over, and finds a deposed leader that serves reads', async () => {
+  const correct = await runBlind({ protocol: 'raft' }, 1, SIM);
+  expect(correct.valid).toBe(true);
+  expect(correct.handovers).toBeGreaterThan(5);
+  const broken = await runBlind({ protocol: 'raft', bug: 'read-from-leader' }, 1, SIM);
+  expect(broken.valid).toBe(false);
+});
+
+test.each(PROTOCOL_NAMES)(
+  'a plain run of %s passes (nightly)',
+  { timeout: 300_000 },
+  async (protocol) => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const { problem, handovers } = await runBlind({ protocol }, seed, SIM);
+      expect(problem).toBeUndefined();
+      expect(handovers).toBeGreaterThan(0);
+    }
+  },
+);
+
+/** The bounds are below the measured rates by the noise of this sample, and far above those of the classic schedule. */
+test('a plain run finds most injectable bugs (nightly)', { timeout: 1_800_000 }, async () => {
+  const runs: (BlindBug & { isFound: boolean })[] = [];
+  for (const bug of listBlindBugs())
+    for (const seed of [1, 2])
+      runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
+  const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;
+  expect(measureRate(runs)).toBeGreaterThan(0.55);
+  expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.3);
+});
