@@ -94,7 +94,7 @@ function killsLastCopy(
   return undefined;
 }
 
-const isRolling = (fault: Fault): boolean => getShapeSpec(fault)?.rolling === true;
+export const isRolling = (fault: Fault): boolean => getShapeSpec(fault)?.rolling === true;
 
 /** Returns the time until which a fault may keep nodes from having the data. */
 export function recoveryEndNs(fault: Pick<Fault, 'atNs' | 'forNs'>): number {

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../runner/run/results.ts';
 import { describeUntested } from './run-text.ts';
 
-const faults = [{ kind: 'kill', shape: 'all' }] as unknown as Results['faults'];
+const faults = [{ kind: 'kill', shape: 'all' }] as const;
 
 test('a run that has killed all nodes during its handovers suggests a power loss', () => {
   expect(describeUntested({ untested: ['power'], faults, handovers: 3 })).toBe(

@@ -227,7 +227,9 @@ export function describeUntested({
   untested = [],
   faults,
   handovers,
-}: Pick<Results, 'untested' | 'faults' | 'handovers'>): string | undefined {
+}: Pick<Results, 'untested' | 'handovers'> & {
+  readonly faults: readonly Pick<Results['faults'][number], 'kind' | 'shape'>[];
+}): string | undefined {
   // Only during handovers does a kill of all nodes imply that the data is durable, and that partitions are possible.
   const isDurable =
     handovers !== undefined && faults.some(({ kind, shape }) => kind === 'kill' && shape === 'all');

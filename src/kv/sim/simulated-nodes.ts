@@ -275,7 +275,7 @@ export class SimulatedNodes {
       );
     const hasFault = (callback: (effect: DiskEffect) => boolean): boolean =>
       [...node.disks.values()].some(callback);
-    // A fault that stalls an fsync before it crashes the node spares one that has already begun.
+    // A fault with a delay crashes the node only in an fsync that it has stalled, not in one that began earlier.
     const crashes = (effect: DiskEffect, isStalled: boolean): boolean =>
       (effect.disk === 'lose-unsynced' || effect.disk === 'torn') &&
       (effect.delayMs === undefined || isStalled);

@@ -47,7 +47,10 @@ export class Companions {
     this.firstTurns = (['kill', 'power', 'pause'] as const).filter((kind) => kinds.includes(kind));
   }
 
-  /** Returns the faults that precede the first handover. On a whole network, followers alone can acknowledge an update. */
+  /**
+   * Returns the faults that precede the first handover. Without a partition, the followers alone form a quorum, so their
+   * unsynced acknowledgements can commit an update that a crash then loses.
+   */
   listPreceding(): Untimed[] {
     return this.#options.crashAll === 'disk' ? [this.#crashAll()] : [];
   }

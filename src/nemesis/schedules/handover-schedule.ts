@@ -35,7 +35,7 @@ const MAX_FAILOVERS = 3;
 const HOLD_FAILOVERS = 1.5;
 /** The load that precedes the first fault. */
 const LEAD_NS = 300e6;
-/** The share of the period in which the network is whole but loses messages. */
+/** The share of the period that has message loss but no partition. */
 const OPENING_SHARE = 0.2;
 /** Every third handover waits for up to this many updates, so that the next one interrupts a burst. */
 const MAX_UPDATES = 20;

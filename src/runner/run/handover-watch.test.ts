@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault, Handover } from '../../nemesis/fault.ts';
+import type { Handover } from '../../nemesis/fault.ts';
 import { countHandovers, HandoverWatch } from './handover-watch.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 
 /** Watches a handover that cuts off n1. */
 function start(more: Partial<Handover> = {}, endpoints = NODES) {
-  const handover = { updates: 1, awaitsRead: true, minNs: 1, holdNs: 9, ...more };
-  const watch = new HandoverWatch({ nodes: ['n1'], handover } as unknown as Fault, endpoints);
+  const handover: Handover = { updates: 1, awaitsRead: true, minNs: 1, holdNs: 9, ...more };
+  const watch = new HandoverWatch(handover, ['n1'], endpoints);
   const observe = (type: string, f: string, node: string) =>
     watch.observe({ process: 0, type, f, node, key: 1, value: 1 } as HistoryEvent);
   const serve = (f: string, node: string, outcome = 'ok') => {

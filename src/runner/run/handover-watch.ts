@@ -1,11 +1,11 @@
 /** Decides when the nodes that a handover has left connected have taken over, so that the next one may start. */
 import type { NodeName } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { FaultReport, Handover } from '../../nemesis/fault.ts';
 import { listWrittenKeys } from './count-updates.ts';
 
 export class HandoverWatch {
-  readonly #condition: NonNullable<Fault['handover']>;
+  readonly #condition: Handover;
   readonly #cutOff: readonly NodeName[];
   /** The connected nodes that must still serve an operation. */
   readonly #silent: Set<NodeName>;
@@ -15,9 +15,9 @@ export class HandoverWatch {
   #hasRead: boolean;
   #servesCutOff = false;
 
-  constructor({ handover, nodes }: Fault, endpoints: readonly NodeName[]) {
-    this.#condition = handover as NonNullable<Fault['handover']>;
-    this.#cutOff = nodes as readonly NodeName[];
+  constructor(handover: Handover, cutOff: readonly NodeName[], endpoints: readonly NodeName[]) {
+    this.#condition = handover;
+    this.#cutOff = cutOff;
     const connected = endpoints.filter((node) => !this.#cutOff.includes(node));
     this.#silent = new Set(this.#condition.awaitsCopies ? connected : []);
     this.#hasRead = this.#condition.awaitsRead !== true;

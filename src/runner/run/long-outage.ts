@@ -4,6 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { isRolling } from '../../nemesis/constraints.ts';
 import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listWrittenKeys } from './count-updates.ts';
@@ -165,18 +166,14 @@ function findDowntime(record: TimedFault, allNodes: readonly NodeName[]): Downti
     return fault.kind === 'partition' && peers.size - 1 >= allNodes.length / 2;
   };
   const nodes = silences(record) ? listStopped(record) : allNodes.filter(isCutOff);
-  return [{ fromNs: startNs, toNs: stopNs, nodes, isRolling: isRolling(record) }];
+  return [{ fromNs: startNs, toNs: stopNs, nodes, isRolling: isRolling(fault) }];
 }
 
 /** Lists the nodes that a fault stops for its whole duration. */
 function listStopped(record: TimedFault): readonly NodeName[] {
-  return silences(record) && !isRolling(record) ? record.nodes : [];
+  return silences(record) && !isRolling(record.fault) ? record.nodes : [];
 }
 
 function silences({ fault }: TimedFault): boolean {
   return (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true;
-}
-
-function isRolling({ fault }: TimedFault): boolean {
-  return getShapeSpec(fault)?.rolling === true;
 }
