@@ -117,7 +117,7 @@ describe.concurrent('the command', () => {
       read('report.html'),
       read('report.md'),
     ])
-      expect(text).toMatch(/state\.n is .*1.*, but .*2.* in both serial orders/);
+      expect(text).toMatch(/state\.n is .*1.*\. In either serial order, it is .*2/);
     expect(read('report.md')).not.toContain('HSET KEY');
     expect(read('history.jsonl')).not.toContain('hush');
     // The first race precedes the serial runs of the single calls.
@@ -179,7 +179,9 @@ describe('fuzz()', () => {
       .verdict;
 
   test('explains a difference, which atomic makes invalid even beside an assertion', async () => {
-    expect(explain(await run({ actions: { racy } }))).toMatch(/not-atomic[^]*state is 1, but 2/);
+    expect(explain(await run({ actions: { racy } }))).toMatch(
+      /not-atomic[^]*state is 1\. In either serial order, it is 2/,
+    );
     const asserted: Test = { actions: { racy }, always: { positive: (seen) => seen.state >= 0 } };
     expect(await run(asserted)).not.toHaveProperty('comparison');
     const { untested } = JSON.parse(readFileSync(join(root, 'latest', 'results.json'), 'utf8'));

@@ -37,7 +37,7 @@ describe.concurrent('a stored run', () => {
   test.each([
     ['schedule/*', `${HELD} B calls add on api2`],
     ['trap/*', KILLED],
-    ['comparison/*', 'state is 1, but 2 in both serial orders'],
+    ['comparison/*', 'state is 1. In either serial order, it is 2.'],
     ['booking/*', 'the invariant no_double_booking was violated'],
   ])('of %s keeps its verdict and its evidence', async (run, evidence) => {
     expect(await hermes('check', run)).toMatchObject({

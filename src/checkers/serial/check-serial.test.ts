@@ -67,7 +67,9 @@ test('a difference is unknown until the test decides it, and the lines to paste 
   expect(check(race)).toMatchObject({
     valid: 'unknown',
     reason: 'not-atomic',
-    comparison: { differences: [{ explanation: ['state.n is 1, but 2 in both serial orders'] }] },
+    comparison: {
+      differences: [{ explanation: ['state.n is 1. In either serial order, it is 2.'] }],
+    },
   });
   const verdict = check(race, { atomic: { except: ['c'] } });
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ form: 'state of a + b' }] });
@@ -116,7 +118,7 @@ test('with atomic, a difference that is neither confirmed nor refuted is unknown
   expect(verdict).toMatchObject({
     valid: 'unknown',
     reason: 'not-confirmed',
-    why: expect.stringContaining('state.n is 1, but 2 in both serial orders'),
+    why: expect.stringContaining('state.n is 1. In either serial order, it is 2.'),
   });
 });
 

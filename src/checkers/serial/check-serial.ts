@@ -118,6 +118,6 @@ function rejectEmpty(obstacle: string | undefined, uncompared: readonly string[]
 
 export function toAnomaly(difference: Difference): Omit<Anomaly, 'operations'> {
   const { subject, kind, key, explanation } = difference;
-  const why = `The ${kind} of ${subject} matches no serial order: ${explanation.join('; ')}.`;
+  const why = `The ${kind} of ${subject} matches no serial order: ${explanation.join(' ')}`;
   return { type: NOT_ATOMIC, form: `${kind} of ${subject}`, key, why };
 }

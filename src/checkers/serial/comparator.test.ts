@@ -47,20 +47,20 @@ class Comparison {
 }
 
 test.each([
-  ['a b', ['in the order A, B', 'in the order B, A']],
-  ['a b!', ['in the order A, B', 'in the order B, A', 'after A alone']],
+  ['a b', ['If A runs before B', 'If B runs before A']],
+  ['a b!', ['If A runs before B', 'If B runs before A', 'If only A runs']],
   [
     'a? b!',
     [
-      'in the order A, B',
-      'in the order B, A',
-      'after A alone',
-      'after B alone',
-      'without either call',
+      'If A runs before B',
+      'If B runs before A',
+      'If only A runs',
+      'If only B runs',
+      'If neither call runs',
     ],
   ],
-  ['a', ['after a whole call']],
-  ['a?', ['after a whole call', 'without the call']],
+  ['a', ['If the call runs undisturbed']],
+  ['a?', ['If the call runs undisturbed', 'If the call does not run']],
 ])('the calls %s may be explained %j', (words, names) => {
   const execution = new Comparison().addSchedule(words, null);
   expect(listOrders(execution).map(({ name }) => name)).toEqual(names);
@@ -80,29 +80,38 @@ test.each<[string, Observe, Json, string[]]>([
     'a b',
     listActions,
     'x',
-    ['state is "x", but "ab" in the order A, B', 'state is "x", but "ba" in the order B, A'],
+    [
+      'state is "x". If A runs before B, it is "ab".',
+      'state is "x". If B runs before A, it is "ba".',
+    ],
   ],
-  ['a b', countCalls, { n: 7 }, ['state.n is 7, but 2 in both serial orders']],
-  ['a?', () => 0, 7, ['state is 7, but 0 with or without the call']],
-  ['a? b', () => 0, 7, ['state is 7, but 0 in every serial order']],
-  ['a', () => 0, 7, ['state is 7, but 0 after a whole call']],
+  ['a b', countCalls, { n: 7 }, ['state.n is 7. In either serial order, it is 2.']],
+  ['a?', () => 0, 7, ['state is 7. With or without the call, it is 0.']],
+  ['a? b', () => 0, 7, ['state is 7. In every serial order, it is 0.']],
+  ['a', () => 0, 7, ['state is 7. If the call runs undisturbed, it is 0.']],
   [
     'a b',
     () => ({}),
     { p: 1, q: 1, r: 1, s: 1 },
-    ['p', 'q', 'r'].map((name) => `state.${name} is 1, but absent in both serial orders`),
+    ['p', 'q', 'r'].map((name) => `state.${name} is 1. In either serial order, it is absent.`),
   ],
   [
     'a b',
     (run) => ({ n: 0, last: listActions(run) }),
     { n: 1, last: 'x' },
-    ['state.n is 1, but 0 in both serial orders', 'state.last is "x", but "ab" in the order A, B'],
+    [
+      'state.n is 1. In either serial order, it is 0.',
+      'state.last is "x". If A runs before B, it is "ab".',
+    ],
   ],
   [
     'a b',
     (run) => ({ p: listActions(run), q: listActions(run) }),
     { p: 'ba', q: 'x' },
-    ['state.q is "x", but "ba" in the order B, A', 'state.p is "ba", but "ab" in the order A, B'],
+    [
+      'state.q is "x". If B runs before A, it is "ba".',
+      'state.p is "ba". If A runs before B, it is "ab".',
+    ],
   ],
 ])('a state of %s that no order leaves is explained (%#)', (words, observe, state, explanation) => {
   expect(new Comparison().addSerial(observe).match(words, state)).toMatchObject({
@@ -117,10 +126,16 @@ test('among the orders that leave the state, one with equal outcomes is preferre
   expect(comparison.match('a b', 1)).toEqual({
     kind: 'outcome',
     paths: [],
-    explanation: [
-      'B (b) succeeds, but fails with HTTP 409 in the order A, B, which leaves this state',
-    ],
+    explanation: ['Both calls succeeded. If A runs before B, B (b) fails with HTTP 409.'],
   });
+});
+
+test.each([
+  ['a!', ['', 'a'], 'A (a) failed with HTTP 409. If the call runs undisturbed, it succeeds.'],
+  ['a', ['', 'a!'], 'A (a) succeeded. If the call runs undisturbed, it fails with HTTP 409.'],
+])('the outcome of the single call %s is explained', (words, sequences, sentence) => {
+  const comparison = new Comparison().addSerial(countCalls, sequences);
+  expect(comparison.match(words, { n: 1 })).toMatchObject({ explanation: [sentence] });
 });
 
 test('an execution is inconclusive without a state, or without two agreeing serial runs of each order', () => {

@@ -77,8 +77,8 @@ export class Constants {
       const expected = formatValues(missing, asOffsets);
       const own = values.filter((each) => each.path === path);
       return own.length === 1
-        ? { path, actual: `is ${formatValues(own, asOffsets)}`, expected }
-        : { path, actual: `lacks ${expected}`, expected: 'has it' };
+        ? { path, actual: `is ${formatValues(own, asOffsets)}`, expected: `is ${expected}` }
+        : { path, actual: `lacks ${expected}`, expected: `has ${expected}` };
     });
   }
 

@@ -6,9 +6,9 @@ import { truncate } from '../../base/truncate.ts';
 import { extendPath, listMembers, ROOT } from './paths.ts';
 
 export interface Mismatch {
-  /** A path in the state, or a call such as `A (book)`. */
+  /** A path in the state. */
   readonly path: string;
-  /** These complete the sentence "PATH ACTUAL, but EXPECTED". */
+  /** Both are predicates of the path, such as `is 1` or `has 2 elements`. */
   readonly actual: string;
   readonly expected: string;
 }
@@ -28,7 +28,7 @@ export function diffStates(
   if (toText(actual) === toText(expected)) return [];
   if (Array.isArray(actual) && Array.isArray(expected)) return diffLists(actual, expected, path);
   if (!isObject(actual) || !isObject(expected))
-    return [{ path, actual: `is ${formatValue(actual)}`, expected: formatValue(expected) }];
+    return [{ path, actual: `is ${formatValue(actual)}`, expected: `is ${formatValue(expected)}` }];
   const own = new Map(listMembers(actual));
   const others = new Map(listMembers(expected));
   return [...new Set([...own.keys(), ...others.keys()])].flatMap((name) =>
@@ -39,7 +39,11 @@ export function diffStates(
 function diffLists(actual: readonly Json[], expected: readonly Json[], path: string): Mismatch[] {
   if (actual.length !== expected.length)
     return [
-      { path, actual: `has ${plural(actual.length, 'element')}`, expected: `${expected.length}` },
+      {
+        path,
+        actual: `has ${plural(actual.length, 'element')}`,
+        expected: `has ${expected.length}`,
+      },
     ];
   const missing = subtract(expected, actual);
   return subtract(actual, expected).flatMap((element) => {

@@ -52,7 +52,7 @@ export function formatEvidence(difference: Difference): string[] {
 }
 
 export function formatBriefly({ subject, explanation }: Difference): string {
-  return `${subject}: ${explanation.join('; ')}`;
+  return `${subject}: ${explanation.join(' ')}`;
 }
 
 export function describeReplays({ replays: { failures, runs } }: Difference): string {

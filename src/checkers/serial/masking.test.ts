@@ -124,37 +124,37 @@ test.each<[string, Observe, Observe, string[]]>([
     'another expiry',
     expire(HOUR_MS),
     expire(4 * HOUR_MS),
-    ['state is 4 hours ahead, but 60 minutes ahead'],
+    ['state is 4 hours ahead, but is 60 minutes ahead'],
   ],
   [
     'another age',
     expire(-3 * DAY_MS),
     expire(-2 * DAY_MS),
-    ['state is 48 hours ago, but 3 days ago'],
+    ['state is 48 hours ago, but is 3 days ago'],
   ],
   [
     'another fixed time',
     () => toIso(1),
     () => toIso(1001),
-    [`state is ${toIso(1001)}, but ${toIso(1)}`],
+    [`state is ${toIso(1001)}, but is ${toIso(1)}`],
   ],
   [
     'two times for one',
     (run) => [run.epochMs, run.epochMs + 1],
     (run) => [run.epochMs, run.epochMs - HOUR_MS],
-    ['state[] lacks 0 minutes ahead, but has it'],
+    ['state[] lacks 0 minutes ahead, but has 0 minutes ahead'],
   ],
   [
     'a number beside a generated one',
     ({ key }) => [key, 50],
     ({ key }) => [key, 60],
-    ['state[] lacks 50, but has it'],
+    ['state[] lacks 50, but has 50'],
   ],
   [
     'many numbers',
     ({ key }) => [key, 51, 52, 53, 54],
     ({ key }) => [key, 1, 1, 1, 1],
-    ['state[] lacks 51, 52, 53, …, but has it'],
+    ['state[] lacks 51, 52, 53, …, but has 51, 52, 53, …'],
   ],
 ])('a masked value that the serial runs share is compared: %s', (_, serial, other, sentences) => {
   const model = new SerialModel();

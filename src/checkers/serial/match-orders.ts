@@ -28,11 +28,23 @@ export interface Deviation {
 }
 
 export interface Order {
+  /** A clause that can begin a sentence, such as `If A runs before B`. */
   readonly name: string;
   readonly calls: readonly CompletedCall[];
 }
 
-interface Candidate extends Order, Readonly<Record<DifferenceKind, readonly Mismatch[]>> {}
+/** A call that succeeds either in the execution or in its serial runs, but not in both. */
+interface OutcomeMismatch {
+  /** For example, `A (book)`. */
+  readonly name: string;
+  readonly actual: CompletedCall;
+  readonly expected: CompletedCall;
+}
+
+interface Candidate extends Order {
+  readonly state: readonly Mismatch[];
+  readonly outcome: readonly OutcomeMismatch[];
+}
 
 interface Assumptions {
   /** Whether every time may be a reading of the clock, even if all serial runs agree on it. */
@@ -54,10 +66,11 @@ export function listOrders({
   const others =
     disturbed.length > 1 ? [disturbed.toReversed(), ...disturbed.map((call) => [call])] : [];
   const nameOrder = (order: readonly CompletedCall[]): string => {
-    const letters = order.map((call) => toLetter(calls.indexOf(call))).join(', ');
-    if (order.length > 1) return `in the order ${letters}`;
-    if (disturbed.length === 1) return order.length > 0 ? 'after a whole call' : 'without the call';
-    return order.length > 0 ? `after ${letters} alone` : 'without either call';
+    const [first, second] = order.map((call) => toLetter(calls.indexOf(call)));
+    if (second !== undefined) return `If ${first} runs before ${second}`;
+    if (disturbed.length === 1)
+      return first === undefined ? 'If the call does not run' : 'If the call runs undisturbed';
+    return first === undefined ? 'If neither call runs' : `If only ${first} runs`;
   };
   return [disturbed, ...others, []]
     .filter((order) => disturbed.every((call) => order.includes(call) || call.outcome !== 'ok'))
@@ -104,10 +117,7 @@ function findMatch(
   const paths = [...new Set(nearest.state.map(({ path }) => path))];
   if (paths.length > 0) return { kind: 'state', paths, explanation: explainState(candidates) };
   if (nearest.outcome.length === 0) return acceptState(execution);
-  const explanation = nearest.outcome.map(
-    (mismatch) => `${formatMismatch(mismatch)} ${nearest.name}, which leaves this state`,
-  );
-  return { kind: 'outcome', paths, explanation };
+  return { kind: 'outcome', paths, explanation: explainOutcomes(nearest, calls) };
 }
 
 /** Equal errors say nothing about the data behind them. */
@@ -151,7 +161,7 @@ function compareOutcomes(
   positions: readonly number[],
   model: SerialModel,
   assumptions: Assumptions,
-): Mismatch[] {
+): OutcomeMismatch[] {
   const runs = model.listRuns(order.calls);
   return order.calls.flatMap((call, i) => {
     const serial = runs.map(({ calls }) =>
@@ -161,36 +171,46 @@ function compareOutcomes(
       (outcome === 'ok') === (call.outcome === 'ok');
     // An indeterminate call may have had its whole effect.
     if (call.outcome === 'info' || serial.some(agrees)) return [];
-    const path = `${toLetter(positions[i] as number)} (${call.action})`;
-    const expected = describeOutcome(serial[0] as CompletedCall);
-    return { path, actual: describeOutcome(call), expected };
+    const name = `${toLetter(positions[i] as number)} (${call.action})`;
+    return { name, actual: call, expected: serial[0] as CompletedCall };
   });
 }
 
 /** Describes the nearest order most fully. A mismatch that all orders share rules out the others too. */
 function explainState(candidates: readonly Candidate[]): string[] {
-  const texts = candidates.map(({ state }) => [...new Set(state.map(formatMismatch))]);
-  const shared =
-    texts.length > 1 ? texts.reduce((a, b) => a.filter((text) => b.includes(text))) : [];
-  const [nearest = [], ...others] = candidates.map(({ name }, i) =>
-    (texts[i] ?? []).filter((text) => !shared.includes(text)).map((text) => `${text} ${name}`),
-  );
-  const main = [...shared.map((text) => `${text} ${nameAll(candidates)}`), ...nearest];
+  const formatForAll = (mismatch: Mismatch) => formatMismatch(mismatch, nameAll(candidates));
+  const texts = candidates.map(({ state }) => new Set(state.map(formatForAll)));
+  const isShared = (text: string) => texts.length > 1 && texts.every((own) => own.has(text));
+  const shared = [...(texts[0] ?? [])].filter(isShared);
+  const [nearest = [], ...others] = candidates.map(({ name, state }) => {
+    const own = state.filter((mismatch) => !isShared(formatForAll(mismatch)));
+    return [...new Set(own.map((mismatch) => formatMismatch(mismatch, name)))];
+  });
   const rest = shared.length > 0 ? [] : others.flatMap((own) => own.slice(0, 1));
-  return [...main.slice(0, MAX_MISMATCHES), ...rest];
+  return [...[...shared, ...nearest].slice(0, MAX_MISMATCHES), ...rest];
 }
 
 function nameAll([first, second, third]: readonly Order[]): string {
-  if (third !== undefined) return 'in every serial order';
-  return first?.calls.length === second?.calls.length
-    ? 'in both serial orders'
-    : 'with or without the call';
+  if (third !== undefined) return 'In every serial order';
+  if (first?.calls.length === second?.calls.length) return 'In either serial order';
+  return 'With or without the call';
 }
 
-function formatMismatch({ path, actual, expected }: Mismatch): string {
-  return `${path} ${actual}, but ${expected}`;
+function formatMismatch({ path, actual, expected }: Mismatch, condition: string): string {
+  return `${path} ${actual}. ${condition}, it ${expected}.`;
 }
 
-function describeOutcome({ outcome, error = '' }: CompletedCall): string {
-  return outcome === 'ok' ? 'succeeds' : `fails with ${truncate(error, MAX_ERROR_LENGTH)}`;
+function explainOutcomes(order: Candidate, calls: readonly CompletedCall[]): string[] {
+  const haveBothSucceeded = calls.length === 2 && calls.every(({ outcome }) => outcome === 'ok');
+  return order.outcome.map(({ name, actual, expected }) => {
+    if (expected.outcome === 'ok')
+      return `${name} failed with ${formatError(actual)}. ${order.name}, it succeeds.`;
+    return haveBothSucceeded
+      ? `Both calls succeeded. ${order.name}, ${name} fails with ${formatError(expected)}.`
+      : `${name} succeeded. ${order.name}, it fails with ${formatError(expected)}.`;
+  });
+}
+
+function formatError({ error = '' }: CompletedCall): string {
+  return truncate(error, MAX_ERROR_LENGTH);
 }

@@ -131,11 +131,15 @@ test('no application with a lost update gets a plain pass, and no corrected one 
 });
 
 test.each<[Application['value'], keyof typeof SHAPES, string]>([
-  ['count', 'tuple', 'state.data[] lacks 2, but has it'],
-  ['count', 'rows', 'state.data[][] lacks 2, but has it'],
-  ['count', 'suffixedRows', 'state.data[].value is 1, but 2'],
-  ['quota', 'object', 'state.data.value is 1799999999, but 1799999998'],
-  ['expiry', 'object', 'state.data.value is 30 days ahead, but 60 days ahead'],
+  ['count', 'tuple', 'state.data[] lacks 2. In either serial order, it has 2.'],
+  ['count', 'rows', 'state.data[][] lacks 2. In either serial order, it has 2.'],
+  ['count', 'suffixedRows', 'state.data[].value is 1. In either serial order, it is 2.'],
+  ['quota', 'object', 'state.data.value is 1799999999. In either serial order, it is 1799999998.'],
+  [
+    'expiry',
+    'object',
+    'state.data.value is 30 days ahead. In either serial order, it is 60 days ahead.',
+  ],
   ['hash', 'object', 'state.data.value is 1cc'],
 ])('a lost update of a %s in a %s is invalid, and its fix a plain pass', (value, shape, text) => {
   const application = { value, layers: [[shape, 'serialId']], hasCount: true, seed: 1 } as const;

@@ -26,7 +26,7 @@ test('each gap is an unmet obligation with a remedy', () => {
   const effects = { ...NO_GAPS, blind: ['p'], possiblyBlind: ['q'], rejected: ['r'] };
   const unmet = listUnmet(subjects, effects, ['state.x'], { omitted: [['a'], ['a'], ['b', 'b']] });
   expect(unmet.map(({ problem }) => problem)).toEqual([
-    'a difference of a + b was not confirmed: n differs',
+    'a difference of a + b was not confirmed (n differs)',
     'c, d, e, f and g could not be compared, because this',
     'h could not be compared, because that',
     'the run did not try b + b, j, k, l and 2 more',
@@ -121,7 +121,7 @@ test('a violation cites its difference', () => {
       {
         type: 'not-atomic',
         key: 10,
-        why: 'The state of a + b matches no serial order: state.n is 1, but 2 in both serial orders.',
+        why: 'The state of a + b matches no serial order: state.n is 1. In either serial order, it is 2.',
       },
     ],
     comparison: { subjects: [{ status: 'state', key: 10 }] },

@@ -88,7 +88,7 @@ function findStatus(
   if (key === undefined) return { status: 'untried' };
   for (const { execution, match } of results)
     if ('explanation' in match)
-      return { status: 'unconfirmed', why: match.explanation.join('; '), key: execution.key };
+      return { status: 'unconfirmed', why: match.explanation.join(' '), key: execution.key };
   for (const { match } of results)
     if (match.kind === 'inconclusive')
       return { status: 'inconclusive', why: match.why, remedy: match.remedy, key };
@@ -119,7 +119,7 @@ export function listUnmet(
   const moreTime = 'if the time ran out, raise --time-limit or use --shard';
   return [
     ...unconfirmed.map(({ name, why }) => ({
-      problem: `a difference of ${name} was not confirmed: ${why}`,
+      problem: `a difference of ${name} was not confirmed (${why})`,
       remedy: 'run the test again',
     })),
     ...Array.from(
