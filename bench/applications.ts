@@ -1,6 +1,6 @@
 /**
  * Measures how reliably and how soon the test files in `examples/applications` find their bugs with the default
- * settings, and counts the verdicts on the fixed applications. It needs a build, and Docker with Compose.
+ * settings, and how long the fixed applications take to pass. It needs a build, and Docker with Compose.
  *
  *   --seeds 1..10        the seeds of each bug and of each fixed variant       (default 1..10)
  *   --only lock,orders   only these tests, by the names of their files
@@ -39,7 +39,7 @@ interface Variant {
 
 interface Outcome {
   readonly name: string;
-  /** If the bug was found, the time from the start of the run until it was reported, at least as a suspect. */
+  /** The duration of a pass, or the time from the start of the run until the bug was reported, at least as a suspect. */
   readonly seconds?: number;
   readonly replays?: Trace['replays'];
 }
@@ -165,7 +165,7 @@ function classify(results: Results | undefined, { violates }: Variant): Outcome 
   }
   if (results.reason === 'nothing-to-check' && blind.length > 0) return { name: 'blind' };
   if (results.valid === 'unknown') return { name: `unknown (${results.reason})` };
-  if (results.valid) return { name: 'valid' };
+  if (results.valid) return { name: 'valid', seconds: results.durationMs / 1000 };
   const anomaly = results.anomalies.find(({ form }) => violates !== undefined && form === violates);
   if (anomaly === undefined) return { name: 'invalid' };
   const { schedule, replays } = findTrace(anomaly) ?? {};
@@ -190,7 +190,9 @@ async function measure(directory: string, variant: Variant): Promise<boolean> {
     Map.groupBy(outcomes, ({ name }) => name),
     ([name, { length }]) => `${length} of ${seeds.length} ${name}`,
   );
-  const seconds = outcomes.flatMap((outcome) => outcome.seconds ?? []);
+  const seconds = outcomes
+    .filter(({ name }) => (name === 'valid') === (kind === 'fixed'))
+    .flatMap((outcome) => outcome.seconds ?? []);
   const summary = [...counts, ...formatSeconds(seconds), ...formatReplays(outcomes)];
   console.log(`${title}: ${summary.join(', ')}`);
   if (kind === 'fixed') return outcomes.every(({ name }) => name === 'valid' || name === 'blind');
