@@ -6,11 +6,14 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readDoc } from './paths.ts';
 
-test('the sample output matches what its command prints', () => {
-  const guide = readDoc('guides/debugging.md');
+test.each([
+  ['guides/debugging.md', 'faults near'],
+  ['../README.md', 'suffice to show it'],
+])('the sample output in %s matches what its command prints', (path, evidence) => {
+  const guide = readDoc(path);
   const [, flags = ''] = /^npx hermes (fuzz --runtime sim .*)$/m.exec(guide) ?? [];
   const [sample = ''] = /^✘ invalid[^`]*/m.exec(guide) ?? [];
-  expect(sample).toContain('faults near');
+  expect(sample).toContain(evidence);
   const store = mkdtempSync(join(tmpdir(), 'hermes-debugging-'));
   try {
     expect(runInvalid([...flags.split(' '), '--store', store])).toContain(sample);

@@ -30,6 +30,14 @@ test('the figures on speed are those of the performance page', () => {
   expect(section.replaceAll('\n', ' ').match(/\d[\d,.]* \w+/g)).toEqual(figures);
 });
 
+test('the figures on a pass are those of the performance page', () => {
+  const share = (label: string): string => `${readFigures(label)['No flags']?.replace(' ', '')}`;
+  const text = readme.replaceAll('\n', ' ');
+  expect(text).toContain(`of ${readFigures('all')['Bugs']} bugs, ${share('all')} of`);
+  for (const protocol of ['Hermes', 'Raft', 'Multi-Paxos'])
+    expect(text).toContain(`${share(protocol)} in ${protocol}`);
+});
+
 /** Returns the cells of a table row on the performance page, by the headings of their columns. */
 function readFigures(label: string): Record<string, string | undefined> {
   for (const block of readDoc('reference/performance.md').split('\n\n')) {
