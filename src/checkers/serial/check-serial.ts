@@ -88,7 +88,7 @@ function reportDifferences(
   if (differences.length === 0) {
     const suspect = subjects.find(({ status }) => status === 'unconfirmed');
     if (suspect === undefined || atomic === undefined) return undefined;
-    const why = `A result of ${suspect.name} matched no serial order, but was neither confirmed nor refuted: ${suspect.why}. The race may be rare, so run the test again.`;
+    const why = `A result of ${suspect.name} matched no serial order, but was neither confirmed nor refuted: ${suspect.why} The race may be rare, so run the test again.`;
     return { valid: 'unknown', reason: 'not-confirmed', why };
   }
   if (atomic === undefined)
