@@ -404,7 +404,7 @@ export const PLAN_OPTIONS = {
     flag: 'time-limit',
     type: INTEGER,
     group: 'WORKLOAD',
-    help: 'duration of the workload and the faults, in seconds',
+    help: 'seconds of load and faults, without the other phases; the start-up, the final checks, and the comparison, schedules and traps of a test file take extra time',
     inCompose: true,
   },
   rate: {
