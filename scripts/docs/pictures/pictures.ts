@@ -1,4 +1,5 @@
 /** The generators of the pictures in `docs/images/`. */
+import { drawApplication } from './application.ts';
 import { drawHermesWrite } from './hermes-write.ts';
 import { drawLattice } from './lattice.ts';
 import { drawProcesses } from './processes.ts';
@@ -8,6 +9,7 @@ import { drawTimeline } from './timeline.ts';
 export const PICTURES: Readonly<Record<string, () => string | Promise<string>>> = {
   'images/processes.svg': drawProcesses,
   'images/timeline.svg': drawTimeline,
+  'images/application.svg': drawApplication,
   'images/consistency-models.svg': drawLattice,
   'images/hermes-write.svg': drawHermesWrite,
 };
