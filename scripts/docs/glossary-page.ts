@@ -1,4 +1,5 @@
 /** Generates `glossary.md` from the entries of `hermes help TERM`. A term that another page defines is only indexed. */
+import { LABELS } from '../../src/base/labels.ts';
 import { type Word, WORDS } from '../../src/base/words.ts';
 
 /** The terms that other pages define, by the link to the page. */
@@ -6,7 +7,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
     'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
-  '[Concepts](../guides/concepts.md)': 'anomaly, linearizable, signature, wasted',
+  '[Concepts](../guides/concepts.md)': 'anomaly, inconclusive, linearizable, signature, wasted',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
     'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
@@ -19,11 +20,13 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
   '[Protocols](../store/protocols.md)': 'protocol',
   '[Running replicas manually](../store/replica.md)': 'RESP',
-  '[Runs](runs.md)': 'crash, log-pattern, netns, outage, output, panic, runtime, updates',
+  '[Runs](runs.md)':
+    'crash, log-pattern, netns, obligation, outage, output, panic, runtime, updates',
   '[Using hermes in your project](../guides/project.md)': 'shard',
   '[The simulator](../store/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
-  '[Steps](steps.md)': 'step',
+  '[Serial runs](serial-runs.md)': 'masked, serial run',
+  '[Steps](steps.md)': 'race, relay, step, trap',
   '[Suites](../guides/suites.md)': 'suite',
   '[Targets](targets.md)': 'knob, target',
   '[Test files](tests.md)':
@@ -36,15 +39,24 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
 
 const INTRODUCTION = `# Glossary
 
-<!-- npm run docs generates this page from src/base/words.ts. -->
+<!-- npm run docs generates this page from src/base/words.ts and src/base/labels.ts. -->
 
-\`hermes help TERM\` explains every term on this page with an example, including [those that other pages define](#other-terms).`;
+\`hermes help TERM\` explains every term on this page with an example, including [those that other pages define](#other-terms).
+It also explains [the labels of the summaries](#labels).`;
 
 export function glossaryPage(): string {
   const indexed = new Set(Object.values(DEFINED_ELSEWHERE).flatMap((terms) => terms.split(', ')));
   const entries = WORDS.filter(({ word }) => !indexed.has(word)).map(renderEntry);
   const index = Object.entries(DEFINED_ELSEWHERE).map(([link, terms]) => `- ${link}: ${terms}`);
-  return `${[INTRODUCTION, ...entries, '## Other terms', index.join('\n')].join('\n\n')}\n`;
+  const sections = [...entries, '## Other terms', index.join('\n'), '## Labels', renderLabels()];
+  return `${[INTRODUCTION, ...sections].join('\n\n')}\n`;
+}
+
+function renderLabels(): string {
+  const rows = Object.entries(LABELS)
+    .toSorted(([a], [b]) => a.localeCompare(b, 'en'))
+    .map(([label, explanation]) => `| \`${label}\` | ${explanation} |`);
+  return ['| Label | The line shows |', '| --- | --- |', ...rows].join('\n');
 }
 
 function renderEntry({ word, also, means }: Word): string {

@@ -96,7 +96,7 @@ A fault that damages a data file on a stopped minority of the nodes. A damaged n
 hermes fuzz --target etcd --nemesis corrupt:bitflip
 
 crash, crashed
-An anomaly in which a node exits unexpectedly. It makes the run invalid, and the summary quotes the end of the node's log. Jepsen also uses "crashed" for an indeterminate operation, which hermes records as info.
+An anomaly in which a node exits unexpectedly. It makes the run invalid, and the summary quotes the end of the node's log. Jepsen also uses "crashed" for an indeterminate operation, which hermes records as info. In the steps line of a test file, a crash is a kill that hermes injected between two commits.
 ✘ invalid   n2 crashed
 
 custom
@@ -128,7 +128,7 @@ An anomaly in which an element of a set, queue or log appears more often than it
 enqueue 7 → ok     dequeue → 7     dequeue → 7   ✘
 
 edge, edges, dependency, cycle, ww, wr, rw, serial order
-A dependency that orders one transaction before another. The second transaction either overwrote a write of the first (ww), read a write of the first (wr), or overwrote a value that the first had read (rw). If the dependencies contain no cycle, the transactions have a serial order.
+A dependency that orders one transaction before another. The second transaction either overwrote a write of the first (ww), read a write of the first (wr), or overwrote a value that the first had read (rw). If the dependencies contain no cycle, the transactions have a serial order. In the run of a test file, a dependency is instead a service that the application uses, such as its database.
 T1 ─wr→ T2     T2 read a value that T1 wrote
 
 effective, ineffective, effect, took effect, bit, bitten, toothless
@@ -232,6 +232,10 @@ These anomalies mean that the reads of a key fit no single order of its versions
 T1: read x → [1 2]
 T2: read x → [2 1]   ✘
 
+inconclusive
+Describes an attempt that shows neither a failure nor its absence. A pair of actions is inconclusive if it could not be compared with serial runs, for example because equal serial runs disagree. A run of a recipe is inconclusive if it did not test for the failure, for example because a fault had no effect.
+✔ valid   3 runs passed, and 1 more were inconclusive
+
 indeterminate, info, pending
 An operation is indeterminate if it may or may not have taken effect, for example after a timeout or a lost connection. It is recorded as info, and the checker allows it to take effect at any later time, or never. The client continues under a new process number.
 write 9 → info: later reads may return either 9 or the old value
@@ -317,13 +321,18 @@ A fault that drops a percentage of the packets between nodes. TCP retransmits th
 hermes fuzz --runtime netns --nemesis loss
 
 lost, reset
-A reason for an unknown verdict: all members of an in-memory protocol were down at the same time, so the data is gone. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared.
+A reason for an unknown verdict: all members of an in-memory protocol were down at the same time, so the data is gone. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is a schedule or a trap that breaks a connection.
 hermes fuzz --nodes 3 --nemesis kill:all
 
 lost-update, lost update
 An anomaly in which two transactions read the same version of a key and both write to it, so that one overwrites the other without seeing it. Snapshot isolation, repeatable read and all stronger models forbid it.
 T1: read x → 4, write x 5
 T2: read x → 4, write x 6   ✘
+
+masked, mask, masking, normalization
+Before hermes compares the states of two keys, it normalizes them: it renames the key and the ids, sorts lists, and masks times and generated values. A masked value is compared only if all serial runs agree on it, so a bug in such a value can be missed. A pass lists the masked paths. Secrets are masked in another sense: the output and the stored files show *** in their place.
+{ "id": 417, "at": "2026-05-01T10:07:31Z" }
+{ "id": "<varies>", "at": "<time>" }
 
 member, join, leave, replace
 A fault that changes the cluster's membership by removing, adding or replacing a node while the cluster keeps serving. A new replica copies all the data before it serves requests.
@@ -346,7 +355,7 @@ mutex, lock, fencing token
 A lock that at most one client may hold at a time. The mutex workload acquires locks with compare-and-set and gives each holder a higher fencing token. Two simultaneous holders make the history invalid.
 hermes fuzz --workload mutex
 
-nemesis, fault, faults, schedule, schedules
+nemesis, fault, faults
 The component that injects faults, such as partitions, pauses and message loss, while the workload runs. Its schedule is derived from the seed before the run starts. Each fault is recorded together with its measured effect.
 hermes fuzz --nemesis 'partition:[one-way,bridge],pause'
 
@@ -366,8 +375,8 @@ no-serial-order
 An anomaly in which no serial order of some transactions both respects real time and explains their reads. It can occur even if every pair of those transactions is consistent. Strict serializability forbids it.
 ✘ invalid   no-serial-order: 3 transactions
 
-not-atomic
-Two concurrent calls ended as they do in no serial order, or an interrupted call took effect only in part. Only you know whether that is a bug, so the verdict is unknown until the test has the member atomic. With atomic: true it is invalid, and except and ignore accept a difference.
+not-atomic, atomic, atomicity, difference, differences
+A difference from serial runs: two concurrent calls ended as they do in no serial order, or an interrupted call took effect only in part. Only you know whether that is a bug, so the verdict is unknown until the test has the member atomic. With atomic: true it is invalid, and except and ignore accept a difference.
 atomic: { except: ['cancel + reject'] }
 
 not-confirmed
@@ -393,6 +402,10 @@ settle: '90s'
 nothing-to-check, not-applicable
 These reasons for an unknown verdict mean that a pass would be meaningless. Either no result in the history could have been wrong (nothing-to-check), or the operations do not suit the checker (not-applicable). Look at the outcomes of the operations, or choose another model or checker.
 hermes check --model append-list
+
+obligation, obligations
+Something that a run must show in order to pass, for example that each kind of fault took effect or that the application recovered. An unmet obligation makes the verdict unknown if you asked for it, and the pass weak if it was a default. The summary says what to change.
+hermes fuzz --nemesis partition --allow-missing-faults
 
 observation, observations, observe
 One reading of a key's state by the observe function of a test file, together with the calls on that key. hermes observes a key once it is retired and no call on it is in flight, again at doubling intervals, and after the last fault.
@@ -456,6 +469,10 @@ protocol, protocols, built-in store, store
 The built-in store is the key-value store that hermes tests unless you name another system. It accepts Redis clients, and replicates its data with the protocol that --protocol selects.
 hermes fuzz --protocol raft
 
+race
+A schedule that holds one call of an application at a step, while a second call runs on the same key. It finds the bugs in which a call acts on data that has changed since it was read.
+! A  is held before this reaches redis: SET KEY 805500005
+
 read-committed, read-uncommitted, monotonic-view, monotonic-atomic-view, monotonic-snapshot-read, cursor-stability, consistent-view, forward-consistent-view, read-atomic
 A consistency model in which transactions see only committed writes. It is the default of many databases. Read uncommitted is weaker and forbids only write cycles, whereas models such as monotonic atomic view and cursor stability add further guarantees.
 hermes check txns.edn --expect read-committed
@@ -475,6 +492,10 @@ hermes fuzz --verbose
 register
 An object that holds a single value, which can be read and written. A register that also supports compare-and-set is a cas-register.
 hermes fuzz --workload register
+
+relay, relayed
+The proxy that hermes puts between an application and its dependencies. It decodes each request, and can hold it or reset its connection. For processes, the relay needs the address of the dependency in a variable. A connection that bypasses the relay or uses TLS has no steps, and makes a pass weak.
+env: { REDIS_URL: 'redis://localhost:$REDIS_PORT' }
 
 repeatable-read, update-serializable
 A consistency model in which an item that a transaction has read does not change until that transaction ends. It forbids lost updates and dependency cycles over individual items. Some databases use this name for snapshot isolation, which is a different model.
@@ -504,6 +525,10 @@ runtime, runtimes, sim, docker
 The environment in which the nodes run: plain processes (process), network namespaces (netns), containers (docker) or the simulator (sim). Workloads and checkers are the same in all four. By default, hermes fuzz uses netns if the machine supports it, and process otherwise.
 hermes fuzz --runtime process
 
+schedule, schedules
+This term has two meanings. The schedule of the nemesis is the list of a run's faults with their times, which the seed determines. The command hermes help faults lists the schedules that --nemesis can select. A schedule of an application is one short experiment on a fresh key, which disturbs one step of one call with a race, a crash, a reset or a stall. The progress line of a test file counts the second kind.
+6.0 s  2 of 5 schedules, waiting for keys to settle
+
 seed
 The number that determines every random choice in a run, including its operations, keys and fault schedule. A simulated run repeats exactly with the same seed. On real processes the timing varies, so a rare failure may take several attempts to reproduce.
 hermes fuzz --seed 7431920
@@ -511,6 +536,10 @@ hermes fuzz --seed 7431920
 self-check, planted
 A test of whether the checker could have detected a problem in a valid history. hermes injects violations, such as stale reads and lost updates, into copies of the history and checks each copy. If the checker misses one, the verdict is unknown. The result appears with --verbose, and in the JSON field "power".
 self-check   40 of 40 artificial violations were detected
+
+serial run, serial runs, comparison
+A serial run makes some calls of a test file one after the other, on a fresh key and without faults. The comparison uses serial runs as the specification: two concurrent calls must end as in one of their two orders, and an interrupted call as if it had run completely or not at all.
+compared     1 of 1 pair and 1 interrupted action with 10 serial runs
 
 serving, served, not-served
 A node is serving when it accepts client requests. A Hermes replica must be a member, hold a lease and have all the data to do so. If a key still cannot be read on some node after all faults are healed, the verdict is unknown (not-served).
@@ -525,11 +554,11 @@ A checker that tracks each element of a set through all later reads. An element 
 hermes check --checker set-full
 
 settle, settled, settling
-The time that a system gets after the last fault and action to satisfy the eventually assertions of a test file. By default, hermes waits until no state has changed for 3 s, or for at least 60 s if such an assertion is false. A declared time is always waited out, because a duplicate can be late too.
+The time that an application may take to finish its background work or to recover. It has two defaults. The comparison with serial runs always waits before it observes a key, so its default is only 5 s. If something seems wrong, such as a false eventually assertion or a failed recovery, hermes waits for up to 60 s. The member settle of a test file replaces both.
 settle: '90s'
 
 shape, one, minority, majority, rolling, leader, halves
-The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, each fault gets a random one.
+The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, each fault gets a random one. The shape of an application's request is the request without its parameters, such as GET ?.
 hermes fuzz --nemesis partition:halves,kill:one
 
 shard, shards
@@ -558,15 +587,15 @@ Forms of a nonlinearizable history. A stale read misses a write that completed b
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
 stall
-The longest time for which updates were waiting and none succeeded on any node, with the fault that coincides with it best. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict.
+The longest time for which updates were waiting and none succeeded on any node, with the fault that coincides with it best. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict. In the run of a test file, a stall is instead a schedule that holds a commit for a few seconds.
 stall        no update succeeded for 612 ms, during kill one n2
 
 stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability
 
-step, steps, disk step, suspect
-A point at which --nemesis steps injects a fault. A database's step is a write, sync, rename or other change in a node's data directory, and the node is crashed exactly before it, also during recovery. An application's step is one request to a dependency, with its reply. A test file's run first disturbs each of those in turn: it holds the call there while another runs, resets the connection, or kills the instance. A suspect is a key that has stopped changing while an eventually assertion is false, and becomes a violation if that lasts for the settling time.
+step, steps, disk step
+A point at which --nemesis steps injects a fault. A database's step is a write, sync, rename or other change in a node's data directory, and the node is crashed exactly before it, also during recovery. An application's step is one request to a dependency, with its reply. The schedules and traps of a test file disturb each of those in turn.
 hermes fuzz --target etcd --nemesis steps
 hermes fuzz orders.hermes.ts --nemesis steps
 
@@ -586,6 +615,10 @@ supervisor, holder-gone, holder
 The process that starts a cluster's nodes and injects faults into them. If the supervisor is killed during a run, the nodes exit with it and another cluster may reuse their addresses. The run then stops immediately with an unknown verdict (holder-gone), and you should repeat it.
 hermes cluster status
 
+suspect, suspects
+A possible failure that is not confirmed. In the run of a test file, it is a key that has stopped changing while an eventually assertion is false. It becomes a violation if that lasts for the settling time. In a hunt, it is a run whose system stopped responding or did not recover.
+? suspect: "every job runs" is false for key 7, whose state has stopped changing
+
 target, system, systems
 The system under test, which is the built-in store, a third-party database or your own server. The command hermes targets lists the databases that hermes can start by itself. For your own, give a Compose file (hermes help compose), manifests (hermes help kubernetes) or a target file. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.
 hermes fuzz --target ./examples/counter/target.ts
@@ -597,6 +630,10 @@ hermes fuzz --nemesis throttle:one
 timestamp, ts
 In the Hermes protocol, a version number and a node ID, compared in that order. Each update gets a higher timestamp than any that its coordinator has seen for the key, so all replicas agree on the order of updates. Writes add two to the version and RMWs add one, so a write wins against a concurrent RMW.
 4.1 < 4.2 < 5.1
+
+trap, traps
+A fault that waits for the next request of a given shape, under the ordinary load of a test file. It then resets the connection or kills the service. Traps reach the steps that belong to no single call, such as BEGIN or the work of a scheduler. Repeated resets also expose a connection pool that leaks.
+trap         a reset before "api → db BEGIN"
 
 unknown
 The verdict when hermes found no anomaly but cannot call the run valid, and the only cause of exit code 2. For example, the check reached a limit, nothing was observed, a fault never took effect, or the cluster did not recover. The summary gives the reason, and docs/guides/unknown.md lists the remedies.

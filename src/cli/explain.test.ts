@@ -1,6 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { Config } from '@oclif/core';
 import { sourceConfig } from '../../scripts/docs/write.ts';
+import { LABELS } from '../base/labels.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf } from '../base/words.ts';
 import { explain } from './explain.ts';
@@ -41,6 +42,15 @@ test('prints the table and the flags of a topic', async () => {
   expect(text).not.toContain('--workload');
   expect(result).toMatchObject({ word: 'nemesis', tables: [{ title: 'faults' }, {}] });
   expect((await runExplain(['kubernetes'])).text).toContain('--selector');
+});
+
+test('explains every label of a summary, even if a term or a command has its name', async () => {
+  for (const [name, label] of Object.entries(LABELS))
+    expect((await runExplain(name.split(' '), true)).result, name).toMatchObject({ label });
+  for (const name of ['not tested', 'stall', 'replay'] as const) {
+    const { text } = await runExplain(name.split(' '));
+    expect(text.replaceAll(/\s+/g, ' ')).toContain(`SUMMARY ${LABELS[name]}`);
+  }
 });
 
 test('lists the commands of a topic', async () => {

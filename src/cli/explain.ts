@@ -1,10 +1,11 @@
 /** Implements `hermes help`. */
 import { fold } from '../base/fold.ts';
 import { rewriteCommands } from '../base/invocation.ts';
+import { explainLabel } from '../base/labels.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS } from '../base/words.ts';
 import { didYouMean } from '../base/nearest.ts';
-import { formatArticle } from './help/article-text.ts';
+import { formatArticle, formatLabel } from './help/article-text.ts';
 import { type Article, findArticle, listTerms } from './help/articles.ts';
 import { FLAG_GROUPS } from './help/flag-groups.ts';
 import { listNameTables } from './help/name-tables.ts';
@@ -12,7 +13,7 @@ import { type Command, type Interfaces, loadHelpClass } from './oclif.ts';
 
 /**
  * Explains a term, command or topic, and prints the result unless `quiet` is set. A command takes precedence over a
- * term of the same name. Throws a `UserError` with a suggestion if there is neither.
+ * term of the same name, but a label of that name is explained too. Throws a `UserError` with a suggestion if there is neither.
  */
 export async function explain(
   typed: readonly string[],
@@ -20,15 +21,17 @@ export async function explain(
   quiet: boolean,
 ): Promise<object> {
   const id = typed.join(':');
+  const phrase = typed.join(' ');
   if (
     typed.length === 0 ||
     config.findCommand(id) !== undefined ||
     config.findTopic(id) !== undefined
   ) {
+    const label = explainLabel(phrase);
     if (!quiet) await showHelp([...typed], config);
-    return { command: typed.join(' ') };
+    if (!quiet && label !== undefined) process.stdout.write(`${formatLabel(label)}\n`);
+    return { command: phrase, label };
   }
-  const phrase = typed.join(' ');
   const tables = await listNameTables();
   const article = findArticle(phrase, tables);
   if (article === undefined) throw unknownTermError(phrase, listTerms(tables), config);
@@ -41,6 +44,7 @@ export async function explain(
     word: article.entry?.word ?? phrase,
     means: article.entry?.means,
     example: article.entry?.example,
+    label: article.label,
     tables: article.tables,
     flags: flags.map(({ name, description }) => ({ name, description })),
   };

@@ -132,6 +132,16 @@ test('explains the terms of a transactional anomaly', () => {
   expect(unexplained(output)).toEqual([]);
 });
 
-test.each(['chain', 'phantom', 'served', 'recorder'])('%s', (word) => {
+test.each([
+  'chain',
+  'phantom',
+  'served',
+  'recorder',
+  'trap',
+  'masked',
+  'relay',
+  'obligation',
+  'serial run',
+])('%s', (word) => {
   expect(wordOf(word)).toBeDefined();
 });

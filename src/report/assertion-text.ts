@@ -12,7 +12,7 @@ import {
   listFaults,
 } from '../checkers/assertions/evidence.ts';
 import { NO_RECOVERY } from '../checkers/assertions/check-recovery.ts';
-import { ASSERTION_KINDS } from '../checkers/assertions/observations.ts';
+import { ASSERTION_KINDS, type AssertionKind } from '../checkers/assertions/observations.ts';
 import type { Anomaly, PropertyResult } from '../checkers/verdict.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
 import { replayLines, stepsSection, traceLines, tracesCalls } from './steps-text.ts';
@@ -41,7 +41,7 @@ export function describeAssertion({ name, valid, demands, figures }: PropertyRes
         : `held in ${plural(held, 'observation')}${copies}`
       : `violated on ${plural(violatingKeys, 'key')}`;
   return [
-    [demands, `${verdictSign(valid).sign} ${name}`],
+    [demands as AssertionKind, `${verdictSign(valid).sign} ${name}`],
     ['', `  ${counts}`],
   ];
 }

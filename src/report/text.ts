@@ -4,17 +4,18 @@
 import { styleText } from 'node:util';
 import { fold, isCommand } from '../base/fold.ts';
 import { rewriteCommands } from '../base/invocation.ts';
+import type { Label } from '../base/labels.ts';
 import { wrap } from '../base/wrap.ts';
 import { COLUMNS } from './columns.ts';
 
 export { COLUMNS };
 
 /** A line of a summary: its label and its text. */
-export type Line = readonly [label: string, text: string];
+export type Line = readonly [label: Label, text: string];
 
 /** Drops the lines that have no text. */
 export function withText(
-  lines: readonly (readonly [label: string, text: string | undefined])[],
+  lines: readonly (readonly [label: Label, text: string | undefined])[],
 ): Line[] {
   return lines.flatMap(([label, text]) => (text === undefined ? [] : [[label, text] as const]));
 }
@@ -62,6 +63,6 @@ export function aligned(
 }
 
 /** Labels the first of several rows. */
-export function labelRows(label: string, rows: readonly string[]): Line[] {
+export function labelRows(label: Label, rows: readonly string[]): Line[] {
   return rows.map((row, i) => [i === 0 ? label : '', row]);
 }

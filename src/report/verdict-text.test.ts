@@ -8,7 +8,7 @@ import type { Verdict } from '../checkers/verdict.ts';
 import type { History, NemesisEvent } from '../history/event.ts';
 import { faultsNear } from './faults-near.ts';
 import { truncate } from '../base/truncate.ts';
-import { labelled, wantsColor } from './text.ts';
+import { labelled, type Line, wantsColor } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 
 const STALE = `
@@ -24,7 +24,7 @@ function nemesis(f: string, time: number, links: [string, string][] = []): Nemes
   return { index: time, process: 'nemesis', type: 'info', f, value, time };
 }
 
-const textOf = (history: History, more: readonly (readonly [string, string])[] = []): string =>
+const textOf = (history: History, more: readonly Line[] = []): string =>
   verdictText({ verdict: checkHistory(history), history, more });
 
 describe('a failure', () => {
@@ -40,7 +40,7 @@ describe('a failure', () => {
         nemesis('stop partition', 3500),
       ],
     };
-    expect(textOf(history, [['again', 'hermes fuzz --seed 4']])).toMatchInlineSnapshot(`
+    expect(textOf(history, [['repeat', 'hermes fuzz --seed 4']])).toMatchInlineSnapshot(`
       "✘ invalid   key 1: no order of its operations explains what clients saw
 
                ms  process 0             process 1             process 2
@@ -58,7 +58,7 @@ describe('a failure', () => {
         anomaly      stale read
         faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004 ms
 
-        again        hermes fuzz --seed 4
+        repeat       hermes fuzz --seed 4
         help         hermes help linearizable"
     `);
   });
@@ -303,7 +303,7 @@ test('uses the affected nodes that a fault reports only at its end', () => {
 test('formats numbers and plurals', () => {
   expect(truncate('abcdef', 4)).toBe('abc…');
   expect(wrap('a bb ccc', 4)).toEqual(['a bb', 'ccc']);
-  expect(labelled(['a label that is long', 'x'])).toEqual(['  a label that is long x']);
+  expect(labelled(['log of a long name', 'x'])).toEqual(['  log of a long name x']);
   expect(wantsColor({ isTTY: true }, {})).toBe(true);
   expect(wantsColor({ isTTY: true }, { NO_COLOR: '1' })).toBe(false);
   expect(wantsColor({ isTTY: true }, { TERM: 'dumb' })).toBe(false);

@@ -1,5 +1,6 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { formatGroups, listNodes } from '../../nemesis/groups.ts';
+import type { Line } from '../../report/text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
 import { isLibrary, isUnmanaged } from '../../base/deployment-facts.ts';
@@ -63,7 +64,7 @@ export function describeUserCluster({
   } = services ?? {};
   const isAimed = aimed.length < groups.flat().length;
   const promises = (checks ?? mode?.promises ?? ['linearizable']).join(', ');
-  const rows: [label: string, text: string][] = [
+  const rows: Line[] = [
     ['groups', formatGroups(groups)],
     ['app', application.filter((node) => !spared.includes(node)).join(' ')],
     ['aim', isAimed ? aimed.join(' ') : ''],

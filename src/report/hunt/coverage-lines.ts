@@ -1,5 +1,6 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
+import type { Label } from '../../base/labels.ts';
 import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { listStepLines } from '../disk-steps.ts';
 import { describeRaces } from '../run-text.ts';
@@ -27,7 +28,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     verbose || entries.length <= MAX_ENTRIES + 1
       ? entries
       : [...entries.slice(0, MAX_ENTRIES), `and ${count(entries.length - MAX_ENTRIES)} more`];
-  const featureLine = (label: string, kind: FeatureKind): [string, string | undefined] => {
+  const featureLine = (label: Label, kind: FeatureKind): [Label, string | undefined] => {
     const entries = mostFrequentFirst(features[kind] ?? {}).map(
       ([name, n], i) => `${name} (${i === 0 ? plural(n, 'run') : count(n)})`,
     );
