@@ -54,7 +54,7 @@ const RUN = {
   effects:
     'The measured effects of disk, power, clock and corruption faults, such as the unsynced bytes that were discarded.',
   errors:
-    'The most frequent errors that the clients got. Faults cause errors in correct systems too.',
+    'The most frequent errors that the clients got, including those of their attempts to connect. Faults cause errors in correct systems too.',
   exact: 'Whether a replay of a run with --exact was identical, and the command that replays it.',
   executable: "The path and the checksum of the server's executable.",
   faults:
@@ -79,7 +79,7 @@ const RUN = {
   notes: 'Remarks that do not affect the verdict.',
   online: 'The progress of the check that runs while the history is being recorded.',
   operations:
-    'The number of operations or calls by outcome. A failed one had no effect, and an indeterminate one may have had one.',
+    'The number of operations or calls by outcome. A failed one had no effect, and an indeterminate one may have had one. The final reads are not counted here.',
   outage: 'The longest time for which the clients of a running node were not served.',
   races: 'How often concurrent compare-and-sets expected the same current value.',
   recorder:

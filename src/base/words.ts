@@ -112,7 +112,7 @@ A fault that deletes pods on Kubernetes, which their controller replaces. Unlike
 faults  4 of 4 took effect: delete, rollout
 
 disconnect
-A fault that resets the TCP connections between replicas without blocking new ones. Messages in flight are lost, which tests the protocol's retransmission.
+A fault that resets the TCP connections between nodes without blocking new ones. Messages in flight are lost, which tests retransmission and reconnection. In the run of a test file, it also resets the connections of the clients.
 hermes fuzz --nemesis disconnect
 
 disk, lose-unsynced, torn
@@ -147,8 +147,8 @@ eventually
 The kind of assertion that must hold for the last observation of each key, after the faults have ended and the system has had time to settle. It states a liveness property. If it is false while states are still changing, the verdict is unknown.
 eventually: { 'every job runs': ({ ok, state }) => state >= ok.length }
 
-evidence, witness, linearization
-The data that lets you confirm a verdict without trusting the checker. For a valid history, it is an order of all operations (a linearization). For an invalid history, it is a small set of operations that no order explains. An independent verifier checks the evidence before it is printed.
+evidence, witness, linearization, second checker
+The data that lets you confirm a verdict without trusting the checker. For a valid history, it is an order of all operations (a linearization). For an invalid history, it is a small set of operations that no order explains. An independent verifier, the second checker, checks the evidence before it is printed.
 checker      14 ms, zones 10 keys; linearization found and verified
 
 fail
@@ -213,7 +213,7 @@ heal
 To undo a fault, for example by restoring a link or resuming a process. Every run ends by healing all faults and reading every key on every node. If two faults cut the same link, it stays cut until both are healed.
 hermes cluster heal
 
-history, histories, invoke
+history, histories, invoke, event, events
 The record of a run, with one event for the invocation of each operation and one for its completion. The history is the checker's only input. Two operations are concurrent if neither completes before the other is invoked.
 {"index":0,"process":3,"type":"invoke","f":"read","key":1,"value":null,"time":81032,"node":"n1"}
 {"index":1,"process":3,"type":"ok","f":"read","key":1,"value":1,"time":90211,"node":"n1"}
@@ -240,7 +240,7 @@ indeterminate, info, pending
 An operation is indeterminate if it may or may not have taken effect, for example after a timeout or a lost connection. It is recorded as info, and the checker allows it to take effect at any later time, or never. The client continues under a new process number.
 write 9 → info: later reads may return either 9 or the old value
 
-initial-check
+initial-check, initial check
 Before the first fault, hermes runs each operation alone on a fresh key and checks the response. A wrong response at that point is most likely a bug in the client, so the verdict is unknown and the workload does not start. If the client is correct, --skip-initial-check runs the test anyway.
 ? unknown   append 101 gave a wrong response: expected 1 or no value, got 101
 
