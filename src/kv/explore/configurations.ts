@@ -38,6 +38,9 @@ function parsePart(
   if (word === 'w' && fitsNodeCount) return { writes: perNode };
   if (word === 'r' && fitsNodeCount) return { rmws: perNode };
   if (word === 'g' && fitsNodeCount) return { reads: perNode };
+  if (word === 'd' && fitsNodeCount) return { deletes: perNode };
+  if (word === 'p' && fitsNodeCount) return { pipelines: perNode };
+  if (word === 'swp' && digits !== '') return { sweeps: Number(digits) };
   if (word === 'rem' && digits !== '') return { removals: Number(digits) };
   if (word === 'rst' && digits !== '') return { restarts: Number(digits) };
   if (word === 'e' && digits !== '') return { resends: Number(digits) };

@@ -3,7 +3,7 @@
  * register states, each with the operations that have taken effect in it.
  *
  * The check is independent of the protocol. Operations are blind writes and exchanges (which return the old value) of
- * distinct values, and reads. The explorer's own probe reads are instantaneous. An operation without a response remains
+ * distinct values, deletions and reads. The explorer's own probe reads are instantaneous. An operation without a response remains
  * pending.
  */
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
@@ -109,6 +109,8 @@ function applyResponse(
   const candidates = reachable(s, key, requests).flatMap((register) => {
     const effect = register.done.find(([op]) => op === id);
     if (effect === undefined || (old !== undefined && effect[1] !== old)) return [];
+    const isDeletion = command.f === 'delete' && result.type === 'integer';
+    if (isDeletion && (effect[1] !== null) !== (Number(result.value) === 1)) return [];
     return [without(id)(register)];
   });
   const resultText = old === undefined ? '' : ` with ${old ?? 'nothing'}`;
@@ -149,7 +151,8 @@ function reachable(s: PathState, key: Key, requests: Requests): readonly Registe
     for (const op of s.open) {
       const command = requests.get(op) as Command;
       if (command.key !== key || done.some(([other]) => other === op)) continue;
-      const nextValue = 'value' in command ? decodeText(command.value) : value;
+      const keptValue = command.f === 'delete' ? null : value;
+      const nextValue = 'value' in command ? decodeText(command.value) : keptValue;
       const old = command.f === 'set' ? null : value;
       const appliedOps = [...done, [op, old] as const].toSorted(([a], [b]) => a - b);
       const next = { value: nextValue, done: appliedOps };

@@ -196,7 +196,7 @@ export class Machines {
     before: LocalState,
   ): Input<unknown, unknown> {
     if (input.kind === 'timer') sink.timers.delete(input.timer);
-    if (input.kind === 'request') sink.invoke(input.id);
+    if (input.kind === 'request') sink.invoke(input.id, input.pipeline?.length);
     if (input.kind === 'durable') return { kind: 'durable', lsn: sink.sync() };
     if (input.kind !== 'message') return input;
     const arrive = this.model.abstraction.arrive;

@@ -62,9 +62,11 @@ export class StepEffects implements Effects<unknown, unknown> {
     return model.protocol.machine.init(model.configs[this.node]!, boot, 0, this);
   }
 
-  invoke(id: number): void {
+  /** Opens a request. The further writes of a pipeline get no response of their own, and so stay pending. */
+  invoke(id: number, writes = 1): void {
     this.open.add(id);
-    if (id < FIRST_PROBE) this.observed.push({ what: 'invoked', id });
+    if (id >= FIRST_PROBE) return;
+    for (let i = 0; i < writes; i++) this.observed.push({ what: 'invoked', id: id + i });
   }
 
   send(to: NodeId, message: unknown, after?: number): void {

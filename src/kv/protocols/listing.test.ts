@@ -7,6 +7,7 @@ const ordered = (keys: readonly string[]): string[] =>
 
 const toTable = (keys: readonly string[]) => ({
   size: keys.length,
+  rowCount: keys.length,
   keyAt: (i: number) => keys[i]!,
 });
 

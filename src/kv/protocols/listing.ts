@@ -10,10 +10,12 @@ import type { Key } from '../../base/operation.ts';
 /** The number of keys sorted in one step, which takes about two milliseconds. */
 export const RUN_KEYS = 4096;
 
-/** A table that never removes a key, so that each keeps its position. */
+/** A table in which each key keeps its position, which is its row, until the epoch ends. */
 export interface ListedTable {
   readonly size: number;
-  keyAt(index: number): Key;
+  readonly rowCount: number;
+  /** Returns undefined for a row without a key. */
+  keyAt(row: number): Key | undefined;
 }
 
 export interface Listing {
@@ -42,10 +44,14 @@ export function extendListing(listing: Listing, runKeys = RUN_KEYS): boolean {
   const { table, runs } = listing;
   if (listing.isComplete) return true;
   const start = runs.length * runKeys;
-  const length = Math.min(runKeys, table.size - start);
-  const sorted = Array.from({ length }, (_, i) => ({ i, key: table.keyAt(start + i) }));
+  const length = Math.min(runKeys, table.rowCount - start);
+  const sorted: { row: number; key: Key }[] = [];
+  for (let row = start; row < start + length; row++) {
+    const key = table.keyAt(row);
+    if (key !== undefined) sorted.push({ row, key });
+  }
   sorted.sort((a, b) => compareKeys(a.key, b.key));
-  const indexes = Uint32Array.from(sorted, ({ i }) => start + i);
+  const indexes = Uint32Array.from(sorted, ({ row }) => row);
   runs.push({ indexes, at: 0, key: sorted[0]?.key, previous: undefined });
   listing.isComplete = length < runKeys;
   return listing.isComplete;

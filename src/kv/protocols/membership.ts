@@ -19,7 +19,7 @@ export interface View {
   readonly full: readonly NodeRef[];
   /** The shadow replicas, ordered by id. They acknowledge updates while they copy the data, but serve no requests. */
   readonly shadow: readonly NodeRef[];
-  /** The epoch in which each member joined, which is the generation in its timestamps. */
+  /** The epoch in which each member joined, or that of a later sweep, which is the generation in its timestamps. */
   readonly gen: Readonly<Record<NodeId, number>>;
   /** The highest incarnation of each id that has ever been in a view. */
   readonly maxInc: Readonly<Record<NodeId, number>>;
@@ -33,6 +33,15 @@ export interface ViewPort {
   lease(untilUs: number): void;
   /** Reports whether, as far as this node can tell, every copy of the data has been lost. */
   lost(lost: boolean): void;
+  /** Present if the data path frees its deleted keys by sweeps. */
+  readonly sweeps?: SweepPort;
+}
+
+export interface SweepPort {
+  /** Reports whether the deleted keys justify a sweep, given the age of the current view. */
+  isDue(ageUs: number): boolean;
+  /** Holds back new updates until the next view. It is repeated until the data path reports that it has drained. */
+  hold(): void;
 }
 
 /** The hints that the data path gives to the membership service, which may ignore them. */
@@ -60,6 +69,8 @@ export interface Membership<S, M, R, A> {
   behind(s: S, epoch: number, from: NodeRef, nowUs: number, out: Effects<M, R>): void;
   /** Handles the data path's report that this node, a shadow replica, has finished copying the data. */
   caughtUp(s: S, nowUs: number, out: Effects<M, R>): void;
+  /** Handles the data path's report that it holds back new updates and has completed the others. */
+  drained?(s: S, nowUs: number, out: Effects<M, R>, port: ViewPort): void;
   standing(s: S, nowUs: number): MembershipStatus;
   save(s: S, w: Writer): void;
   load(r: Reader, config: Config): S;
@@ -106,6 +117,11 @@ export function firstView(members: readonly NodeId[]): View {
     gen: Object.fromEntries(members.map((id) => [id, 1])),
     maxInc: Object.fromEntries(members.map((id) => [id, 1])),
   };
+}
+
+/** Reports whether a view is that of a sweep. Any other view but the first keeps the generation of some full member. */
+export function isSweep({ epoch, full, gen }: View): boolean {
+  return epoch > 1 && full.every(({ id }) => gen[id] === epoch);
 }
 
 /** Reports whether the incarnation is in the view, as either a full member or a shadow. */

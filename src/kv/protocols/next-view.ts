@@ -22,3 +22,9 @@ export function nextView(
   }
   return { epoch, full, shadow, gen, maxInc };
 }
+
+/** Builds the view of a sweep, in which the members of a view without shadows all start a new generation. */
+export function sweepView(before: View): View {
+  const view = nextView(before, before.full);
+  return { ...view, gen: Object.fromEntries(view.full.map(({ id }) => [id, view.epoch])) };
+}

@@ -76,6 +76,14 @@ export interface DataPathDefinition<C extends DataPath, M extends Tagged, G> {
   stop(core: C): void;
   /** Reports whether the node may serve requests. */
   serves(core: C, nowUs: number): boolean;
+  /** Present if the data path can free its deleted keys by sweeps. See `SweepPort`. */
+  readonly sweeps?: {
+    isEnabled(core: C): boolean;
+    isDue(core: C, ageUs: number): boolean;
+    hold(core: C): void;
+    /** Returns true after the step in which the node has drained. */
+    checkDrained(core: C): boolean;
+  };
   status(core: C): Pick<MachineStatus, 'role' | 'keys' | 'counters'> & Partial<MachineStatus>;
   save(core: C, w: Writer): void;
   load(r: Reader, config: Config): C;
@@ -122,6 +130,9 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
       else if (kind === 'gone') data.gone(core, input.id);
       else membership.step(s.membership, input as Input<MM, A>, nowUs, out, s.port);
       data.settle(core, input);
+      if (data.sweeps?.checkDrained(core) !== true) return;
+      membership.drained?.(s.membership, nowUs, out, s.port);
+      data.settle(core);
     },
 
     save({ core, membership: state }) {
@@ -187,9 +198,13 @@ function createHints<S, M, R, A>(
 /** Creates the port through which the membership service notifies the data path. */
 function createPort<C extends DataPath>(
   core: C,
-  data: Pick<DataPathDefinition<C, never, never>, 'getPosition' | 'install' | 'stop'>,
+  data: Pick<DataPathDefinition<C, never, never>, 'getPosition' | 'install' | 'stop' | 'sweeps'>,
 ): ViewPort {
+  const { sweeps } = data;
   return {
+    ...(sweeps?.isEnabled(core) === true && {
+      sweeps: { isDue: (ageUs) => sweeps.isDue(core, ageUs), hold: () => sweeps.hold(core) },
+    }),
     view(view) {
       const previousPosition = data.getPosition(core);
       const { self, out } = core;

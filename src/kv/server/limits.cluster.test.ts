@@ -82,7 +82,10 @@ test.each(
       expect(await full.command(line)).toMatch(/^-OOM /);
     expect(await full.command('STRLEN k0')).toBe(`:${size}`);
     expect(show(await full.call('DEL', 'absent', ...keys))).toBe(`:${keys.length}`);
-    expect(await full.command('INFO')).toContain(`keys_deleted:${keys.length}\r`);
+    const counter = protocol === 'hermes' ? 'freedRecords' : 'keys_deleted';
+    await eventually(async () =>
+      (await full.command('INFO')).includes(`${counter}:${keys.length}\r`),
+    );
     await eventually(async () => (await client.command('SET a 1')) === 'OK');
     expect(await full.command('GET a')).toBe('1');
   },

@@ -34,6 +34,8 @@ export interface TrialOptions {
   readonly invariants?: number;
   /** The longest pause of a client between two operations. */
   readonly thinkMs?: number;
+  /** Whether further clients keep writing and deleting keys that the history omits. */
+  readonly churns?: boolean;
 }
 
 export class FaultTrial {
@@ -80,6 +82,7 @@ export class FaultTrial {
     this.#startUs = this.#system.world.atUs;
     for (const node of this.nodes)
       for (let key = 0; key < HOT_KEYS; key++) this.#startClient(node, key);
+    if (options.churns) this.nodes.forEach((node, id) => this.#churn(node, 1_000_000 + id));
     this.#watchIncarnations();
   }
 
@@ -197,6 +200,16 @@ export class FaultTrial {
       );
     };
     this.#at(rng.below(thinkMs), next);
+  }
+
+  #churn(node: NodeName, key: number): void {
+    const session = this.#system.session(node);
+    const next = (): void => {
+      session.submit({ f: 'write', key, value: 1 }, () =>
+        session.submit({ f: 'delete', key, value: null }, () => this.#at(this.nowMs + 200, next)),
+      );
+    };
+    this.#at(0, next);
   }
 
   /** Returns a function that submits an operation and records it in the history. */

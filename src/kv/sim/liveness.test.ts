@@ -32,6 +32,20 @@ test.each(REPLICATED)(
   },
 );
 
+test('hermes keeps its data and serves while it sweeps and a minority fails', TIMEOUT, async () => {
+  for (let seed = 1; seed <= (IS_THOROUGH ? 3 * SEEDS : 6); seed++) {
+    const { trial, violation } = await checkLiveness({
+      protocol: load('hermes'),
+      size: seed % 2 === 0 ? 5 : 3,
+      seed,
+      churns: true,
+      options: { sweepBytes: 16 },
+    });
+    expect(violation, `seed ${seed}`).toBeUndefined();
+    expect(trial.log, `seed ${seed}`).toContain('freed the deleted keys');
+  }
+});
+
 test.each([
   ['evict-last-copies', 109, /^stall/],
   ['ignore-slow-member', 41, /^stall/],

@@ -25,6 +25,8 @@ const FAULT_TYPES: readonly FaultType[] = ['crash', 'stall', 'cut', 'leave', 'di
 
 export interface MembershipLimits extends Omit<ScenarioLimits, 'views' | 'crashes'> {
   readonly troubles?: readonly FaultType[];
+  /** Whether the clients often delete keys, and a single deleted key makes a sweep due. */
+  readonly sweeps?: boolean;
 }
 
 /** Generates the scenario for a seed. */
@@ -42,9 +44,14 @@ export function drawMembership(seed: number, limits: MembershipLimits = {}): Sce
     world: {
       ...base.world,
       timing,
-      options: { ...base.world.options, chunkKeys: rng.split('chunks').pick([1, 1, 2, 512]) },
+      options: {
+        ...base.world.options,
+        chunkKeys: rng.split('chunks').pick([1, 1, 2, 512]),
+        ...(limits.sweeps && { sweepBytes: Number.EPSILON }),
+      },
       ...(newcomers > 0 && { acceptors: nodes - newcomers }),
     },
+    ...(limits.sweeps && { mix: { ...base.mix, delete: base.mix.write + base.mix.getset } }),
     thinkUs,
     endUs: Math.min(2 * lengthUs, 200 * timing.heartbeatUs),
     deadlineUs: rng.split('deadline').pick([2, 20]) * timing.suspectUs,

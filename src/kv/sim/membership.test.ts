@@ -1,7 +1,7 @@
 /**
  * Under crashes, restarts, stalls near lease and suspicion timeouts, partitions, clock drift and membership changes,
  * nodes must agree on views, respect leases, lose no acknowledged write, and all serve again after healing (invariants
- * I1 to I13 and M1 to M7).
+ * I1 to I15 and M1 to M7).
  *
  * A failure prints its shrunk steps.
  */
@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { expectValidRun } from './hermes.case.ts';
+import { expectValidRun, RANDOMIZED_OPTIONS } from './hermes.case.ts';
 import {
   drawMembership,
   finalView,
@@ -112,7 +112,7 @@ test(
       },
     };
     for (let seed = 1; seed <= 25; seed++) {
-      const scenario = drawMembership(seed, { nodes: [3, 4] });
+      const scenario = drawMembership(seed, { nodes: [3, 4], sweeps: seed % 2 === 0 });
       const options = { rejoins: true, checkEvery: 0, maxSettleSteps: 200_000 };
       const plain = simulate(RELIABLE, scenario, options).world;
       const world = simulate(boxed, scenario, options).world;
@@ -126,6 +126,19 @@ test(
 test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {
   for (let seed = TEST_SEED; seed < TEST_SEED + cases(20); seed++)
     runSeed(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
+});
+
+test('frequent sweeps keep every key linearizable', { timeout: 600_000 }, () => {
+  const seeds = IS_THOROUGH ? 1000 : 30;
+  const limits = { sweeps: true, kinds: ['register'], drawnOptions: RANDOMIZED_OPTIONS } as const;
+  let sweeps = 0;
+  for (let seed = 1; seed <= seeds; seed++) {
+    const world = runSeed(seed, { ...limits, nodes: [2, 3, 3, 4, 5], keys: [1, 4] });
+    const statuses = world.hosts.map(({ state }) => world.protocol.machine.status(state, 0));
+    sweeps += Math.max(...statuses.map(({ counters }) => counters['sweeps'] ?? 0));
+  }
+  console.log(`${sweeps} sweeps in ${seeds} runs`);
+  expect(sweeps).toBeGreaterThan(seeds);
 });
 
 test('keeps the first view and serves on all nodes when there are no faults', () => {

@@ -32,9 +32,13 @@ export class KeyMap<V> {
     return this.#table.freeBytes;
   }
 
-  /** Returns the key at a position in the order of insertion, provided that none has been removed. */
-  keyAt(index: number): Key {
-    return String(this.#table.key(index));
+  get rowCount(): number {
+    return this.#table.rowCount;
+  }
+
+  /** Returns the key in a row, or undefined if the row is free. */
+  keyAt(row: number): Key | undefined {
+    return this.#table.name(row);
   }
 
   has(key: Key): boolean {

@@ -88,6 +88,21 @@ export class KeyTable implements RowMatcher {
     return this.#size;
   }
 
+  /** The number of rows, including the free ones. */
+  get rowCount(): number {
+    return this.#rowCount;
+  }
+
+  isFree(row: number): boolean {
+    return this.int(row, KEY_LENGTH) === ABSENT;
+  }
+
+  /** Returns the number of bytes that a row and its key occupy, without the value. */
+  countKeyBytes(row: number): number {
+    const length = this.int(row, KEY_LENGTH);
+    return this.#rowBytes + (length > MAX_INLINE_KEY_BYTES ? length : 0);
+  }
+
   /** The number of bytes in the pages of rows and blocks. */
   get pageBytes(): number {
     return this.#pages.reduce((sum, { bytes }) => sum + bytes.length, this.#blocks.bytes);
@@ -175,19 +190,23 @@ export class KeyTable implements RowMatcher {
 
   /** Yields the rows in ascending order, which is the order of insertion unless a key was deleted. */
   *rows(): Generator<number, void> {
-    for (let row = 0; row < this.#rowCount; row++)
-      if (this.int(row, KEY_LENGTH) !== ABSENT) yield row;
+    for (let row = 0; row < this.#rowCount; row++) if (!this.isFree(row)) yield row;
   }
 
   *keys(): Generator<Key, void> {
     for (let row = 0; row < this.#rowCount; row++) {
-      const name = this.#names[row] ?? this.#decodeKey(row);
+      const name = this.name(row);
       if (name !== undefined) yield name;
     }
   }
 
+  /** Returns the key of a row as a string, or undefined if the row is free. */
+  name(row: number): Key | undefined {
+    return this.#names[row] ?? this.#decodeKey(row);
+  }
+
   #decodeKey(row: number): Key | undefined {
-    const name = this.int(row, KEY_LENGTH) === ABSENT ? undefined : String(this.key(row));
+    const name = this.isFree(row) ? undefined : String(this.key(row));
     if (row < MAX_CACHED_KEYS) this.#names[row] = name;
     return name;
   }

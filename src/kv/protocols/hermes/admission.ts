@@ -31,7 +31,7 @@ export function onRequest(
   if (!mayAdmit(s, command)) reply(s, id, unavailableError(s));
   else if (deadlineUs <= s.nowUs) reply(s, id, EXPIRED);
   else if (command.f === 'get') onRead(s, id, command, deadlineUs);
-  else if (pipeline === undefined || !issueGroup(s, id, pipeline, deadlineUs))
+  else if (pipeline === undefined || s.hold !== 'none' || !issueGroup(s, id, pipeline, deadlineUs))
     onUpdate(s, id, command, deadlineUs);
 }
 
@@ -62,7 +62,7 @@ function respondAbsent(s: Core, id: number, command: CommandLike, result: Result
 const ABSENT: Result = { type: 'value', value: null };
 
 function onUpdate(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
-  // A full replica still admits removals, so they must not allocate records, which are never freed.
+  // A full replica still admits removals, so they must not allocate records.
   const mayRemove = command.f === 'delete' || command.f === 'edit';
   if (mayRemove && s.options.skipAbsent && s.keys.borrow(command.key) === undefined) {
     const { next, result } = evaluate(command, null, s.options.maxValueBytes);
@@ -74,6 +74,7 @@ function onUpdate(s: Core, id: number, command: CommandLike, deadlineUs: number)
   s.admitted[0] = request;
   if (
     !first ||
+    s.hold !== 'none' ||
     mustWaitForTurn(s, keyRecord, request) ||
     !admit(s, s.installed as InstalledView, keyRecord, s.admitted)
   )

@@ -56,6 +56,7 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     eager: [],
     eagerRunning: 0,
     groups: undefined,
+    hold: 'none',
     transfer: undefined,
     listing: undefined,
     unsettled: [],

@@ -23,7 +23,7 @@ export const hermesDataPath: Protocol<
 > = {
   ...COMMON,
   name: 'hermes-fixed',
-  revision: 6,
+  revision: 7,
   about: 'the data path of hermes, without membership',
   machine: composeReplica(HERMES_DATA, scriptedMembership),
   messages: hermesCodec,

@@ -17,6 +17,7 @@ const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
   I12: () => 'a client received two responses to one request',
   I13: () => 'a write completed although one of the replicas never received it',
   I14: (node) => `a request at ${node} did not get its turn, so it could starve`,
+  I15: () => 'the replicas disagree about which deleted keys they have freed',
   M1: () => 'the replicas disagree about the membership of the group',
   M2: (node) => `${node} may still serve reads although it was removed from the group`,
   M3: () => 'the membership changed in a way that can lose data',

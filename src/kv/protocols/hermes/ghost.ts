@@ -67,11 +67,13 @@ export interface GhostKey {
   floor: Ts;
   /** The latest request of each node that was overtaken while it was first in line. */
   overtaken?: Map<NodeId, OvertakenRequest>;
+  /** The epoch of the last sweep that freed the key. All timestamps of earlier generations count as zero. */
+  readonly freedIn?: number;
 }
 
 interface GhostOp {
   readonly key: Key;
-  readonly before: Ts;
+  before: Ts;
   readonly attempts: string[];
 }
 
@@ -88,6 +90,8 @@ export interface HermesGhost extends MembershipGhost {
   readonly keys: Map<Key, GhostKey>;
   /** The client requests that have not received a response, keyed by node and request id. */
   readonly ops: Map<string, GhostOp>;
+  /** The epoch of the last sweep that any node has applied. */
+  sweptIn?: number;
 }
 
 export const hermesGhost = plainGhost<HermesGhost>(
@@ -182,6 +186,9 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     const role = view.full.some((ref) => ref.id === self.id) ? 'full' : 'shadow';
     g.nodes.set(node, { ref: self, epoch: view.epoch, role });
     const name = refName(self);
+    const gen = view.gen[self.id] as number;
+    const hasSwept = gen > (g.installs.get(name)?.[0] ?? gen);
+    if (hasSwept && gen > (g.sweptIn ?? 0)) onSweep(g, name, gen);
     g.installs.set(name, [...(g.installs.get(name) ?? []), view.epoch]);
   },
   leave(g, node, event) {
@@ -232,6 +239,24 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
   reply: onReply,
 };
+
+/** Forgets the history of each key that is deleted at the first node to apply a sweep (I15). */
+function onSweep(g: HermesGhost, node: string, epoch: number): void {
+  g.sweptIn = epoch;
+  for (const [name, { updates, held, seen }] of g.keys) {
+    const last = updates.get(held.get(node)?.at(-1)?.ts ?? '');
+    if (last?.value !== null) continue;
+    if (compareTs(last.ts, seen) < 0)
+      recordViolation(g, 'I15', `${name} was freed although ${formatTs(seen)} was observed`);
+    g.keys.set(name, { ...newGhostKey(), freedIn: epoch });
+    for (const op of g.ops.values()) if (op.key === name) op.before = ZERO;
+  }
+}
+
+/** Reports whether a sweep has freed the key since this timestamp was issued. */
+export function isSwept(g: HermesGhost, key: Key, ts: Ts): boolean {
+  return g.sweptIn !== undefined && ts.g < (g.keys.get(key)?.freedIn ?? 0);
+}
 
 interface Issue {
   readonly base: Ts;
@@ -287,7 +312,7 @@ function recordUpdate(
 /** Records that the node now holds the event's timestamp for the key. */
 function recordHeld(g: HermesGhost, node: NodeId, key: GhostKey, event: ProtocolEvent): void {
   const ghostNode = g.nodes.get(node);
-  if (ghostNode === undefined) return;
+  if (ghostNode === undefined || ghostNode.epoch < (key.freedIn ?? 0)) return;
   const name = refName(ghostNode.ref);
   const heldRanges = key.held.get(name) ?? [];
   const last = heldRanges.at(-1);
@@ -433,9 +458,11 @@ function markFailed(g: HermesGhost, name: Key, update: GhostUpdate): void {
 }
 
 function getGhostKey(g: HermesGhost, event: ProtocolEvent): GhostKey {
-  return getOrCreate(g.keys, event.key as Key, () => {
-    return { updates: new Map(), held: new Map(), seen: ZERO, done: ZERO, floor: ZERO };
-  });
+  return getOrCreate(g.keys, event.key as Key, newGhostKey);
+}
+
+function newGhostKey(): GhostKey {
+  return { updates: new Map(), held: new Map(), seen: ZERO, done: ZERO, floor: ZERO };
 }
 
 function findUpdate(g: HermesGhost, event: ProtocolEvent): GhostUpdate | undefined {

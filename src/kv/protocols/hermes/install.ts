@@ -6,7 +6,8 @@ import { respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
 import { restartGroups } from './groups.ts';
 import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
-import { inKeyOrder } from './records.ts';
+import { inKeyOrder, isIdle } from './records.ts';
+import { dropDeletedKeys } from './sweep.ts';
 import { ZERO } from './timestamp.ts';
 import { updateTransfer } from './transfer.ts';
 import { resetTurns } from './turns.ts';
@@ -15,7 +16,10 @@ import { resetTurns } from './turns.ts';
 export function install(s: Core, view: View): void {
   const wasFull = s.installed?.full === true;
   const installed = deriveInstalled(s, view);
+  // The generation reveals a sweep even to a node that has skipped its view.
+  if (s.installed !== undefined && s.installed.gen !== installed.gen) dropDeletedKeys(s);
   s.installed = installed;
+  s.hold = 'none';
   s.eager = [];
   s.listing = undefined;
   restartGroups(s, installed);
@@ -30,7 +34,7 @@ function affectedKeys(s: Core): KeyRecord[] {
   for (const rec of s.keys.loaded()) {
     rec.tally = undefined;
     s.keys.mayBeIdle(rec);
-    if (rec.state !== 'V' || rec.pend !== undefined || rec.turns !== undefined) records.push(rec);
+    if (!isIdle(rec)) records.push(rec);
   }
   return inKeyOrder(records);
 }
@@ -103,6 +107,7 @@ export function stop(s: Core): void {
   }
   s.queued = 0;
   s.groups = undefined;
+  s.hold = 'none';
   s.eager = [];
   s.transfer = undefined;
   s.listing = undefined;

@@ -7,7 +7,14 @@ import type { Bytes, Key } from '../../../base/operation.ts';
 import type { InvariantTriggers, Invariant, GlobalState } from '../machine.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import { type View, includesRef } from '../membership.ts';
-import { type GhostKey, type HermesGhost, isClean, highestView, latestView } from './ghost.ts';
+import {
+  type GhostKey,
+  type HermesGhost,
+  isClean,
+  isSwept,
+  highestView,
+  latestView,
+} from './ghost.ts';
 import { grantName, refName } from './membership-ghost.ts';
 import type { HermesMessage, Inv } from './messages.ts';
 import { formatValue } from '../script/operation-syntax.ts';
@@ -38,7 +45,7 @@ const sameValue: Check = (world) => {
     for (const { core } of members) {
       if (!isValid(core, key)) continue;
       first ??= core;
-      if (!holdSameVersion(first, core, key))
+      if (!holdSameVersion(world.ghost, first, core, key))
         return `${key} is Valid with ${show(first, key)} and ${show(core, key)}`;
     }
   }
@@ -74,7 +81,7 @@ function checkAgainstIssued(
   value: Bytes | null,
   rmw: boolean,
 ): string | undefined {
-  if (compareTs(ts, ZERO) === 0) return undefined;
+  if (compareTs(ts, ZERO) === 0 || isSwept(g, key, ts)) return undefined;
   const update = g.keys.get(key)?.updates.get(formatTs(ts));
   if (update?.value === value && update.rmw === rmw) return undefined;
   const name = `${key} ${formatTs(ts)}`;
@@ -119,7 +126,7 @@ function findLostUpdate(
   members: readonly CoreHolder[],
 ): string | undefined {
   return findKey(world, members, (key, { done }, core) => {
-    const ts = core.keys.peek(key)?.ts ?? ZERO;
+    const ts = getTs(world.ghost, core.keys.peek(key));
     if (compareTs(ts, done) >= 0) return undefined;
     return `${key} ${formatTs(done)} completed, but ${nodeName(core.self.id)} has ${formatTs(ts)}`;
   });
@@ -129,7 +136,7 @@ function findLostUpdate(
 const validIsCommitted: Check = (world) => findRecord(world, checkCommitted);
 
 function checkCommitted(rec: KeyRecord, core: Core, g: HermesGhost): string | undefined {
-  if (rec.state !== 'V' || compareTs(rec.ts, ZERO) === 0) return undefined;
+  if (rec.state !== 'V' || compareTs(getTs(g, rec), ZERO) === 0) return undefined;
   const key = g.keys.get(rec.key) as GhostKey;
   const update = key?.updates.get(formatTs(rec.ts));
   if (update !== undefined && isClean(g, key, update)) return undefined;
@@ -140,7 +147,7 @@ function checkCommitted(rec: KeyRecord, core: Core, g: HermesGhost): string | un
 const freshReads: Check = (world) =>
   findKey(world, world.nodes, (key, { seen }, core) => {
     const keyRecord = core.keys.peek(key);
-    const ts = keyRecord?.ts ?? ZERO;
+    const ts = getTs(world.ghost, keyRecord);
     if (compareTs(ts, seen) >= 0 || (keyRecord !== undefined && keyRecord.state !== 'V'))
       return undefined;
     if (!isLeased(world, core) || !isOperational(core, 0)) return undefined;
@@ -162,6 +169,22 @@ function checkFullMember(rec: KeyRecord, core: Core): string | undefined {
   if (rec.pend === undefined || core.installed?.full === true) return undefined;
   return `${nodeName(core.self.id)} is not a full member, but has ${rec.key} in state ${stateName(rec)}`;
 }
+
+/** I15: a key that one node has freed is deleted at every member, and each drops it with the same sweep. */
+const freedEverywhere: Check = (world) => {
+  if (world.ghost.sweptIn === undefined) return undefined;
+  const violation = findKey(
+    world,
+    world.nodes,
+    (key, { freedIn = 0 }, { keys, installed, self }) => {
+      const rec = keys.peek(key);
+      if (rec === undefined || rec.v === 0 || rec.g >= freedIn) return undefined;
+      if (!rec.hasValue && (installed?.gen ?? 0) < freedIn) return undefined;
+      return `${key} was freed in epoch ${freedIn}, but ${nodeName(self.id)} has ${formatTs(rec.ts)}`;
+    },
+  );
+  return violation ?? world.ghost.broken.get('I15');
+};
 
 /** Invariant M2: only full members of the latest chosen view hold a lease. */
 const onlyMembersHoldLeases: Check = (world) => {
@@ -195,7 +218,7 @@ function latestChosen(g: HermesGhost): View | undefined {
   return highestView(g.chosen);
 }
 
-/** The invariants I1 to I14, M1 to M4 and M6, keyed by id. */
+/** The invariants I1 to I15, M1 to M4 and M6, keyed by id. */
 export const hermesInvariants: Readonly<Record<string, Check>> = {
   I1: sameValue,
   I2: oneValue,
@@ -211,6 +234,7 @@ export const hermesInvariants: Readonly<Record<string, Check>> = {
   I12: recordedViolation('I12'),
   I13: recordedViolation('I13'),
   I14: recordedViolation('I14'),
+  I15: freedEverywhere,
   M1: recordedViolation('M1'),
   M2: onlyMembersHoldLeases,
   M3: recordedViolation('M3'),
@@ -290,11 +314,16 @@ function isValid(core: Core, key: Key): boolean {
   return keyRecord === undefined || keyRecord.state === 'V';
 }
 
-function holdSameVersion(a: Core, b: Core, key: Key): boolean {
+/** Returns the timestamp of a record, which counts as zero at a node that has yet to apply the sweep that frees it. */
+function getTs(g: HermesGhost, rec: KeyRecord | undefined): Ts {
+  return rec === undefined || isSwept(g, rec.key, rec.ts) ? ZERO : rec.ts;
+}
+
+function holdSameVersion(g: HermesGhost, a: Core, b: Core, key: Key): boolean {
   const first = a.keys.peek(key);
   const second = b.keys.peek(key);
   if (first === second) return true;
-  const order = compareTs(first?.ts ?? ZERO, second?.ts ?? ZERO);
+  const order = compareTs(getTs(g, first), getTs(g, second));
   return order === 0 && sameBytes(first?.value ?? null, second?.value ?? null);
 }
 

@@ -47,6 +47,8 @@ export class KeyRecord implements TimerOwner, Ts {
   rmw = false;
   /** Whether the row holds the current `ts`, `rmw` and `lastWriter`. */
   isStored = false;
+  /** Whether the key had no value when it was last read or stored, so that unloading it need not touch its row. */
+  isTombstone = false;
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
   turns: Turns | undefined = undefined;

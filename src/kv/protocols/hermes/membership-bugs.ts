@@ -15,6 +15,11 @@ const AVAILABILITY_ONLY = {
   cannot: 'the result is an unavailable store, which any history allows; liveness.test.ts finds it',
 } as const;
 
+const FREQUENT_SWEEPS = {
+  options: { sweepBytes: 1 },
+  run: { nemesis: 'messages:lose', workload: 'crud', nodes: 3 },
+} as const;
+
 export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-check',
@@ -232,5 +237,23 @@ export const MEMBERSHIP_BUGS = [
     smallest: '3 nodes, 1 crash',
     explore: MEMBERSHIP_NOT_EXPLORED,
     run: AVAILABILITY_ONLY,
+  },
+  {
+    name: 'sweep-without-draining',
+    id: 'M45',
+    breaks: 'a node agrees to a sweep while its updates are incomplete',
+    anomaly: 'a deletion is dropped before every member has it, so the key reappears',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep: 8 steps',
+    explore: '2-w10-d10-swp1',
+    ...FREQUENT_SWEEPS,
+  },
+  {
+    name: 'sweep-only-valid',
+    id: 'M46',
+    breaks: 'a sweep keeps the record of a deleted key that is not Valid',
+    anomaly: 'a later write is ordered before the deletion, and is lost',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep: 10 steps',
+    explore: '2-w10-d10-swp1',
+    ...FREQUENT_SWEEPS,
   },
 ] as const satisfies readonly BugInfo[];

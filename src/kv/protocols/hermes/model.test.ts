@@ -107,6 +107,8 @@ const BUGS = [
   ['M26', '3-w1-o3', 2],
   ['M27', '2-w01-r1-o3', 4],
   ['M30', '3-w11', 9],
+  ['M45', '2-w10-d10-swp1', 8],
+  ['M46', '2-w10-d10-swp1', 10],
 ] as const;
 
 describe('injected bugs', () => {

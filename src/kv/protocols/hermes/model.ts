@@ -49,6 +49,7 @@ export function hermesModel(
         self: core.self,
         epoch: core.installed?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
+        hold: core.hold,
       }),
       // Only queued requests are batched or wait for their turn.
       atOnce: !options.batchRmws && !options.turns,
@@ -74,7 +75,7 @@ const STALE_MESSAGE_BUGS = [
 ];
 
 /**
- * Returns whether a message can no longer have an effect. A node's epoch and timestamps only grow, and a validated
+ * Returns whether a message can no longer have an effect. A node's epoch only grows, as do its timestamps within an epoch, and a validated
  * timestamp is never invalidated.
  */
 function isObsolete(m: HermesMessage, { core }: State): boolean {
@@ -114,6 +115,7 @@ function symmetricNodes(bounds: Bounds): readonly (readonly NodeId[])[] {
   // `replay-new-timestamp`, because every node then generates timestamps.
   if (bounds.restarts > 0 || bounds.bugs.includes('replay-new-timestamp')) return [];
   const members = Array.from({ length: bounds.nodes }, (_, id) => id);
-  const passiveNodes = members.filter((id) => !bounds.writes[id] && !bounds.rmws[id]);
+  const updates = [bounds.writes, bounds.rmws, bounds.deletes, bounds.pipelines];
+  const passiveNodes = members.filter((id) => updates.every((counts) => !counts[id]));
   return passiveNodes.length > 1 ? [passiveNodes] : [];
 }

@@ -49,6 +49,12 @@ export const HERMES_OPTIONS = {
     others: [],
     about: 'a removal from a key that was never written creates no record',
   },
+  sweepBytes: {
+    default: 4 * 1024 * 1024,
+    sinceRevision: 7,
+    others: [1],
+    about: 'size of the deleted keys that are swept after one second; 0 disables sweeps',
+  },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
   maxAttempts: {
     default: 32,

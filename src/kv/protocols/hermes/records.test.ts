@@ -50,3 +50,40 @@ test('records keep their contents, and only those in use or with a huge timestam
     expect(records.values().map(describeRecord)).toEqual([...expected.values()]);
   }
 });
+
+test('a sweep drops exactly the idle records without a value, and their rows are reused', () => {
+  for (let seed = 0; seed < cases(10); seed++) {
+    const source = random(seed);
+    const records = new KeyRecords();
+    const expected = new Map<string, 'present' | 'deleted' | 'in use'>();
+    const listDeleted = () => [...expected.keys()].filter((key) => expected.get(key) === 'deleted');
+    for (let step = 1; step <= 2000; step++) {
+      const key = `k${source.below(60)}`.padEnd(source.pick([0, 100]), '.');
+      const form = source.pick([key, toView(key)]);
+      const found = records[source.pick(['peek', 'borrow', 'get', 'getInUse'] as const)](form);
+      if ((found !== undefined) !== expected.has(key)) expect.fail(`seed ${seed}, step ${step}`);
+      const rec = records.get(form) ?? records.add(form, 'V', SELF);
+      if (source.chance(2, 3)) {
+        rec.ts = { v: step, c: 0, g: 1 };
+        rec.value = source.pick([null, new Uint8Array(60)]);
+      }
+      rec.state = source.pick(['V', 'V', 'V', 'I']);
+      expected.set(key, rec.state === 'I' ? 'in use' : rec.hasValue ? 'present' : 'deleted');
+      records.mayBeIdle(rec);
+      records.storeIdle();
+      if (source.chance(1, 100)) records.reclaim(step * 10_000);
+      if (!source.chance(1, 40)) continue;
+      const deleted = listDeleted();
+      const sizes = deleted.map(({ length }) => (length === 100 ? 156 : 56));
+      expect(records.deletedBytes).toBe(sizes.reduce((sum, size) => sum + size, 0));
+      expect(records.dropDeleted()).toBe(deleted.length);
+      for (const dropped of deleted) expected.delete(dropped);
+      expect([records.size, new Set(records.keys())]).toEqual([
+        expected.size,
+        new Set(expected.keys()),
+      ]);
+    }
+    records.reclaim(Infinity);
+    expect(records.freeBytes).toBeGreaterThanOrEqual((records.rowCount - expected.size) * 56);
+  }
+});

@@ -13,10 +13,11 @@ import { KeyRecord } from './key-record.ts';
 import { LoadedKeys } from './loaded-keys.ts';
 import type { KeyState } from './state.ts';
 import { ZERO } from './timestamp.ts';
+import { Tombstones } from './tombstones.ts';
 
 /**
  * The offsets of a row's fields. `ORIGIN` holds the coordinator's virtual id, the index of the last writer and the RMW flag.
- * `SLOT` is the record into which the key was last loaded, which may hold another key by now.
+ * `SLOT` is the record into which the key was last loaded, which may hold another key by now, or the mark of a tombstone.
  */
 const VERSION = 0;
 const GENERATION = 4;
@@ -25,9 +26,13 @@ const SLOT = 12;
 const FIELD_BYTES = 16;
 const MAX_FIELD = 0x7fff_ffff;
 const MAX_HALF_FIELD = 0x7fff;
+/** The time between two deletions of dead rows, which leaves most of it to requests. */
+const RECLAIM_INTERVAL_US = 4000;
 
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
+  #tombstones = new Tombstones(this.#table, SLOT);
+  #nextReclaimUs = 0;
   #loaded = this.#newPool();
   #loadedKeys = new LoadedKeys();
   /** The record that `borrow` returns for every idle key. */
@@ -41,7 +46,29 @@ export class KeyRecords {
   readonly #latest = new Map<Key, KeyRecord>();
 
   get size(): number {
-    return this.#table.size;
+    return this.#table.size - this.#tombstones.deadRows;
+  }
+
+  get rowCount(): number {
+    return this.#table.rowCount;
+  }
+
+  /** The size of the idle records without a value. */
+  get deletedBytes(): number {
+    return this.#tombstones.bytes;
+  }
+
+  /** Drops the idle records without a value, and returns their number. `reclaim` frees their memory. */
+  dropDeleted(): number {
+    this.#latest.clear();
+    return this.#tombstones.sweep();
+  }
+
+  /** Frees the memory of some dropped records. The protocol cannot observe this, so it needs no timer of its own. */
+  reclaim(nowUs: number): void {
+    if (this.#tombstones.deadRows === 0 || nowUs < this.#nextReclaimUs) return;
+    this.#nextReclaimUs = nowUs + RECLAIM_INTERVAL_US;
+    this.#tombstones.deleteSome();
   }
 
   get(key: KeyLike): KeyRecord | undefined {
@@ -55,7 +82,7 @@ export class KeyRecords {
   peek(key: KeyLike): KeyRecord | undefined {
     const cached = this.#findCached(key);
     if (cached !== undefined) return cached;
-    const row = this.#table.find(key);
+    const row = this.#findRow(key);
     if (row === NO_ROW) return undefined;
     return this.#findLoaded(row) ?? this.#read(row, key, new KeyRecord(this.#table));
   }
@@ -102,11 +129,13 @@ export class KeyRecords {
     rec.rmw = false;
     rec.lastWriter = self;
     rec.state = state;
+    rec.isTombstone = false;
     return this.#load(rec, key);
   }
 
   clear(): void {
     this.#table = new KeyTable(FIELD_BYTES);
+    this.#tombstones = new Tombstones(this.#table, SLOT);
     this.#loaded = this.#newPool();
     this.#loadedKeys = new LoadedKeys();
     this.#borrowed = undefined;
@@ -115,21 +144,23 @@ export class KeyRecords {
     this.#latest.clear();
   }
 
-  /** Yields all keys in the order of insertion. */
-  keys(): Iterable<Key> {
-    return this.#table.keys();
+  /** Yields all keys in the order of their rows. */
+  *keys(): Generator<Key, void> {
+    for (let row = 0; row < this.rowCount; row++) {
+      const key = this.keyAt(row);
+      if (key !== undefined) yield key;
+    }
   }
 
   get freeBytes(): number {
     return this.#table.freeBytes;
   }
 
-  /** Returns the key at a position in the order of insertion, provided that none has been removed. */
-  keyAt(index: number): Key {
-    return String(this.#table.key(index));
+  keyAt(row: number): Key | undefined {
+    return this.#tombstones.isDead(row) ? undefined : this.#table.name(row);
   }
 
-  /** Loads all records, in the order of insertion. */
+  /** Loads all records, in the order of their rows. */
   values(): KeyRecord[] {
     return Array.from(this.keys(), (key) => this.get(key) as KeyRecord);
   }
@@ -165,12 +196,15 @@ export class KeyRecords {
   }
 
   #findRow(key: KeyLike): number {
-    return this.#findCached(key)?.row ?? this.#table.find(key);
+    const row = this.#findCached(key)?.row ?? this.#table.find(key);
+    if (row === NO_ROW || !this.#tombstones.isDead(row)) return row;
+    this.#tombstones.deleteDead(row);
+    return NO_ROW;
   }
 
   #findLoaded(row: number): KeyRecord | undefined {
     const slot = this.#table.int(row, SLOT);
-    return this.#loadedKeys.rows[slot] === row ? this.#loaded.find(slot) : undefined;
+    return slot >= 0 && this.#loadedKeys.rows[slot] === row ? this.#loaded.find(slot) : undefined;
   }
 
   #newPool(): Pool<KeyRecord> {
@@ -188,12 +222,14 @@ export class KeyRecords {
     rec.rmw = (origin & 1) === 1;
     rec.lastWriter = this.#writers[(origin >> 1) & MAX_HALF_FIELD] as NodeRef;
     rec.isStored = true;
+    rec.isTombstone = fields.getInt32(at + SLOT, true) < 0;
     rec.moveTo(row, key);
     return rec;
   }
 
   #load(rec: KeyRecord, key: KeyLike): KeyRecord {
     const { row, slot } = rec;
+    if (rec.isTombstone) this.#tombstones.remove(row);
     this.#table.setInt(row, SLOT, slot);
     this.#candidates.push(slot);
     this.#loadedKeys.set(slot, row, key);
@@ -214,10 +250,12 @@ export class KeyRecords {
     fields.setInt32(at + GENERATION, g, true);
     fields.setInt32(at + ORIGIN, origin, true);
     rec.isStored = true;
+    rec.isTombstone = !rec.hasValue;
   }
 
   #unload(rec: KeyRecord): void {
     if (this.#latest.size > 0) this.#latest.set(rec.key, rec.copyIdle());
+    if (rec.isTombstone) this.#tombstones.add(rec.row);
     this.#loadedKeys.rows[rec.slot] = NO_ROW;
     rec.moveTo(NO_ROW, '');
     this.#loaded.release(rec);

@@ -12,6 +12,7 @@ import { type HermesMessage, ReusableMessage } from './messages.ts';
 import { loadCore, saveCore } from './save.ts';
 import { settle } from './settle.ts';
 import { type Core, STATE_NAMES, setValue, isOperational, getOrCreateRecord } from './state.ts';
+import { checkDrained, holdUpdates, isSweepDue } from './sweep.ts';
 
 export type ReplicaState<S> = Replica<Core, S>;
 
@@ -32,6 +33,12 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
   install,
   stop,
   serves: isOperational,
+  sweeps: {
+    isEnabled: ({ options }) => options.sweepBytes > 0,
+    isDue: isSweepDue,
+    hold: holdUpdates,
+    checkDrained,
+  },
   status({ installed, transfer, census, keys, present, counters }) {
     const states = STATE_NAMES.map((name, i) => [name, census[i] as number]);
     return {

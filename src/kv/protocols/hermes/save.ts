@@ -39,6 +39,7 @@ import {
   type Transfer,
   type Turns,
   type KeyWaiters,
+  HOLDS,
   setState,
   setValue,
   getOrCreateRecord,
@@ -47,6 +48,7 @@ import { listClients, setClients } from './update-clients.ts';
 
 const LOST = 1;
 const HAS_GROUPS = 2;
+const HOLD_SHIFT = 2;
 
 /** Serializes the state of the data path. It must be called between steps. */
 export function saveCore(s: Core, w: Writer): void {
@@ -54,7 +56,8 @@ export function saveCore(s: Core, w: Writer): void {
   w.uint(s.nowUs);
   writeMaybe(w, s.installed?.view, VIEW.write);
   TIME.write(w, s.leaseUntilUs);
-  w.u8((s.lost ? LOST : 0) | (s.groups === undefined ? 0 : HAS_GROUPS));
+  const hold = HOLDS.indexOf(s.hold) << HOLD_SHIFT;
+  w.u8((s.lost ? LOST : 0) | (s.groups === undefined ? 0 : HAS_GROUPS) | hold);
   writeMaybe(w, s.random, RANDOM.write);
   w.uint(s.roundTripUs);
   w.uint(s.deadlineArmedUs);
@@ -85,6 +88,7 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.leaseUntilUs = TIME.read(r);
   const flags = r.u8();
   s.lost = (flags & LOST) !== 0;
+  s.hold = HOLDS[flags >> HOLD_SHIFT] ?? 'none';
   s.random = readMaybe(r, RANDOM.read);
   s.roundTripUs = r.uint();
   s.deadlineArmedUs = r.uint();

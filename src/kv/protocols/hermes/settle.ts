@@ -19,6 +19,7 @@ import {
   remove,
   takeUpdates,
 } from './queue.ts';
+import { inKeyOrder } from './records.ts';
 import {
   type Core,
   type Doomed,
@@ -44,6 +45,7 @@ export function settle(s: Core): void {
     if (s.eager.length > 0) replayEagerly(s);
   } while (unsettled.length > 0);
   s.keys.storeIdle();
+  s.keys.reclaim(s.nowUs);
 }
 
 function advanceKey(s: Core, rec: KeyRecord): void {
@@ -89,7 +91,7 @@ function serveUpdates(
       // Every request of this queue entry has expired, so there is nothing to issue.
     } else if (!isOperational(s)) {
       for (const request of head) respond(s, request, unavailableError(s));
-    } else if (mustWaitForTurn(s, rec, head[0] as Request)) {
+    } else if (s.hold !== 'none' || mustWaitForTurn(s, rec, head[0] as Request)) {
       return;
     } else if (canBatch(s, rec, waiting)) {
       issueBatch(s, installed, rec, waiting);
@@ -194,6 +196,13 @@ function replayUs(s: Core, installed: InstalledView): number {
 export function onReplay(s: Core, installed: InstalledView, rec: KeyRecord): void {
   rec.replayArmed = false;
   if (isReplayable(s, installed, rec) && hasWaiters(s, rec)) replay(s, installed, rec, false);
+}
+
+/** Replays every Invalid key, even if no request waits for it. */
+export function replayInvalidKeys(s: Core): void {
+  const installed = s.installed as InstalledView;
+  const records = s.keys.loaded().filter((rec) => isReplayable(s, installed, rec));
+  for (const rec of inKeyOrder(records)) replay(s, installed, rec, false);
 }
 
 /** Reports whether the key's last writer is no longer a full member, so that no node may be completing the update. */

@@ -157,7 +157,7 @@ export interface InstalledView {
   readonly view: View;
   /** Whether this node is a full member, rather than a shadow replica that is still copying data. */
   readonly full: boolean;
-  /** The epoch in which this node joined the view, which is the generation component of its timestamps. */
+  /** The epoch in which this node joined the view or last swept, which is the generation component of its timestamps. */
   readonly gen: number;
   /** The members, indexed by id. */
   readonly members: readonly (NodeRef | undefined)[];
@@ -177,6 +177,8 @@ export interface Transfer extends TransferProgress {
    */
   attempts: number;
 }
+
+export const HOLDS = ['none', 'draining', 'drained'] as const;
 
 export interface Core extends DataPath {
   readonly config: Config<HermesTiming>;
@@ -201,6 +203,8 @@ export interface Core extends DataPath {
   eager: Key[];
   eagerRunning: number;
   groups: Groups | undefined;
+  /** Whether a sweep holds back new updates until the next view, and whether the earlier ones are complete (D-3). */
+  hold: (typeof HOLDS)[number];
   /** The state transfer in progress, if this node is a shadow. */
   transfer: Transfer | undefined;
   /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
@@ -211,7 +215,7 @@ export interface Core extends DataPath {
   roundTripUs: number;
   /** The number of keys in each state, in the order of `STATE_NAMES`. */
   readonly census: number[];
-  /** The number of keys that have a value. A deleted key keeps its record and timestamp. */
+  /** The number of keys that have a value. A deleted key keeps its record and timestamp until a sweep. */
   present: number;
   readonly counters: Record<Counter, number>;
   /**
@@ -241,6 +245,8 @@ export const COUNTERS = [
   'unknown',
   'overloads',
   'dropped',
+  'sweeps',
+  'freedRecords',
 ] as const;
 export type Counter = (typeof COUNTERS)[number];
 

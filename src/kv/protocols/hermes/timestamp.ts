@@ -2,7 +2,7 @@
  * The logical timestamp of an update (§3.1 of the paper; R-1.1, R-1.2).
  *
  * `v` is the version of the key, `c` is the virtual id of the coordinator (`c mod 64` is its node id), and `g` is the
- * epoch in which the coordinator joined the view, which keeps timestamps unique across restarts. Timestamps are ordered
+ * epoch in which the coordinator joined the view or last swept, which keeps timestamps unique across both. Timestamps are ordered
  * by v, then c, then g.
  */
 import { MAX_NODES } from '../../../base/node-name.ts';

@@ -3,7 +3,7 @@
  * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember } from '../membership.ts';
+import { type View, includesRef, isMember, isSweep } from '../membership.ts';
 import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
@@ -15,8 +15,12 @@ import { pruneGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { validateView } from './validate-view.ts';
 import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
+import { resetSweep } from './sweep.ts';
 
 export const HOLD_TIMER = 'membership hold';
+
+/** A log is compacted after about this many records or views, because only its last record matters. */
+export const MAX_RECORDS = 64;
 
 /** Sends a membership message. A message from this node to itself is queued until log position `after` is durable. */
 export function sendTo(
@@ -61,7 +65,10 @@ export function learnView(step: MembershipStep, view: View): void {
   s.defeats = 0;
   pruneGrants(s.grants, view, nowUs);
   out.cancelTimer(HOLD_TIMER);
-  persist(step);
+  // Sweeps never stop adding views, so their log cannot wait for the next boot to be compacted.
+  if (s.sweep === undefined || view.epoch % MAX_RECORDS !== 0) persist(step);
+  else s.recordLsn = out.checkpoint([buildRecord(s)]);
+  if (s.sweep !== undefined) resetSweep(step, s.sweep, view);
   if (out.quiet !== true) out.event({ type: 'chosen', detail: view });
   const isRemoved = !isMember(view, s.self) && (view.maxInc[s.self.id] ?? 0) >= s.self.inc;
   if (isRemoved) retire(step);
@@ -269,7 +276,10 @@ export function onHold(step: MembershipStep, from: NodeId, m: Hold): void {
  */
 export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const { s } = step;
-  if (findProposal(step, m) === undefined) return;
+  const proposal = findProposal(step, m);
+  if (proposal === undefined) return;
+  // An older build that has started during a sweep rejects its view, but the other acceptors can still choose it.
+  if (m.why === 'invalid' && proposal.value !== null && isSweep(proposal.value)) return;
   if (m.why === 'behind') return sendTo(step, from, { kind: 'DECIDE', view: s.chosen });
   s.round = Math.max(s.round, m.promised.round);
   s.proposal = null;

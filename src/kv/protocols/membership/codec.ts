@@ -9,7 +9,12 @@ import { BALLOT, type Ballot } from '../paxos/ballot.ts';
 import { type CodecsByKind, byKind, messageCodec } from '../message-codec.ts';
 import type { RecordCodec } from '../protocol.ts';
 import { ID, REF, VIEW } from '../view-codec.ts';
-import type { Heartbeat, MembershipMessage } from './messages.ts';
+import {
+  type Heartbeat,
+  type MembershipMessage,
+  SWEEP_PHASES,
+  type ViewRequest,
+} from './messages.ts';
 
 /** A node's persistent state: the latest known view and, for an acceptor, its Paxos state for the next view. */
 export interface AcceptorRecord {
@@ -72,6 +77,21 @@ const HEARTBEAT: Codec<Heartbeat> = {
   },
 };
 
+const PHASE_UNIT = 2 ** 48;
+
+/** The phase of a sweep is encoded above the epoch. Older builds know no view after such an epoch, and so ignore the request. */
+const VIEW_REQUEST: Codec<ViewRequest> = {
+  write(w, { epoch, sweep }) {
+    w.uint(epoch + (sweep === undefined ? 0 : (SWEEP_PHASES.indexOf(sweep) + 1) * PHASE_UNIT));
+  },
+  read(r) {
+    const number = r.uint();
+    const sweep = SWEEP_PHASES[Math.floor(number / PHASE_UNIT) - 1];
+    if (sweep === undefined) return { kind: 'VIEW_REQ', epoch: number };
+    return { kind: 'VIEW_REQ', epoch: number % PHASE_UNIT, sweep };
+  },
+};
+
 const BALLOT_FIELDS = { slot: UINT, ballot: BALLOT };
 
 const CODECS: CodecsByKind<MembershipMessage> = {
@@ -84,7 +104,7 @@ const CODECS: CodecsByKind<MembershipMessage> = {
   HOLD: { ...BALLOT_FIELDS, leftUs: UINT },
   NACK: { ...BALLOT_FIELDS, why: oneOf('ballot', 'behind', 'invalid'), promised: BALLOT },
   DECIDE: { view: VIEW },
-  VIEW_REQ: { epoch: UINT },
+  VIEW_REQ: VIEW_REQUEST,
   RELINQUISH: {},
 };
 

@@ -12,6 +12,7 @@ import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
 import { type MembershipStep, hasBug } from './state.ts';
+import { driveSweep } from './sweep.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 
@@ -39,6 +40,7 @@ export function sendHeartbeats(step: MembershipStep): void {
   onHeartbeat(step, s.self, message);
   checkLeaseExpiry(step);
   checkDataLoss(step);
+  if (s.sweep !== undefined) driveSweep(step, s.sweep);
   if (s.acceptor !== null) considerProposal(step, s.acceptor);
 }
 
@@ -125,7 +127,7 @@ function checkDataLoss({ s, out, port }: MembershipStep): void {
 }
 
 /** Proposes a new view if one is needed and the acceptors with lower ids have had time to propose first. */
-function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
+export function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
   const { s, nowUs } = step;
   const observer = createObserver(step);
   const assessment = assessMembers(observer);

@@ -79,10 +79,16 @@ export interface Decide {
   readonly view: View;
 }
 
+/** In turn, a node supports a sweep, holds back new updates, and has completed the others (D-2, D-3). */
+export const SWEEP_PHASES = ['ready', 'held', 'drained'] as const;
+export type SweepPhase = (typeof SWEEP_PHASES)[number];
+
 /** A request for the latest view, if it is newer than `epoch`. */
 export interface ViewRequest {
   readonly kind: 'VIEW_REQ';
   readonly epoch: number;
+  /** The sender's phase, if it waits for the view that ends a sweep. */
+  readonly sweep?: SweepPhase;
 }
 
 /** Announces that this incarnation has permanently stopped serving (L-7). */
@@ -135,7 +141,7 @@ export function formatMembershipMessage(m: MembershipMessage): string {
     case 'DECIDE':
       return `DECIDE ${printView(m.view)}`;
     case 'VIEW_REQ':
-      return `VIEW_REQ ${m.epoch}`;
+      return `VIEW_REQ ${m.epoch}${m.sweep === undefined ? '' : ` sweep ${m.sweep}`}`;
     case 'RELINQUISH':
       return 'RELINQUISH';
   }

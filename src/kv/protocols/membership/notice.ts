@@ -1,7 +1,8 @@
 /** The membership events that a replica logs at the default level: view changes and lease changes. */
-import type { NodeRef } from '../../../base/operation.ts';
+import { nodeName } from '../../../base/node-name.ts';
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
-import { type View, printView } from '../membership.ts';
+import { type View, isSweep, printView } from '../membership.ts';
 
 /** Returns the log line for an event, or undefined if the event appears only in traces. */
 export function formatNotice(event: ProtocolEvent): string | undefined {
@@ -13,14 +14,18 @@ interface Detail {
   readonly view: View;
   readonly promoted: boolean;
   readonly agoUs: number;
+  readonly nodes: readonly NodeId[];
 }
 
 const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   install: ({ self, view, promoted }) => {
+    if (isSweep(view)) return `${printView(view)}: freed the deleted keys`;
     const isShadow = view.shadow.some((ref) => ref.id === self.id);
     return `${printView(view)}${isShadow ? ': copying data' : promoted ? ': promoted to full member' : ''}`;
   },
   leave: ({ view }) => `${printView(view)}: removed from the view, discarded all data`,
+  'sweep-blocked': ({ nodes }) =>
+    `deleted keys cannot be freed without ${nodes.map(nodeName).join(', ')}: check for an older build, sweepBytes=0 or a broken link`,
   serves: () => 'lease acquired: serving requests',
   lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
   lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,

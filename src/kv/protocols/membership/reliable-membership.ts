@@ -14,6 +14,7 @@ import { type Acceptor, newAcceptor } from '../paxos/acceptor.ts';
 import { majority } from '../paxos/proposer.ts';
 import {
   HOLD_TIMER,
+  MAX_RECORDS,
   learnView,
   onAccept,
   onAcceptedBy,
@@ -29,13 +30,20 @@ import {
 } from './agreement.ts';
 import type { AcceptorRecord } from './codec.ts';
 import { isAlive, newDetector } from './detector.ts';
-import { HEARTBEAT_TIMER, sendHeartbeats, onHeartbeat, onHeartbeatAck } from './heartbeat.ts';
+import {
+  HEARTBEAT_TIMER,
+  considerProposal,
+  sendHeartbeats,
+  onHeartbeat,
+  onHeartbeatAck,
+} from './heartbeat.ts';
 import { MEMBERSHIP_INVARIANTS } from './invariants.ts';
 import { holdUs, newLease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
 import { settleAdminCommands, onAdminCommand } from './admin-commands.ts';
 import { loadMembership, saveMembership } from './save.ts';
 import type { MembershipCommand, MembershipState, MembershipStep } from './state.ts';
+import { announce, findSweepEnd, newSweep, onSweepPhase } from './sweep.ts';
 
 const NO_VIEW: View = { epoch: 0, full: [], shadow: [], gen: {}, maxInc: {} };
 
@@ -49,6 +57,7 @@ export const reliableMembership: Membership<
 
   init(config: Config<MembershipTiming>, boot, nowUs, out, port) {
     const s = recoverState(config, boot, nowUs);
+    if (port.sweeps !== undefined) s.sweep = newSweep(nowUs);
     const step: MembershipStep = { s, nowUs, out, port };
     // The first boot writes a record, so an empty log at a later boot means that the disk was lost.
     if (boot.records.length === 0) persist(step);
@@ -76,6 +85,13 @@ export const reliableMembership: Membership<
 
   caughtUp(s) {
     s.caughtUp = includesRef(s.chosen.shadow, s.self);
+  },
+
+  drained(s, nowUs, out, port) {
+    const step: MembershipStep = { s, nowUs, out, port };
+    if (s.sweep !== undefined) announce(step, s.sweep, 'drained');
+    proposeSweepEnd(step);
+    deliverLocalMessages(step);
   },
 
   standing: (s, nowUs) => ({
@@ -131,13 +147,9 @@ function recoverState(
     lost: false,
     mail: [],
     durableLsn: 0,
+    sweep: undefined,
   };
 }
-
-/**
- * The maximum number of log records. A longer log is compacted at the next boot, because only its last record matters.
- */
-const MAX_RECORDS = 64;
 
 /**
  * Restores the acceptor, or creates it at the first boot. Returns null for a non-acceptor or one that has lost its
@@ -198,9 +210,19 @@ const HANDLERS: Handlers = {
   VIEW_REQ(step, from, m) {
     if (m.epoch < step.s.chosen.epoch)
       sendTo(step, from.id, { kind: 'DECIDE', view: step.s.chosen });
+    if (m.sweep === undefined || m.epoch !== step.s.chosen.epoch) return;
+    onSweepPhase(step, from, m.sweep);
+    proposeSweepEnd(step);
   },
   RELINQUISH: onRelinquish,
 };
+
+/** Updates are waiting, so the end of a sweep does not wait for the next heartbeat. */
+function proposeSweepEnd(step: MembershipStep): void {
+  const { s, nowUs } = step;
+  if (s.acceptor !== null && s.proposal === null && findSweepEnd(s, nowUs) !== undefined)
+    considerProposal(step, s.acceptor);
+}
 
 function receive(step: MembershipStep, from: NodeRef, m: MembershipMessage): void {
   (HANDLERS[m.kind] as (step: MembershipStep, from: NodeRef, m: MembershipMessage) => void)(

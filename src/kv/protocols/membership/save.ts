@@ -25,8 +25,8 @@ import { REF, VIEW } from '../view-codec.ts';
 import { ACCEPTED, IDS, MESSAGE } from './codec.ts';
 import type { Detector, Peer } from './detector.ts';
 import type { Grants, Lease } from './lease.ts';
-import type { Heartbeat } from './messages.ts';
-import type { MembershipState, PendingCommand, HeldProposal } from './state.ts';
+import { type Heartbeat, SWEEP_PHASES } from './messages.ts';
+import type { MembershipState, PendingCommand, HeldProposal, Sweep } from './state.ts';
 import type { MembershipTiming } from './timing.ts';
 
 const TIMES = map(UINT, UINT);
@@ -51,7 +51,7 @@ const PEERS: Codec<Map<NodeId, Peer>> = {
   read: (r) => new Map(PEER_LIST.read(r).map((peer) => [peer.ref.id, peer])),
 };
 
-const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
+const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep'>>({
   acceptors: IDS,
   self: REF,
   random: optional(RANDOM),
@@ -101,11 +101,21 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
   mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
 });
 
+const SWEEP = struct<Sweep>({
+  sinceUs: UINT,
+  phases: map(UINT, oneOf(...SWEEP_PHASES)),
+  reportUs: nullable(UINT),
+  heldSinceUs: nullable(UINT),
+});
+
+/** Older traces contain saved states, so the sweep is optional and comes last. */
 export function saveMembership(s: MembershipState, w: Writer): void {
   STATE.write(w, s);
+  if (s.sweep !== undefined) SWEEP.write(w, s.sweep);
 }
 
 export function loadMembership(r: Reader, config: Config<MembershipTiming>): MembershipState {
   const s = STATE.read(r);
-  return { ...s, config, quorum: majority(s.acceptors.length) };
+  const sweep = r.at < r.end ? SWEEP.read(r) : undefined;
+  return { ...s, sweep, config, quorum: majority(s.acceptors.length) };
 }

@@ -10,7 +10,7 @@ import type { Proposal } from '../paxos/proposer.ts';
 import type { AcceptorRecord } from './codec.ts';
 import type { Detector } from './detector.ts';
 import type { Grants, Lease } from './lease.ts';
-import type { MembershipMessage } from './messages.ts';
+import type { MembershipMessage, SweepPhase } from './messages.ts';
 
 /** A view proposal that an acceptor delays because it revokes an unexpired lease. */
 export interface HeldProposal {
@@ -33,6 +33,18 @@ export interface PendingCommand {
   readonly f: 'leave' | 'join';
   /** The time at which the command times out. */
   readonly untilUs: number;
+}
+
+/** The progress of a sweep in the current epoch. */
+export interface Sweep {
+  /** The time from which deleted keys age. It lies in the future after a sweep has failed. */
+  readonly sinceUs: number;
+  /** The phase of each node that has joined, including this one. */
+  readonly phases: Map<NodeId, SweepPhase>;
+  /** The time at which the nodes that have not joined are logged. */
+  reportUs: number | null;
+  /** The time since which some member is known to hold back updates. */
+  heldSinceUs: number | null;
 }
 
 export interface MembershipState {
@@ -83,6 +95,8 @@ export interface MembershipState {
   /** The messages that this node sent to itself, each waiting for its log position to become durable. */
   mail: { readonly lsn: number; readonly message: MembershipMessage }[];
   durableLsn: number;
+  /** Undefined if the data path does not sweep. */
+  sweep: Sweep | undefined;
 }
 
 /** The context shared by the handlers of one step. */

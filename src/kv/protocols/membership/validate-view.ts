@@ -4,7 +4,7 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember } from '../membership.ts';
+import { type View, includesRef, isMember, isSweep } from '../membership.ts';
 
 /** Returns the reason why `next` is not a valid successor of `chosen`, if there is one. */
 export function validateView(chosen: View, next: View): string | undefined {
@@ -48,7 +48,7 @@ function validateMaxIncarnations(
 function validateMember(chosen: View, next: View, ref: NodeRef): string | undefined {
   const name = nodeName(ref.id);
   if (isMember(chosen, ref))
-    return next.gen[ref.id] === chosen.gen[ref.id]
+    return next.gen[ref.id] === chosen.gen[ref.id] || isValidSweep(chosen, next)
       ? undefined
       : `the generation of ${name} changed`;
   if (ref.inc <= (chosen.maxInc[ref.id] ?? 0))
@@ -56,4 +56,10 @@ function validateMember(chosen: View, next: View, ref: NodeRef): string | undefi
   return next.gen[ref.id] === next.epoch
     ? undefined
     : `the generation of ${name} is not the epoch in which it joins`;
+}
+
+/** A sweep changes the generations of all members and nothing else, and involves no shadow (D-4). */
+function isValidSweep(chosen: View, next: View): boolean {
+  const hasShadow = chosen.shadow.length + next.shadow.length > 0;
+  return isSweep(next) && !hasShadow && next.full.length === chosen.full.length;
 }

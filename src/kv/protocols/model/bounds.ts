@@ -19,6 +19,12 @@ export interface Bounds {
    * explorer tries them in every state.
    */
   readonly reads: readonly number[];
+  /** The number of deletions at each node. */
+  readonly deletes: readonly number[];
+  /** The number of pipelines at each node. Each writes all keys, which Hermes can do as one group. */
+  readonly pipelines: readonly number[];
+  /** The number of sweeps that may succeed or time out. */
+  readonly sweeps: number;
   /** The number of members that may be removed from a view, whether or not they have actually failed. */
   readonly removals: number;
   /**
@@ -52,6 +58,9 @@ export const DEFAULT_BOUNDS: Bounds = {
   writes: [],
   rmws: [],
   reads: [],
+  deletes: [],
+  pipelines: [],
+  sweeps: 0,
   removals: 0,
   restarts: 0,
   network: 'set',

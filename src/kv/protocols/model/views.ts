@@ -8,7 +8,7 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, firstView, printView } from '../membership.ts';
-import { nextView } from '../next-view.ts';
+import { nextView, sweepView } from '../next-view.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
 import type { Bounds } from './bounds.ts';
 import {
@@ -29,6 +29,7 @@ export interface ViewsState extends ClientState {
   readonly removals: number;
   readonly restarts: number;
   readonly joins: number;
+  readonly sweeps: number;
 }
 
 /** The membership state of a node, as the environment observes it. */
@@ -38,6 +39,8 @@ export interface NodeMembership {
   readonly epoch: number;
   /** Whether the node is a shadow replica that has finished copying the data. */
   readonly copied: boolean;
+  /** The node's progress in a sweep, if the protocol has sweeps. */
+  readonly hold?: 'none' | 'draining' | 'drained';
 }
 
 /** The protocol-specific options of the environment. @typeParam S The state of a node. */
@@ -65,6 +68,7 @@ export function viewsEnvironment<S>(
       removals: 0,
       restarts: 0,
       joins: 0,
+      sweeps: 0,
     },
     choices: (e) => [
       ...nextRequests(e, requests, options.atOnce),
@@ -73,6 +77,7 @@ export function viewsEnvironment<S>(
       ...restarts(e, bounds, members),
       ...joins(e, bounds, members),
       ...promotions(e, options),
+      ...sweeps(e, bounds, options),
     ],
     permuted: (e, to) => ({
       ...e,
@@ -199,9 +204,40 @@ function promotions<S>(e: ViewsState, { inspect, promoteEarly }: ViewsOptions<S>
     });
 }
 
-function choose(e: ViewsState, view: View, step: NodeStep): ViewsChoice {
+/**
+ * Returns the actions of a sweep: a member holds back its updates, and a view ends the hold. That is the sweep's view if
+ * all members have drained, or an ordinary one after a timeout.
+ */
+function sweeps<S>(e: ViewsState, bounds: Bounds, { inspect }: ViewsOptions<S>): ViewsChoice[] {
+  const last = latestView(e);
+  if (e.sweeps === bounds.sweeps || last.shadow.length > 0) return [];
+  // The command has no effect on a node that has drained, so it can also carry the guard of the sweep's view.
+  const hold = (node: NodeId, expected: NodeMembership['hold'], verb: string): NodeStep => ({
+    node,
+    name: `${verb} in view ${last.epoch}`,
+    input: { kind: 'admin', id: 0, command: { f: 'hold' } },
+    when(state) {
+      const membership = inspect(state as S);
+      return membership.epoch === last.epoch && membership.hold === expected;
+    },
+  });
+  const holds = last.full.map(({ id }) => hold(id, 'none', 'holds back updates'));
+  const drained = last.full.map(({ id }) => hold(id, 'drained', 'has drained'));
+  const next = { ...e, sweeps: e.sweeps + 1 };
+  return [
+    ...holds.map((step) => ({
+      name: `${nodeName(step.node)} ${step.name}`,
+      next: e,
+      steps: [step],
+    })),
+    choose(next, sweepView(last), ...drained),
+    choose(next, nextView(last, last.full)),
+  ];
+}
+
+function choose(e: ViewsState, view: View, ...steps: NodeStep[]): ViewsChoice {
   const next = { ...e, views: [...e.views, view] };
-  return { name: `chosen: ${printView(view, true)}`, next, steps: [step] };
+  return { name: `chosen: ${printView(view, true)}`, next, steps };
 }
 
 function lease(node: NodeId, unlimited: boolean): NodeStep {
