@@ -1,4 +1,4 @@
-/** Starts and measures the servers that `resp.ts` compares. */
+/** Starts and measures the servers of `resp.ts` and `sweeps.ts`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ export class Servers implements AsyncDisposable {
   readonly #children: ChildProcess[] = [];
 
   /** Starts three directly connected replicas from the build of a checkout, which is what users run. */
-  async hermes(checkout = source('..')): Promise<Server> {
+  async hermes(checkout = source('..'), flags: readonly string[] = []): Promise<Server> {
     const profile = process.env['HERMES_BENCH_PROFILE'];
     return this.#startReplicas((i, port, peerPorts) => {
       const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
@@ -49,6 +49,7 @@ export class Servers implements AsyncDisposable {
         '--peers',
         peers.join(','),
         '--bootstrap',
+        ...flags,
       ];
     });
   }

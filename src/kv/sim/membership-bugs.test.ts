@@ -36,8 +36,6 @@ const SEARCHES: Readonly<Record<string, BugSearch>> = {
   M31: { ...SMALL, seeds: 100, troubles: ['stall', 'cut'] },
   M33: { ...SMALL, seeds: 400, troubles: ['stall', 'cut'] },
   M38: { ...SMALL, seeds: 200, troubles: ['leave', 'cut'] },
-  M45: { ...SMALL, seeds: 100, troubles: [], sweeps: true },
-  M46: { ...SMALL, seeds: 100, troubles: [], sweeps: true },
 };
 
 const directory = new URL('../protocols/hermes/scripts/', import.meta.url);

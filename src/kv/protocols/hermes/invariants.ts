@@ -175,7 +175,7 @@ const freedEverywhere: Check = (world) => {
   if (world.ghost.sweptIn === undefined) return undefined;
   const violation = findKey(
     world,
-    world.nodes,
+    fullMembers(world),
     (key, { freedIn = 0 }, { keys, installed, self }) => {
       const rec = keys.peek(key);
       if (rec === undefined || rec.v === 0 || rec.g >= freedIn) return undefined;

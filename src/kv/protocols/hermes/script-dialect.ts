@@ -20,11 +20,11 @@ type State = ReplicaState<unknown>;
 
 const TRANSCRIPT: ScriptDialect<State> = {
   lines: ({ core }) =>
-    new Map(inKeyOrder(core.keys.values()).map((rec) => [rec.key, formatBrief(rec)] as const)),
+    new Map(inKeyOrder(peekAll(core)).map((rec) => [rec.key, formatBrief(rec)] as const)),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
-    const keys = core.keys.values().filter((rec) => key === undefined || rec.key === key);
+    const keys = peekAll(core).filter((rec) => key === undefined || rec.key === key);
     const parts = keys.map((rec) => `${rec.key} ${formatFull(rec)}`);
     return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
   },
@@ -45,6 +45,11 @@ export const DATA_PATH_SCRIPT: ScriptDialect<State> = {
   ...TRANSCRIPT,
   commands: SCRIPTED_COMMANDS,
 };
+
+/** Loading the records would hide the deleted keys from a sweep, which counts only idle ones. */
+function peekAll({ keys }: State['core']): KeyRecord[] {
+  return Array.from(keys.keys(), (key) => keys.peek(key) as KeyRecord);
+}
 
 function formatBrief(rec: KeyRecord): string {
   const pendingTs = rec.pend === undefined ? '' : formatTs(rec.pend.ts);
