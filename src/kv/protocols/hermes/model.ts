@@ -96,6 +96,9 @@ function buildAbstraction(bounds: Bounds): Abstraction<State, HermesMessage> {
   return {
     normalize({ core }) {
       core.transfer &&= { ...core.transfer, keys: 0, of: 0 };
+      // A `set` network can deliver a deferred message again at any time, and its copies would accumulate without limit.
+      if (bounds.network === 'set')
+        for (const group of core.groups?.open ?? []) group.deferred = [];
       for (const rec of core.keys.values()) {
         // Only eager replays use the last writer, and the retransmission count affects only timeouts.
         if (bounds.replays === 'any') rec.lastWriter = core.self;

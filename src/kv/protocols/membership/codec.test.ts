@@ -9,7 +9,7 @@ import {
   acceptorRecords,
   membershipMessages,
 } from './codec.ts';
-import { type MembershipMessage, formatMembershipMessage } from './messages.ts';
+import { type MembershipMessage, SWEEP_PHASES, formatMembershipMessage } from './messages.ts';
 
 const n = fc.nat(2 ** 31);
 const id = fc.nat(63);
@@ -54,7 +54,10 @@ const messages: readonly fc.Arbitrary<MembershipMessage>[] = [
     promised: ballot,
   }),
   fc.record({ kind: kind('DECIDE'), view }),
-  fc.record({ kind: kind('VIEW_REQ'), epoch: n }),
+  fc.record(
+    { kind: kind('VIEW_REQ'), epoch: n, sweep: fc.constantFrom(...SWEEP_PHASES) },
+    { requiredKeys: ['kind', 'epoch'] },
+  ),
   fc.record({ kind: kind('RELINQUISH') }),
 ];
 const message = fc.oneof(...messages);

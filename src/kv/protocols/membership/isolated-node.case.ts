@@ -33,6 +33,7 @@ export class IsolatedNode {
   leaseUs = 0;
   lost = false;
   reborn = 0;
+  checkpoints = 0;
   readonly #port: ViewPort = {
     view: (view) => this.views.push(view),
     lease: (untilUs) => {
@@ -66,7 +67,10 @@ export class IsolatedNode {
     send: (to, message, after = this.records.length) => this.sent.push({ to, message, after }),
     reply: (_id, result, after = this.records.length) => this.replies.push({ result, after }),
     append: (record) => this.records.push(record),
-    checkpoint: (records) => this.records.push(...records),
+    checkpoint: (records) => {
+      this.checkpoints++;
+      return this.records.push(...records);
+    },
     reborn: () => {
       this.reborn++;
     },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type View, firstView } from '../membership.ts';
-import { nextView } from '../next-view.ts';
+import { nextView, sweepView } from '../next-view.ts';
 import { ref } from './isolated-node.case.ts';
 import { validateView } from './validate-view.ts';
 
@@ -14,6 +14,7 @@ describe('valid views', () => {
     ['the first view', none, one],
     ['a removal', one, nextView(one, [ref(0), ref(1)])],
     ['a replacement in one view', one, two],
+    ['a sweep', one, sweepView(one)],
     ['a promotion', two, nextView(two, [ref(0), ref(1), ref(2, 2)])],
     ['the removal of a shadow', two, nextView(two, [ref(0), ref(1)])],
     [
@@ -30,6 +31,8 @@ describe('invalid views', () => {
   const good = nextView(one, [ref(0), ref(1)]);
   test.each<[string, View, View, RegExp]>([
     ['a skipped epoch', one, { ...good, epoch: 3 }, /next epoch/],
+    ['a sweep that removes a member', one, { ...good, gen: { 0: 2, 1: 2 } }, /generation/],
+    ['a sweep during a state transfer', two, sweepView(two), /generation/],
     ['an empty view', one, nextView(one, []), /no full member$/],
     ['no member that has the data (N16)', two, nextView(two, [ref(2, 2)]), /lost/],
     ['a full member that never copied (N14)', one, nextView(one, [ref(0), ref(3)]), /shadow/],

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { nextView, sweepView } from '../next-view.ts';
+import { MAX_RECORDS } from './agreement.ts';
+import { type IsolatedNode, ref } from './isolated-node.case.ts';
+import { member, one, without, zero } from './member.case.ts';
+import type { SweepPhase } from './messages.ts';
+import { newSweep } from './sweep.ts';
+
+function sweeper(): IsolatedNode {
+  const n = member();
+  n.state.sweep = newSweep(0);
+  return n;
+}
+
+function tell(n: IsolatedNode, id: number, sweep: SweepPhase, inc = 1): void {
+  n.get(ref(id, inc), { kind: 'VIEW_REQ', epoch: n.state.chosen.epoch, sweep });
+}
+
+const getPhase = (n: IsolatedNode, id = 0) => n.state.sweep?.phases.get(id);
+
+test('D-2: a running acceptor outside the view must join before any update is held back', () => {
+  const n = sweeper();
+  n.get(ref(1), { kind: 'DECIDE', view: without(2) });
+  tell(n, 1, 'ready');
+  expect(getPhase(n)).toBe('ready');
+  tell(n, 2, 'ready');
+  expect(getPhase(n)).toBe('held');
+});
+
+test('ignores the phase of another epoch or incarnation, and a delayed earlier phase', () => {
+  const n = sweeper();
+  n.get(ref(1), { kind: 'DECIDE', view: nextView(one, one.full) });
+  n.get(ref(1), { kind: 'VIEW_REQ', epoch: 1, sweep: 'drained' });
+  tell(n, 1, 'drained', 2);
+  expect(getPhase(n, 1)).toBeUndefined();
+  tell(n, 1, 'drained');
+  tell(n, 1, 'held');
+  expect(getPhase(n, 1)).toBe('drained');
+});
+
+test('the view of a sweep is chosen although an older acceptor rejects it', () => {
+  const n = sweeper();
+  for (const id of [1, 2, 0]) tell(n, id, 'drained');
+  const { slot, ballot } = n.last('PREPARE')!;
+  n.sync();
+  n.hear(ref(1));
+  n.get(ref(1), { kind: 'PROMISE', slot, ballot, accepted: null });
+  n.get(ref(2), { kind: 'NACK', slot, ballot, why: 'invalid', promised: zero });
+  n.sync();
+  n.get(ref(1), { kind: 'ACCEPTED', slot, ballot });
+  expect(n.views.at(-1)).toEqual(sweepView(one));
+});
+
+test('sweeps do not let the log grow', () => {
+  const n = sweeper();
+  for (let i = 0; i < 5 * MAX_RECORDS; i++)
+    n.get(ref(1), { kind: 'DECIDE', view: sweepView(n.state.chosen) });
+  expect(n.checkpoints).toBe(5);
+});
