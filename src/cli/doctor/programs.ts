@@ -33,7 +33,7 @@ function checkLibfaketime(): Finding {
   if (path !== undefined)
     return passed('programs', 'libfaketime', `${path} (targets can preload it)`);
   const fix =
-    'It is needed only to skew the clocks of your own target. To install it on Debian: apt-get install libfaketime.';
+    'hermes skews clocks without it, so it is needed only if your target preloads it. To install it on Debian: apt-get install libfaketime.';
   return failed('programs', 'libfaketime', 'not installed', fix);
 }
 

@@ -17,7 +17,8 @@ const AVAILABILITY_ONLY = {
 
 const FREQUENT_SWEEPS = {
   options: { sweepBytes: 1 },
-  run: { nemesis: 'messages:lose', workload: 'crud', nodes: 3 },
+  sim: { nemesis: 'messages:lose', workload: 'crud', nodes: 3 },
+  run: { cannot: 'requires a lost message of a deletion in the few milliseconds before a sweep' },
 } as const;
 
 export const MEMBERSHIP_BUGS = [
