@@ -113,6 +113,8 @@ export interface Effects<M, R> {
   append(record: R): number;
   /** Atomically replaces the whole log with these records. Returns a position, as `append` does. */
   checkpoint(records: readonly R[]): number;
+  /** Asks the host to test its disk, and to submit `Protocol.healthyDiskCommand` if that succeeds. */
+  probeDisk?(): void;
   /**
    * Starts a new incarnation within the same process: the log is synced, links are closed, pending requests fail with
    * UNKNOWN, and `init` is called with a higher incarnation number and the log.

@@ -126,6 +126,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly firstUrgentKind?: number;
   /** Returns the number of bytes that deleted values have left allocated, and that new values can reuse. */
   countReusableBytes?(s: S): number;
+  /** The admin command that reports a successful `Effects.probeDisk`. A host that can probe sets the option `probesDisk`. */
+  readonly healthyDiskCommand?: A;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */

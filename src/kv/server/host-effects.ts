@@ -22,6 +22,7 @@ export interface HostEffectsOptions {
   readonly onReply: (id: number, result: Result) => void;
   readonly onValue: (id: number, value: BorrowedResult) => void;
   readonly onReborn: () => void;
+  readonly onProbeDisk: () => void;
 }
 
 export class HostEffects implements Effects<unknown, unknown> {
@@ -93,6 +94,10 @@ export class HostEffects implements Effects<unknown, unknown> {
   checkpoint(records: readonly unknown[]): number {
     this.trace?.machine.checkpoint(records);
     return this.storage.checkpoint(records.map((record) => copyBytes(this.#codec.record(record))));
+  }
+
+  probeDisk(): void {
+    this.#options.onProbeDisk();
   }
 
   setTimer(id: string, inUs: number): void {

@@ -19,6 +19,7 @@ import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
+import { DiskProbe } from './disk-probe.ts';
 import { FaultPoints } from './fault-points.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
 import { HostEffects } from './host-effects.ts';
@@ -96,6 +97,11 @@ export class ReplicaHost implements Replica {
       delaysResponses: protocol.delaysResponses === true,
       groupsWrites: protocol.groupsWrites ?? 0,
     });
+    const diskProbe = new DiskProbe({
+      ...options,
+      hasInjectedFault: () => this.#faults?.disk.fault !== undefined,
+      onHealthy: () => void this.#submit(protocol.healthyDiskCommand),
+    });
     this.#effects = new HostEffects({
       protocol,
       log,
@@ -105,6 +111,7 @@ export class ReplicaHost implements Replica {
         id > 0 ? this.#clients.reply(id, result) : this.#adminCommands.complete(id, result),
       onValue: (id, value) => this.#clients.replyValue(id, value),
       onReborn: () => this.#onReborn(),
+      onProbeDisk: () => diskProbe.start(),
     });
     this.#loop = new MachineLoop({
       protocol,
@@ -238,7 +245,10 @@ export class ReplicaHost implements Replica {
 
   admin(words: readonly string[]): Promise<Reply> | undefined {
     const command: unknown = this.#protocol.admin?.(words);
-    if (command === undefined) return undefined;
+    return command === undefined ? undefined : this.#submit(command);
+  }
+
+  #submit(command: unknown): Promise<Reply> {
     const { id, reply } = this.#adminCommands.add(command);
     this.#loop.enqueue({ kind: 'admin', id, command });
     return reply;
@@ -378,12 +388,17 @@ function toConfig(options: HostOptions): Config {
   // A log that filled the memory would never be compacted, because a full replica admits no more writes.
   const compactBytes = Math.ceil((options.maxMemoryBytes ?? 0) / 5);
   const limitsLog = compactBytes > 0 && 'compactBytes' in options.protocol.options;
+  const probesDisk = options.protocol.healthyDiskCommand !== undefined;
   return {
     self: options.self.id,
     members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
     ...(options.acceptors && { acceptors: options.acceptors }),
     timing: scaledTiming(options.protocol, options.timeScale),
-    options: { ...(limitsLog && { compactBytes }), ...options.options },
+    options: {
+      ...(limitsLog && { compactBytes }),
+      ...(probesDisk && { probesDisk }),
+      ...options.options,
+    },
     ...(options.mode !== undefined && { mode: options.mode }),
     ...(options.machine && { machine: options.machine }),
     bugs: options.bugs,

@@ -8,6 +8,7 @@ import { PipelinedHistory } from '../../server/pipelines.case.ts';
 import { Sequencer } from '../../server/sequencer.ts';
 import type { Config } from '../machine.ts';
 import { type View, firstView } from '../membership.ts';
+import { sweepView } from '../next-view.ts';
 import { type Node, ScriptWorld } from '../script/script-world.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
 import { hermesDataPath } from './data-path.ts';
@@ -146,6 +147,22 @@ export class GroupCluster {
     };
   }
 
+  /** Makes a node of the latest view hold back its updates. */
+  hold(id: NodeId): void {
+    const isCurrent = this.core(id).installed?.view.epoch === this.view.epoch;
+    if (isCurrent && this.view.shadow.length === 0) this.#admin(id, { f: 'hold' });
+  }
+
+  /** Decides on the view of a sweep if all members have drained, and returns whether it did. */
+  decideSweep(): boolean {
+    const isDue = this.view.full.every(({ id }) => {
+      const { hold, installed } = this.core(id);
+      return hold === 'drained' && installed?.view.epoch === this.view.epoch;
+    });
+    if (isDue) this.view = sweepView(this.view);
+    return isDue;
+  }
+
   /** Ends a node's lease until the next call of `install`. */
   endLease(id: NodeId): void {
     this.#admin(id, { f: 'lease', untilUs: 0 });
@@ -181,7 +198,7 @@ const KEYS = ['x', 'y', 'z'];
 const STEPS = 150;
 
 /** Runs a random schedule, heals the cluster and reads all keys. */
-export function runRandomSchedule(seed: number): GroupCluster {
+export function runRandomSchedule(seed: number, sweeps = false): GroupCluster {
   const rng = random(seed);
   const options = Object.fromEntries(['x1', 'x3', 'x5', 'turns'].map((o) => [o, rng.chance(3, 4)]));
   const cluster = new GroupCluster(rng.between(2, 4), options, seed % 20 === 0).agree();
@@ -195,6 +212,7 @@ export function runRandomSchedule(seed: number): GroupCluster {
     const flights = world.flights.filter(({ from, to }) => !stalled.has(4 * from.id + to));
     const timers = [...cluster.node(id).timers.keys()];
     const key = rng.pick(KEYS);
+    if (sweeps && !cluster.decideSweep() && rng.chance(1, 6)) cluster.hold(id);
     if (rng.chance(viewChanges, 100)) changeView(cluster, rng, id);
     else if (rng.chance(1, 7) && updates < 6)
       cluster.send(id, drawUpdates(cluster.core(id), rng, ++updates));
@@ -215,6 +233,13 @@ export function runRandomSchedule(seed: number): GroupCluster {
       cluster.send(id, [get(key)]);
     cluster.advance();
   }
+  // Only a view ends a hold.
+  const { full, shadow } = cluster.view;
+  if (sweeps)
+    cluster.decide(
+      full.map(({ id }) => id),
+      shadow.map(({ id }) => id),
+    );
   cluster.heal();
   for (const { id } of cluster.view.full) for (const key of KEYS) cluster.send(id, [get(key)]);
   cluster.heal();

@@ -35,7 +35,7 @@ test(
   () => {
     let groups = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const { history, violations, world } = runRandomSchedule(seed);
+      const { history, violations, world } = runRandomSchedule(seed, seed % 4 === 0);
       expect(violations, `seed ${seed}`).toEqual([]);
       expect(history.check(), `seed ${seed}`).toBeUndefined();
       const pending = history.calls.filter(({ completedAt }) => completedAt === Infinity);
@@ -215,4 +215,31 @@ test('no group is sent unless every member has agreed (G-7)', () => {
     expect(listKinds(cluster)).toEqual(['INV', 'INV']);
     expect(readBoth(cluster, 2)).toEqual([7, 7]);
   }
+});
+
+test('a group that reaches a drained node and stays open there does not outlive the sweep (D-5)', () => {
+  const cluster = new GroupCluster(3).agree();
+  const { world } = cluster;
+  const deliver = (kind: string, from: number, to: number): void => {
+    const index = world.flights.findIndex(
+      (flight, i) => listKinds(cluster)[i] === kind && flight.from.id === from && flight.to === to,
+    );
+    world.deliver(world.flights.splice(index, 1)[0]!);
+    cluster.advance();
+  };
+  cluster.hold(2);
+  // The last two updates wait for the first, and then form one write without a value.
+  for (const command of [set('x', 5), set('x', 6), { f: 'delete', key: 'x' } as const])
+    cluster.send(1, [command]);
+  for (const id of [0, 2]) deliver('INV', 1, id);
+  for (const id of [0, 2]) deliver('ACK', id, 1);
+  deliver('VAL', 1, 0);
+  cluster.send(0, [set('x', 7), set('y', 7)]);
+  deliver('INV', 1, 2);
+  deliver('GROUP_INV', 0, 2);
+  cluster.settle((kind, to) => kind === 'GROUP_VAL' && to === 2);
+  expect(cluster.core(2).groups?.open).toHaveLength(1);
+  for (const id of [0, 1]) cluster.hold(id);
+  expect(cluster.decideSweep()).toBe(true);
+  expect(readBoth(cluster, 2)).toEqual([0, 7]);
 });

@@ -52,6 +52,7 @@ export const hermes: Protocol<
   machine: composeReplica(HERMES_DATA, reliableMembership),
   bugs: [...HERMES_BUGS, ...MEMBERSHIP_BUGS],
   published: PUBLISHED,
+  healthyDiskCommand: { f: 'disk-is-healthy' },
   script: HERMES_SCRIPT,
   models: HERMES_MODELS,
   dataPath: hermesDataPath,

@@ -52,7 +52,7 @@ export const HERMES_OPTIONS = {
   sweepBytes: {
     default: 4 * 1024 * 1024,
     sinceRevision: 7,
-    others: [1],
+    others: [],
     about: 'size of the deleted keys that are swept after one second; 0 disables sweeps',
   },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },

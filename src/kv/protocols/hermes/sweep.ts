@@ -37,6 +37,7 @@ export function dropDeletedKeys(s: Core): void {
   s.census[VALID] = (s.census[VALID] as number) - count;
   s.counters.sweeps++;
   s.counters.freedRecords += count;
+  discardGroups(s);
   // A key that is in use keeps its record for its requests, and the next sweep frees that.
   for (const rec of inKeyOrder(s.keys.loaded())) {
     if (rec.hasValue || (rec.state !== 'V' && s.bugs['sweep-only-valid'])) continue;
@@ -46,6 +47,17 @@ export function dropDeletedKeys(s: Core): void {
     rec.rmw = false;
     touch(s, rec);
   }
-  // No message of an earlier epoch can reopen a group, because none was open.
-  s.groups?.closed.clear();
+}
+
+/**
+ * D-5: a group that is still open arrived after this node had drained, and has committed. Replicating it again would bring
+ * back its timestamp for a key that the sweep frees.
+ */
+function discardGroups(s: Core): void {
+  if (s.groups === undefined) return;
+  for (const rec of s.groups.open.splice(0).flatMap(({ records }) => records)) {
+    rec.locks--;
+    touch(s, rec);
+  }
+  s.groups.closed.clear();
 }

@@ -12,6 +12,7 @@ import { isAlive } from './detector.ts';
 import { sendHeartbeats } from './heartbeat.ts';
 import { holdUs } from './lease.ts';
 import type { MembershipCommand, PendingCommand, MembershipStep } from './state.ts';
+import { joinSweep } from './sweep.ts';
 
 /** The timeout of an admin command, as a multiple of the suspicion timeout. */
 const TIMEOUT_FACTOR = 60;
@@ -19,6 +20,10 @@ const TIMEOUT_FACTOR = 60;
 export function onAdminCommand(step: MembershipStep, id: number, { f }: MembershipCommand): void {
   const { s, nowUs, out } = step;
   if (f === 'mend') return restoreVote(step, id);
+  if (f === 'disk-is-healthy') {
+    if (s.sweep !== undefined) joinSweep(step, s.sweep);
+    return out.reply(id, DONE, 0);
+  }
   const error = f === 'leave' ? checkCanLeave(step) : undefined;
   if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
   for (const earlierCommand of s.orders.filter((command) => command.f !== f))

@@ -15,7 +15,7 @@ import { pruneGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { validateView } from './validate-view.ts';
 import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
-import { resetSweep } from './sweep.ts';
+import { findSweepEnd, reportRejection, resetSweep } from './sweep.ts';
 
 export const HOLD_TIMER = 'membership hold';
 
@@ -245,8 +245,12 @@ export function onPromised(
   if (proposal === undefined || shouldDeferPromise(step, m.accepted?.value)) return;
   for (const [id, accepted] of proposal.promises)
     if (shouldDeferPromise(step, accepted?.value)) proposal.promises.delete(id);
-  const phase = onPromise(proposal, from, m.accepted, step.s.quorum, () =>
-    chooseView(createObserver(step)),
+  const phase = onPromise(
+    proposal,
+    from,
+    m.accepted,
+    step.s.quorum,
+    () => chooseView(createObserver(step)) ?? findSweepEnd(step.s, step.nowUs),
   );
   if (phase === 'begun') sendProposal(step);
   else if (phase === 'idle') step.s.proposal = null;
@@ -279,7 +283,8 @@ export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const proposal = findProposal(step, m);
   if (proposal === undefined) return;
   // An older build that has started during a sweep rejects its view, but the other acceptors can still choose it.
-  if (m.why === 'invalid' && proposal.value !== null && isSweep(proposal.value)) return;
+  if (m.why === 'invalid' && proposal.value !== null && isSweep(proposal.value))
+    return reportRejection(step, from);
   if (m.why === 'behind') return sendTo(step, from, { kind: 'DECIDE', view: s.chosen });
   s.round = Math.max(s.round, m.promised.round);
   s.proposal = null;

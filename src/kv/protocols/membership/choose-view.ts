@@ -10,13 +10,11 @@ import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
 import { type Assessment, assessMembers, hasCopy, retainMembers } from './eviction.ts';
 import type { MembershipStep } from './state.ts';
-import { findSweepEnd } from './sweep.ts';
 
 export function createObserver({ s, nowUs }: MembershipStep): Observer {
   const { chosen, acceptors, quorum, detector } = s;
   const { timing, bugs } = s.config;
-  const sweepEnd = findSweepEnd(s, nowUs);
-  return { self: s.self.id, chosen, acceptors, quorum, detector, nowUs, timing, bugs, sweepEnd };
+  return { self: s.self.id, chosen, acceptors, quorum, detector, nowUs, timing, bugs };
 }
 
 /** Returns the view to propose, or undefined if the current one is adequate or cannot be improved. */
@@ -33,7 +31,7 @@ export function chooseView(
   const admitted = (assessment.lacksCopies ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);
-  return isUnchanged ? o.sweepEnd : nextView(chosen, full, shadow);
+  return isUnchanged ? undefined : nextView(chosen, full, shadow);
 }
 
 /** Chooses the first view, which requires all initial members to be fully connected and to know of no earlier view. */

@@ -15,8 +15,6 @@ export interface Observer {
   readonly nowUs: number;
   readonly timing: MembershipTiming;
   readonly bugs: ReadonlySet<string>;
-  /** The view with the same members that ends a sweep, if one is due. */
-  readonly sweepEnd?: View | undefined;
 }
 
 /** Returns the latest heartbeat of a node, unless it is suspected. */

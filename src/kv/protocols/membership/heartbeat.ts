@@ -12,7 +12,7 @@ import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
 import { type MembershipStep, hasBug } from './state.ts';
-import { driveSweep } from './sweep.ts';
+import { driveSweep, findSweepEnd } from './sweep.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 
@@ -141,7 +141,8 @@ export function considerProposal(step: MembershipStep, acceptor: Acceptor<View>)
   if (s.proposal !== null) return sendProposal(step);
   // An accepted view may have been chosen without any node learning it, so a proposal must find out.
   const needsProposal =
-    acceptor.accepted !== null || chooseView(observer, assessment) !== undefined;
+    acceptor.accepted !== null ||
+    (chooseView(observer, assessment) ?? findSweepEnd(s, nowUs)) !== undefined;
   if (!needsProposal) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
   if (s.wantSinceUs !== null && mayProposeNow(step, s.wantSinceUs)) propose(step);

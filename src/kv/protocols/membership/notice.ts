@@ -25,7 +25,9 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   },
   leave: ({ view }) => `${printView(view)}: removed from the view, discarded all data`,
   'sweep-blocked': ({ nodes }) =>
-    `deleted keys cannot be freed without ${nodes.map(nodeName).join(', ')}: check for an older build, sweepBytes=0 or a broken link`,
+    `deleted keys cannot be freed without ${nodes.map(nodeName).join(', ')}: check for an older build, sweepBytes=0, a failing disk or a broken link`,
+  'sweep-rejected': ({ nodes }) =>
+    `${nodes.map(nodeName).join(', ')} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
   serves: () => 'lease acquired: serving requests',
   lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
   lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,

@@ -24,7 +24,7 @@ export type Intent = 'member' | 'left';
 
 /** An admin command for the membership service. */
 export interface MembershipCommand {
-  readonly f: 'leave' | 'join' | 'mend';
+  readonly f: 'leave' | 'join' | 'mend' | 'disk-is-healthy';
 }
 
 /** An admin command that has not taken effect yet. */
@@ -41,7 +41,7 @@ export interface Sweep {
   readonly sinceUs: number;
   /** The phase of each node that has joined, including this one. */
   readonly phases: Map<NodeId, SweepPhase>;
-  /** The time at which the nodes that have not joined are logged. */
+  /** The time at which the nodes that block the sweep are logged. */
   reportUs: number | null;
   /** The time since which some member is known to hold back updates. */
   heldSinceUs: number | null;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nextView, sweepView } from '../next-view.ts';
 import { MAX_RECORDS } from './agreement.ts';
-import { type IsolatedNode, ref } from './isolated-node.case.ts';
+import { type IsolatedNode, TIMING, ref } from './isolated-node.case.ts';
 import { member, one, without, zero } from './member.case.ts';
 import type { SweepPhase } from './messages.ts';
 import { newSweep } from './sweep.ts';
@@ -21,9 +21,19 @@ const getPhase = (n: IsolatedNode, id = 0) => n.state.sweep?.phases.get(id);
 test('D-2: a running acceptor outside the view must join before any update is held back', () => {
   const n = sweeper();
   n.get(ref(1), { kind: 'DECIDE', view: without(2) });
+  n.beat();
   tell(n, 1, 'ready');
   expect(getPhase(n)).toBe('ready');
   tell(n, 2, 'ready');
+  expect(getPhase(n)).toBe('held');
+});
+
+test('D-2: an acceptor that cannot receive does not prevent a sweep', () => {
+  const n = sweeper();
+  n.get(ref(1), { kind: 'DECIDE', view: without(2) });
+  n.beat();
+  n.hear(ref(2), { hears: [2] });
+  tell(n, 1, 'ready');
   expect(getPhase(n)).toBe('held');
 });
 
@@ -43,9 +53,11 @@ test('the view of a sweep is chosen although an older acceptor rejects it', () =
   for (const id of [1, 2, 0]) tell(n, id, 'drained');
   const { slot, ballot } = n.last('PREPARE')!;
   n.sync();
-  n.hear(ref(1));
+  n.nowUs += TIMING.stableUs;
+  for (const id of [1, 2]) n.hear(ref(id));
   n.get(ref(1), { kind: 'PROMISE', slot, ballot, accepted: null });
   n.get(ref(2), { kind: 'NACK', slot, ballot, why: 'invalid', promised: zero });
+  expect(n.events.at(-1)).toEqual({ type: 'sweep-rejected', detail: { nodes: [2] } });
   n.sync();
   n.get(ref(1), { kind: 'ACCEPTED', slot, ballot });
   expect(n.views.at(-1)).toEqual(sweepView(one));

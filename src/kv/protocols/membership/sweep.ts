@@ -5,7 +5,8 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, includesRef, isSweep } from '../membership.ts';
 import { nextView, sweepView } from '../next-view.ts';
-import { isAlive } from './detector.ts';
+import { createObserver } from './choose-view.ts';
+import { isConnected } from './connectivity.ts';
 import { SWEEP_PHASES, type SweepPhase } from './messages.ts';
 import type { MembershipState, MembershipStep, Sweep } from './state.ts';
 
@@ -22,15 +23,15 @@ export function driveSweep(step: MembershipStep, sweep: Sweep): void {
   const phase = sweep.phases.get(s.self.id);
   if (phase === undefined) {
     const isDue = s.chosen.shadow.length === 0 && port.sweeps?.isDue(nowUs - sweep.sinceUs);
-    if (isDue === true) advance(step, sweep);
+    if (isDue === true) requestJoin(step, sweep);
     return;
   }
   if (phase === 'held') port.sweeps?.hold();
   announce(step, sweep, phase);
-  advance(step, sweep);
-  if (sweep.reportUs === null || nowUs < sweep.reportUs) return;
+  holdIfSupported(step, sweep);
+  if (sweep.heldSinceUs !== null || sweep.reportUs === null || nowUs < sweep.reportUs) return;
   sweep.reportUs = null;
-  const nodes = listMissing(s, sweep, nowUs);
+  const nodes = listMissing(step, sweep);
   if (nodes.length > 0) step.out.event({ type: 'sweep-blocked', detail: { nodes } });
 }
 
@@ -45,31 +46,49 @@ export function onSweepPhase(step: MembershipStep, from: NodeRef, phase: SweepPh
   if (SWEEP_PHASES.indexOf(phase) >= SWEEP_PHASES.indexOf(previous))
     sweep.phases.set(from.id, phase);
   if (phase !== 'ready') sweep.heldSinceUs ??= nowUs;
-  advance(step, sweep);
+  if (sweep.phases.has(s.self.id)) holdIfSupported(step, sweep);
+  else requestJoin(step, sweep);
 }
 
-/** D-2: joins the sweep, and holds back updates once all nodes are known to support it. */
-function advance(step: MembershipStep, sweep: Sweep): void {
+/** D-2: announces that this node is ready. A real host first tests its disk, because a sweep writes to every log. */
+function requestJoin(step: MembershipStep, sweep: Sweep): void {
+  if (step.s.config.options['probesDisk'] === true) step.out.probeDisk?.();
+  else joinSweep(step, sweep);
+}
+
+export function joinSweep(step: MembershipStep, sweep: Sweep): void {
+  const { s, nowUs } = step;
+  if (sweep.phases.has(s.self.id) || s.chosen.shadow.length > 0 || nowUs < sweep.sinceUs) return;
+  sweep.reportUs = nowUs + s.config.timing.stableUs;
+  announce(step, sweep, 'ready');
+  holdIfSupported(step, sweep);
+}
+
+/** D-2: a member holds back updates once all nodes are known to be ready. */
+function holdIfSupported(step: MembershipStep, sweep: Sweep): void {
   const { s, nowUs, port } = step;
-  if (!sweep.phases.has(s.self.id)) {
-    sweep.reportUs = nowUs + s.config.timing.stableUs;
-    announce(step, sweep, 'ready');
-  }
   if (sweep.phases.get(s.self.id) !== 'ready' || !includesRef(s.chosen.full, s.self)) return;
   const hasQuorum = s.acceptors.filter((id) => sweep.phases.has(id)).length >= s.quorum;
-  const isSupported = hasQuorum && listMissing(s, sweep, nowUs).length === 0;
+  const isSupported = hasQuorum && listMissing(step, sweep).length === 0;
   if (!isSupported && sweep.heldSinceUs === null) return;
   sweep.heldSinceUs ??= nowUs;
   port.sweeps?.hold();
   announce(step, sweep, 'held');
 }
 
-/** Lists the members and the running acceptors that have not joined. An acceptor that is down must not prevent sweeps. */
-function listMissing(s: MembershipState, { phases }: Sweep, nowUs: number): NodeId[] {
-  const { suspectUs } = s.config.timing;
-  const acceptors = s.acceptors.filter((id) => isAlive(s.detector, id, nowUs, suspectUs));
-  const required = new Set([...s.chosen.full.map(({ id }) => id), ...acceptors]);
+/** Lists the members and the connected acceptors that are not ready. An acceptor that has failed must not prevent sweeps. */
+function listMissing(step: MembershipStep, { phases }: Sweep): NodeId[] {
+  const o = createObserver(step);
+  const acceptors = o.acceptors.filter((id) => isConnected(o, o.self, id));
+  const required = new Set([...o.chosen.full.map(({ id }) => id), ...acceptors]);
   return [...required].filter((id) => !phases.has(id));
+}
+
+/** Logs, once per `stableUs`, that an older build has rejected the view of a sweep. */
+export function reportRejection({ s, nowUs, out }: MembershipStep, from: NodeId): void {
+  if (s.sweep === undefined || nowUs < (s.sweep.reportUs ?? 0)) return;
+  s.sweep.reportUs = nowUs + s.config.timing.stableUs;
+  out.event({ type: 'sweep-rejected', detail: { nodes: [from] } });
 }
 
 export function announce({ s, out }: MembershipStep, sweep: Sweep, phase: SweepPhase): void {
