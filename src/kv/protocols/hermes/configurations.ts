@@ -72,7 +72,7 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '2-w10-d10-swp1-rst1', states: 49_158 },
   { name: '2-w11-d10-swp1-rst1', states: 1_077_287 },
   { name: '2-k2-p20-d01', states: 1007 },
-  { name: '2-k2-p20-d01-swp1', states: 18_572 },
+  { name: '2-k2-p20-d01-swp1', states: 18_718 },
   { name: '3-w100-d100-swp1', states: 240_097 },
   { name: '3-w100-d100-swp1-rem1-orphans', states: 147_379 },
 ];

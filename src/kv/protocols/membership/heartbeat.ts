@@ -142,7 +142,8 @@ export function considerProposal(step: MembershipStep, acceptor: Acceptor<View>)
   // An accepted view may have been chosen without any node learning it, so a proposal must find out.
   const needsProposal =
     acceptor.accepted !== null ||
-    (chooseView(observer, assessment) ?? findSweepEnd(s, nowUs)) !== undefined;
+    chooseView(observer, assessment) !== undefined ||
+    findSweepEnd(s, nowUs) !== undefined;
   if (!needsProposal) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
   if (s.wantSinceUs !== null && mayProposeNow(step, s.wantSinceUs)) propose(step);
