@@ -2,7 +2,7 @@
  * Measures how the Hermes store frees its deleted keys, on three real replicas.
  *
  *     node bench/sweeps.ts churn [KEYS]    sets and deletes distinct keys under a limit of 48 MB (default 2 million)
- *     node bench/sweeps.ts stall [KEYS]    the longest read and write beside deletions, with this many live keys (default 1 million)
+ *     node bench/sweeps.ts stall [KEYS]    the latency of reads and writes beside deletions, with this many live keys (default 1 million)
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { count } from '../src/base/format.ts';
@@ -44,28 +44,32 @@ async function churn(keys: number): Promise<void> {
   }
 }
 
-/** Repeats a command on the second replica until `action` ends, and returns its longest latency in ms. */
-async function probe({ ports }: Server, line: string, action: Promise<unknown>): Promise<number> {
+/** Repeats a command on the second replica until `action` ends, and describes its latencies. */
+async function probe({ ports }: Server, line: string, action: Promise<unknown>): Promise<string> {
   await using client = await Connection.open(ports[1] as number);
   const ended = new AbortController();
   void action.finally(() => ended.abort());
-  let longestMs = 0;
+  const latenciesMs: number[] = [];
   while (!ended.signal.aborted) {
     const startMs = performance.now();
     const response = await client.command(line);
     if (response.startsWith('-')) throw new Error(response);
-    longestMs = Math.max(longestMs, performance.now() - startMs);
+    latenciesMs.push(performance.now() - startMs);
     await sleep(1);
   }
-  return Math.round(longestMs);
+  latenciesMs.sort((a, b) => b - a);
+  const [longest, p99] = [0, Math.floor(latenciesMs.length / 100)].map((i) =>
+    latenciesMs[i]?.toFixed(0),
+  );
+  return `p99 ${p99} ms, longest ${longest} ms`;
 }
 
 async function report(title: string, server: Server, action: Promise<unknown>): Promise<void> {
   const lines = ['GET live0', 'SET probe 1'];
-  const [readMs, writeMs] = await Promise.all(lines.map((line) => probe(server, line, action)));
+  const [reads, writes] = await Promise.all(lines.map((line) => probe(server, line, action)));
   await using client = await Connection.open(server.port);
   const info = await readInfo(client, ['members', 'sweeps', 'freedRecords']);
-  console.log(`${title}: longest read ${readMs} ms, longest write ${writeMs} ms  ${info}`);
+  console.log(`${title}: reads ${reads}; writes ${writes}  ${info}`);
 }
 
 async function stall(liveKeys: number, hasSweeps: boolean): Promise<void> {
@@ -89,4 +93,4 @@ async function stall(liveKeys: number, hasSweeps: boolean): Promise<void> {
 
 const [mode, keys] = process.argv.slice(2);
 if (mode === 'churn') await churn(Number(keys ?? 2_000_000));
-else for (const hasSweeps of [true, false]) await stall(Number(keys ?? 1_000_000), hasSweeps);
+else for (const hasSweeps of [false, true]) await stall(Number(keys ?? 1_000_000), hasSweeps);

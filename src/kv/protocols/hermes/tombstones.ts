@@ -4,9 +4,9 @@
  */
 import type { KeyTable } from '../../table/key-table.ts';
 
-/** These limits keep one call of `deleteSome` to about a millisecond. */
-const MAX_SCANNED_ROWS = 32_768;
-const MAX_DELETED_BYTES = 128 * 1024;
+/** These limits keep one call of `deleteSome` to about a millisecond on an idle replica. */
+const MAX_SCANNED_ROWS = 8192;
+const MAX_DELETED_BYTES = 64 * 1024;
 
 export class Tombstones {
   /** The size of the tombstones that the next sweep would free. */
@@ -19,6 +19,8 @@ export class Tombstones {
   /** The mark of the tombstones since the last sweep. */
   #mark = -1;
   #nextRow = 0;
+  /** The size of the tombstones that were added since the last call of `deleteSome` or `sweep`. */
+  #addedBytes = 0;
 
   constructor(table: KeyTable, field: number) {
     this.#table = table;
@@ -28,7 +30,9 @@ export class Tombstones {
   add(row: number): void {
     this.#table.setInt(row, this.#field, this.#mark);
     this.#count++;
-    this.bytes += this.#table.countKeyBytes(row);
+    const bytes = this.#table.countKeyBytes(row);
+    this.bytes += bytes;
+    this.#addedBytes += bytes;
   }
 
   /** Stops counting a tombstone whose key is in use again. The caller must overwrite its mark. */
@@ -41,7 +45,7 @@ export class Tombstones {
   sweep(): number {
     const count = this.#count;
     this.deadRows += count;
-    this.#count = this.bytes = 0;
+    this.#count = this.bytes = this.#addedBytes = 0;
     this.#mark--;
     return count;
   }
@@ -57,10 +61,12 @@ export class Tombstones {
     this.deadRows--;
   }
 
-  /** Continues a circular scan for dead rows. */
+  /** Continues a circular scan for dead rows. Its limit grows with the rate of deletions, so that it keeps up with them. */
   deleteSome(): void {
+    const maxBytes = MAX_DELETED_BYTES + 2 * this.#addedBytes;
+    this.#addedBytes = 0;
     let bytes = 0;
-    for (let i = 0; i < MAX_SCANNED_ROWS && bytes < MAX_DELETED_BYTES && this.deadRows > 0; i++) {
+    for (let i = 0; i < MAX_SCANNED_ROWS && bytes < maxBytes && this.deadRows > 0; i++) {
       if (this.#nextRow === this.#table.rowCount) this.#nextRow = 0;
       const row = this.#nextRow++;
       if (!this.isDead(row)) continue;
