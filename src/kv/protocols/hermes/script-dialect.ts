@@ -19,8 +19,7 @@ import { formatTs } from './timestamp.ts';
 type State = ReplicaState<unknown>;
 
 const TRANSCRIPT: ScriptDialect<State> = {
-  lines: ({ core }) =>
-    new Map(inKeyOrder(peekAll(core)).map((rec) => [rec.key, formatBrief(rec)] as const)),
+  lines: ({ core }) => new Map(peekAll(core).map((rec) => [rec.key, formatBrief(rec)] as const)),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
@@ -48,7 +47,7 @@ export const DATA_PATH_SCRIPT: ScriptDialect<State> = {
 
 /** Loading the records would hide the deleted keys from a sweep, which counts only idle ones. */
 function peekAll({ keys }: State['core']): KeyRecord[] {
-  return Array.from(keys.keys(), (key) => keys.peek(key) as KeyRecord);
+  return inKeyOrder(Array.from(keys.keys(), (key) => keys.peek(key) as KeyRecord));
 }
 
 function formatBrief(rec: KeyRecord): string {
