@@ -22,6 +22,8 @@ const celery = findProgram({ program: 'celery', package: 'celery', folders: ['/o
 const NOBODY = { uid: 65_534, gid: 65_534 };
 /** Galera's state transfer in a concurrent test runs `sync`, which also writes the pages that a script is about to lose. */
 const RETRY_ONCE = { retry: 1 };
+/** On a busy machine, a member may restart more slowly than etcd's write times out. The script then ends before its power loss. */
+const RETRY_TIMEOUTS = { retry: { count: 2, condition: /deadline exceeded|request timed out/ } };
 
 /** These scripts need root to attach `strace` to a server, and some also to mount a loop device. */
 function canTrace(...programs: string[]): boolean {
@@ -123,7 +125,7 @@ test.skipIf(!canTrace('etcd', 'etcdctl')).each([
   [['control'], ['a b', 'a b', 'a b']],
   [['panic'], [expect.stringContaining('panic: tocommit')]],
   [['panic', 'control'], ['a b']],
-])('etcd-unsynced-log.sh %j', async (args, expected) => {
+])('etcd-unsynced-log.sh %j', RETRY_TIMEOUTS, async (args, expected) => {
   const script = docPath('reports/etcd-unsynced-log.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   const states = stdout.matchAll(/^member \d has (?:the keys )?(.*)$/gm);
