@@ -113,6 +113,15 @@ test('repeats a simulated run exactly and shrinks it to a few steps', async () =
   expect(again.code).toBe(1); // The run is still invalid.
 }, 120_000);
 
+test('shrinks a simulated run whose read follows the response to a write at the same instant', async () => {
+  const store = ['--store', join(dir, 'instant')];
+  const bug = ['--runtime', 'sim', '--protocol', 'raft', '--bug', 'read-from-leader'];
+  const flags = ['--nodes', '3', '--ops', '200', '--seed', '1', '--stop-on-violation'];
+  await hermes('fuzz', ...bug, ...flags, '--no-report', ...store);
+  const { stdout, stderr } = await hermes('shrink', '--for', '3s', '--json', ...store);
+  expect(JSON.parse(stdout), stderr).toMatchObject({ anomaly: 'nonlinearizable' });
+});
+
 test('a simulated run that stopped at its violation is replayed exactly', async () => {
   const store = ['--store', join(dir, 'stopped')];
   const staleReads = ['--protocol', 'zab', '--mode', 'local', '--expect', 'linearizable'];

@@ -19,7 +19,8 @@ export async function searchSimulated(
   const endMs = performance.now() + request.timeLimitS * 1000;
   const anomaly = await findClientAnomaly(first, anomalyType, request.abort);
   const reproducer = new SimulatedReproducer(anomaly, request.abort);
-  const start = await reproducer.attempt(first);
+  const isOver = (): boolean => request.interrupt.aborted || performance.now() > endMs;
+  const start = await reproducer.attemptFirst(first, isOver);
   const best =
     start &&
     (await shrinkPlan(start, {
@@ -28,8 +29,7 @@ export async function searchSimulated(
       hints: evidenceHints(evidence),
       onTry: reportProgress(request, reproducer),
       // After an error, the smallest plan so far is kept.
-      over: () =>
-        attempts.failed.length > 0 || request.interrupt.aborted || performance.now() > endMs,
+      over: () => attempts.failed.length > 0 || isOver(),
     }));
   return { anomaly, reproducer, best, timedOut: performance.now() > endMs };
 }

@@ -23,6 +23,11 @@ import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts
  * rest, so one seed is not enough.
  */
 const VARIANTS = 4;
+/**
+ * The number of seeds for the first plan. It lists the recorded operations by their times, so one that was invoked in
+ * reaction to a response may now precede that response, and the recorded seed may pass.
+ */
+const FIRST_VARIANTS = 200;
 const SEED_STRIDE = 7919;
 const MAX_STEP_ATTEMPTS = 6000;
 
@@ -36,8 +41,11 @@ export class SimulatedReproducer implements Reproducer {
     this.#options = { invariants: anomaly === 'invariant' || anomaly === 'crash' ? 1 : 0, signal };
   }
 
-  async attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined> {
-    for (let i = 0; i < VARIANTS; i++) {
+  async attempt(
+    plan: ExplicitPlan,
+    mayTry = (tried: number): boolean => tried < VARIANTS,
+  ): Promise<ExplicitPlan | undefined> {
+    for (let i = 0; mayTry(i); i++) {
       const variant = i === 0 ? plan : { ...plan, seed: plan.seed + i * SEED_STRIDE };
       this.tries++;
       // The variants run sequentially because the first failure is enough.
@@ -46,6 +54,11 @@ export class SimulatedReproducer implements Reproducer {
         return variant;
     }
     return undefined;
+  }
+
+  /** Searches longer than `attempt` does, because nothing can be shrunk until some seed fails. */
+  attemptFirst(plan: ExplicitPlan, isOver: () => boolean): Promise<ExplicitPlan | undefined> {
+    return this.attempt(plan, (tried) => tried < VARIANTS || (tried < FIRST_VARIANTS && !isOver()));
   }
 
   async present(

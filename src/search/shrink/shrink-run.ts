@@ -68,11 +68,15 @@ async function finish(
   if (best === undefined) {
     request.interrupt.throwIfAborted();
     for (const note of attempts.failed) request.note(`warning: ${note}`);
+    const fix =
+      run.plan.sim === undefined
+        ? 'Allow more runs, for example with --tries 20.'
+        : `To repeat the whole run: hermes replay ${run.dir}`;
     throw new UserError(
       tries === 0
         ? `no replay of ${run.dir} finished within the time limit.`
         : `the plan of ${run.dir} did not reproduce "${anomaly}" in ${tries} tries.`,
-      timedOut ? 'The time ran out; raise --for.' : 'Allow more runs, for example with --tries 20.',
+      timedOut ? 'The time ran out; raise --for.' : fix,
     );
   }
   const usualDir = join(run.dir, 'shrunk');
