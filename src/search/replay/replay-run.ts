@@ -29,7 +29,7 @@ export interface ReplayResult {
   readonly before: boolean | 'unknown' | null;
   /** Whether a simulated run was reproduced exactly. It is null for a real run or if there is no hash to compare. */
   readonly same: boolean | null;
-  /** Whether the run was recorded by another version, whose protocols or simulator may behave differently. */
+  /** Whether the run may have been recorded by another version, whose protocols or simulator may behave differently. */
   readonly otherVersion: boolean;
   readonly notes: readonly string[];
 }
@@ -57,14 +57,18 @@ export async function replayRun(
   const recorded = plan.exact ? undefined : getCompleteHash(results);
   const replayedHash = getCompleteHash(result.results);
   const { version, commit } = await buildInfo();
-  const otherVersion = plan.version !== version || plan.commit !== commit;
+  const isKnownOther = plan.version !== version || plan.commit !== commit;
+  const same =
+    recorded === undefined || replayedHash === undefined ? null : recorded === replayedHash;
+  // Installed packages record no commit, and different builds of them can have the same version.
+  const otherVersion = isKnownOther || (commit === '' && same === false);
   return {
     result,
     of: directory.dir,
     before: results?.valid ?? null,
-    same: recorded === undefined || replayedHash === undefined ? null : recorded === replayedHash,
+    same,
     otherVersion,
-    notes: otherVersion
+    notes: isKnownOther
       ? [
           `the run was recorded by version ${plan.version} (${plan.commit}); this is ${version} (${commit})`,
         ]
@@ -85,7 +89,7 @@ export function formatReplay(replayed: ReplayResult): string {
       ? `✔ identical to ${of} (trace ${result.results.traceHash})`
       : same === false
         ? otherVersion
-          ? `? differs from ${of}, which was recorded by another version`
+          ? `? differs from ${of}, which another version may have recorded`
           : `✘ differs from ${of}: the trace hashes do not match`
         : `  replay of    ${of}: ${before === null ? 'it had no verdict' : `it was ${before === true ? 'valid' : before === false ? 'invalid' : 'unknown'}`}`;
   return [comparison, ...notes.map((note) => `  note         ${note}`)].join('\n');
