@@ -236,7 +236,7 @@ inconclusive
 Describes an attempt that shows neither a failure nor its absence. A pair of actions is inconclusive if it could not be compared with serial runs, for example because equal serial runs disagree. A run of a recipe is inconclusive if it did not test for the failure, for example because a fault had no effect.
 ✔ valid   3 runs passed, and 1 more were inconclusive
 
-indeterminate, info, pending
+indeterminate, info
 An operation is indeterminate if it may or may not have taken effect, for example after a timeout or a lost connection. It is recorded as info, and the checker allows it to take effect at any later time, or never. The client continues under a new process number.
 write 9 → info: later reads may return either 9 or the old value
 
@@ -438,6 +438,10 @@ hermes cluster partition n1 / n2 n3
 pause
 A fault that suspends a process with SIGSTOP and later resumes it with SIGCONT. Time passes without the process noticing, which exposes code that acts on outdated information, such as an expired lease.
 hermes cluster pause n2 && hermes cluster resume n2
+
+pending, deferred
+In the line of progress, pending events are recorded but not yet checked, because they wait for operations in flight or for the next check. A deferred key can be checked only after the run. Neither affects the verdict, which covers the whole history.
+checked 2,316 events, 5 pending, 2 keys deferred
 
 percentile, p99, p50, p95, median
 The latency that a given percentage of requests does not exceed, such as 99% for p99 and 50% for the median. High percentiles reveal the slow requests that an average hides. Benchmarks measure latency from the time a request was scheduled, not from the time it was sent.

@@ -31,7 +31,7 @@ test('reports a violation immediately, and shows the run as invalid from then on
   const lines: string[] = [];
   plainView((line) => lines.push(line)).onViolation?.(SEEN);
   expect(lines).toEqual([
-    '  ✘ invalid since 1.2 s: no order explains the read of key 2 by process 6 on n2\n    The run continues. Press Ctrl-C to stop it and see the evidence.',
+    '  ✘ invalid since 1.2 s: no order explains the read of key 2 by process 6 on n2\n    The evidence follows when the run ends. Press Ctrl-C to end it now.',
   ]);
   expect(violationText({ ...SEEN, stopped: true })).toContain('No further operations start');
   expect(progressLine(PLAN, { ...progress(), violation: SEEN })).toContain('  invalid since 1.2 s');

@@ -154,7 +154,7 @@ export function violationText({
   const nodeText = node === undefined ? '' : ` on ${node}`;
   const next = stopped
     ? 'No further operations start; the history is now checked.'
-    : 'The run continues. Press Ctrl-C to stop it and see the evidence.';
+    : 'The evidence follows when the run ends. Press Ctrl-C to end it now.';
   const what = isAssertion
     ? `an assertion${keyText.replace(' of', ' on')} is false`
     : `no order explains the ${f}${keyText} by process ${process}${nodeText}`;
