@@ -3,6 +3,7 @@
  * step by step.
  */
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
@@ -48,6 +49,8 @@ export class SimulatedReproducer implements Reproducer {
     for (let i = 0; mayTry(i); i++) {
       const variant = i === 0 ? plan : { ...plan, seed: plan.seed + i * SEED_STRIDE };
       this.tries++;
+      // A short simulation never yields, so no signal would be handled until the search ends.
+      await setImmediate();
       // The variants run sequentially because the first failure is enough.
       const { verdict } = await simulatePlan(variant, this.#options);
       if (verdict.valid === false && verdict.anomalies.some(({ type }) => type === this.#anomaly))

@@ -70,7 +70,7 @@ export async function replayRun(
     otherVersion,
     notes: isKnownOther
       ? [
-          `the run was recorded by version ${plan.version} (${plan.commit}); this is ${version} (${commit})`,
+          `the run was recorded by version ${plan.version} (${plan.commit || 'no commit'}); this is ${version} (${commit || 'no commit'})`,
         ]
       : [],
   };
