@@ -59,6 +59,7 @@ export class ClusterSystem implements System {
   readonly erase?: NonNullable<System['erase']>;
   readonly disks?: NonNullable<System['disks']>;
   readonly maintain?: NonNullable<System['maintain']>;
+  startupMs?: number;
   readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();

@@ -232,6 +232,7 @@ async function open(
       const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
       await waitUntilAllReady(target, awaited, timeouts.ready * timeScale, config.logDir, stop);
     }
+    system.startupMs = Math.round(system.nowNs() / 1e6);
     if (options.preloadsTarget) await Promise.race([client.call('loadTarget', {}), stop]);
     mayHaveData = true;
     if (target.setup !== undefined) {

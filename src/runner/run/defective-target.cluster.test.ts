@@ -195,6 +195,21 @@ describe.concurrent('a defective server', () => {
     expect(results.valid).toBe(true);
   });
 
+  test('that starts slowly is given that much longer to recover', async () => {
+    const slow = `
+      async ready(node, signal) {
+        await new Promise((resolve) => setTimeout(resolve, 4000));
+        await defectiveTarget('none').ready(node, signal);
+      },
+      async settled() {
+        await new Promise((resolve) => setTimeout(resolve, 2000));
+      }`;
+    const final = { rejoinMs: 1000, timeoutMs: 10_000 };
+    const { results } = await run('none', { nodes: 1 }, { final }, slow);
+    expect(JSON.stringify(results)).not.toContain('has not recovered');
+    expect(results.valid).toBe(true);
+  });
+
   test('that panics on restart is invalid, with the panic', async () => {
     const clients = { count: 1, timeoutMs: 100, pacing: { opsPerSecond: 50 } };
     const request = { args: ['--password=letmein'] };

@@ -32,6 +32,8 @@ export interface EndingRun {
 const MS = 1e6;
 /** How long to wait for a system that has lost a node to file damage, and so may never report that it has settled. */
 const DEGRADED_SETTLE_MS = 5000;
+/** A first start may include migrations and image pulls, which a restart does not repeat. */
+const MAX_RESTART_MS = 60_000;
 /** Each operation adds at most one message for the final reads to fetch. The factor allows for redeliveries. */
 const REPEATS_PER_OPERATION = 10;
 
@@ -50,7 +52,9 @@ export class FinalPhases {
     const { system, plan, monitor } = this.#run;
     this.#run.enter('rejoining');
     system.rejoinEvicted?.();
-    const untilNs = system.nowNs() + plan.final.rejoinMs * MS;
+    // A node that was killed must start again before it can recover.
+    const restartMs = Math.min(system.startupMs ?? 0, MAX_RESTART_MS);
+    const untilNs = system.nowNs() + (plan.final.rejoinMs + restartMs) * MS;
     const status: System['status'] = (node, report) =>
       system.status(node, (reported) => {
         monitor.recordStatus(node, reported);

@@ -100,7 +100,9 @@ export class WarmCluster {
       signal,
     };
     const opening = setup.open(plan, { ...options, sharedWith: this.#name });
-    return (await raceAbort(opening, signal)) as SharedRun;
+    const shared = (await raceAbort(opening, signal)) as SharedRun;
+    shared.system.startupMs = this.#opened.system.startupMs;
+    return shared;
   }
 
   /** Makes the growing logs appear in a run's directory. The returned function replaces them with copies. */
