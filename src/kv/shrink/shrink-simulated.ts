@@ -25,8 +25,8 @@ import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts
  */
 const VARIANTS = 4;
 /**
- * The number of seeds for the first plan. It lists the recorded operations by their times, so one that was invoked in
- * reaction to a response may now precede that response, and the recorded seed may pass.
+ * The number of seeds for the first plan, which may pass even with the recorded seed. The plan keeps only the time of
+ * each operation, so an operation that followed a response at the same instant may now precede it.
  */
 const FIRST_VARIANTS = 200;
 const SEED_STRIDE = 7919;

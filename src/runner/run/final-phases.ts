@@ -32,7 +32,7 @@ export interface EndingRun {
 const MS = 1e6;
 /** How long to wait for a system that has lost a node to file damage, and so may never report that it has settled. */
 const DEGRADED_SETTLE_MS = 5000;
-/** A first start may include migrations and image pulls, which a restart does not repeat. */
+/** Caps the estimate of a restart, because the first start may also have pulled images and run migrations. */
 const MAX_RESTART_MS = 60_000;
 /** Each operation adds at most one message for the final reads to fetch. The factor allows for redeliveries. */
 const REPEATS_PER_OPERATION = 10;
