@@ -12,7 +12,6 @@ import {
   waitForLinks,
   pause,
   runToEnd,
-  waitUntilServing,
   show,
   startReplicas,
   status,
@@ -137,16 +136,21 @@ describe('starting and stopping', () => {
 });
 
 test('a restarted replica rejects all requests until it has rejoined with all data', async () => {
-  // Rejoining takes five seconds at this scale, which leaves time to inspect the node.
-  await using cluster = await startReplicas(3, ['--time-scale', '5']);
+  await using toN1 = await Pipe.open();
+  await using toN2 = await Pipe.open();
+  const pipes = [toN1, toN2];
+  await using cluster = await startReplicas(3, ['--time-scale', '5'], (from, to, port) =>
+    from === 2 ? (pipes[to] as Pipe).to(port) : port,
+  );
   const [n1, , n3] = three(cluster);
   await using before = await Connection.open(n1.port);
   expect(await before.command('SET k old')).toBe('OK');
   n3.kill('SIGKILL');
   await n3.exited();
+  // The replica cannot rejoin while its links are stalled, however long the requests below take.
+  for (const pipe of pipes) pipe.hold();
   await n3.restart();
   expect(await status(n3)).toMatchObject({ state: 'not-member' });
-  await waitForLinks(n3, 2);
   await using after = await Connection.open(n3.port);
   const rejected = [
     'GET k',
@@ -173,9 +177,17 @@ test('a restarted replica rejects all requests until it has rejoined with all da
   // The others continue without it as soon as they agree on its removal.
   expect(await before.command('GET k')).toBe('old');
   await eventually(async () => (await before.command('SET k newer')) === 'OK');
-  expect(await after.command('GET k')).toMatch(/^-(NOTMEMBER|NOTSERVING) /);
-  await waitUntilServing(n3);
-  expect(await after.command('GET k')).toBe('newer');
+  expect(await status(n3)).toMatchObject({ state: 'not-member', links: [] });
+  for (const pipe of pipes) {
+    pipe.letGo();
+    pipe.cut();
+  }
+  let firstServed = '';
+  await eventually(async () => {
+    firstServed = await after.command('GET k');
+    return !/^-(NOTMEMBER|NOTSERVING) /.test(firstServed);
+  }, n3.stderr);
+  expect(firstServed).toBe('newer');
   const { members } = await status(n1);
   expect(members.map((ref) => ref.inc > 1)).toEqual([false, false, true]);
 }, 60_000);
