@@ -44,6 +44,7 @@ export interface ClusterSystemOptions extends Timing {
   readonly target: Target;
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
+  readonly startupMs?: number | undefined;
   /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
   readonly teardown?: () => Promise<readonly string[]>;
 }
@@ -59,7 +60,7 @@ export class ClusterSystem implements System {
   readonly erase?: NonNullable<System['erase']>;
   readonly disks?: NonNullable<System['disks']>;
   readonly maintain?: NonNullable<System['maintain']>;
-  startupMs?: number;
+  startupMs: number | undefined;
   readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
@@ -82,6 +83,7 @@ export class ClusterSystem implements System {
     this.infos = options.infos;
     this.nodes = options.infos.map(({ name }) => name);
     this.capabilities = options.capabilities;
+    this.startupMs = options.startupMs;
     options.client.onEvent = (event) => this.#emit(event as SystemEvent);
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;

@@ -110,7 +110,7 @@ export async function attachCluster(
   run?: string,
 ): Promise<ClusterSystem> {
   const client = await requireSupervisor(name);
-  const { nodes, capabilities, layout } = await client.call('describe', {});
+  const { nodes, capabilities, layout, startupMs } = await client.call('describe', {});
   await client.call('events', {});
   const infos = clientNodes(run === undefined ? nodes : nodes.map((node) => ({ ...node, run })));
   // In a Compose project, each run creates its own tables.
@@ -126,6 +126,7 @@ export async function attachCluster(
     target,
     infos,
     capabilities,
+    startupMs,
     ...timing,
     ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
   });
@@ -146,7 +147,7 @@ export async function shareCluster(
 ): Promise<SharedSystem> {
   const client = await requireSupervisor(name);
   try {
-    const { nodes, capabilities, layout } = await client.call('describe', {});
+    const { nodes, capabilities, layout, startupMs } = await client.call('describe', {});
     await client.call('events', {});
     const infos = clientNodes(nodes)
       .map((node) => (run === name ? node : { ...node, run, sharedWith: node.run }))
@@ -159,6 +160,7 @@ export async function shareCluster(
       target: withQueuedConnects(target),
       infos,
       capabilities,
+      startupMs,
       ...timing,
     };
     return Object.assign(new ClusterSystem(options), {
@@ -233,6 +235,7 @@ async function open(
       await waitUntilAllReady(target, awaited, timeouts.ready * timeScale, config.logDir, stop);
     }
     system.startupMs = Math.round(system.nowNs() / 1e6);
+    await Promise.race([client.call('recordStartup', { ms: system.startupMs }), stop]);
     if (options.preloadsTarget) await Promise.race([client.call('loadTarget', {}), stop]);
     mayHaveData = true;
     if (target.setup !== undefined) {

@@ -21,8 +21,8 @@ export interface System {
   readonly disks?: SystemDisks;
   readonly maintain?: (node: NodeName, operation: string) => Promise<void>;
   readonly capabilities: Capabilities;
-  /** How long the nodes took to become ready. It is set only if this process started real nodes. */
-  startupMs?: number | undefined;
+  /** How long the nodes took to become ready. It is set only if hermes started real nodes. */
+  readonly startupMs?: number | undefined;
   /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
   nowNs(): number;
   /**

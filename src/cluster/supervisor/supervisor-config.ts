@@ -55,6 +55,8 @@ export interface ClusterDescription extends Pick<
   readonly pid: number;
   /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt: number;
+  /** How long the nodes took to become ready. It is absent until then, and in the supervisors of earlier versions. */
+  readonly startupMs?: number;
   /** Whether the cluster outlives the process that started it. */
   readonly kept: boolean;
   readonly basePort: number;
@@ -89,6 +91,8 @@ export interface ControlCalls {
     };
     result: void;
   };
+  /** Records how long the nodes took to become ready, for the runs that use the cluster later. */
+  recordStartup: { args: { ms: number }; result: void };
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
   disk: { args: { node: NodeName; request: DiskRequest }; result: DiskResult };

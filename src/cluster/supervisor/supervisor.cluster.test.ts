@@ -186,6 +186,8 @@ describe('supervisor', () => {
     const guest = await attachCluster('shared', echo);
     expect(guest.nodes).toEqual(system.nodes);
     expect(guest.capabilities).toEqual(system.capabilities);
+    expect(guest.startupMs).toBeGreaterThan(0);
+    expect(guest.startupMs).toBe(system.startupMs);
     const fault: Fault = {
       id: 5,
       kind: 'pause',

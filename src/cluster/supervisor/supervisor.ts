@@ -39,6 +39,7 @@ export class Supervisor {
   readonly #site: FaultSite;
   readonly #faults: ActiveFaults;
   #programs = 0;
+  #startupMs: number | undefined;
   #server: Server | undefined;
   #target: Promise<Target> | undefined;
   #stopped: Promise<readonly string[]> | undefined;
@@ -141,6 +142,7 @@ export class Supervisor {
           ({ name }) =>
             nodes?.includes(name) !== false && cluster.start(name, programs[name], upgrades[name]),
         ),
+      recordStartup: ({ ms }) => void (this.#startupMs = ms),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
       serves: ({ node }) => toPromise(this.#site.serves(node)),
@@ -210,7 +212,7 @@ export class Supervisor {
       capabilities,
       dir,
       logDir,
-      ...given({ layout }),
+      ...given({ layout, startupMs: this.#startupMs }),
       pid: process.pid,
       startedAt: this.#startedAt,
       kept: this.kept,

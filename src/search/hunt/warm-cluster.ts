@@ -100,9 +100,7 @@ export class WarmCluster {
       signal,
     };
     const opening = setup.open(plan, { ...options, sharedWith: this.#name });
-    const shared = (await raceAbort(opening, signal)) as SharedRun;
-    shared.system.startupMs = this.#opened.system.startupMs;
-    return shared;
+    return (await raceAbort(opening, signal)) as SharedRun;
   }
 
   /** Makes the growing logs appear in a run's directory. The returned function replaces them with copies. */
