@@ -43,7 +43,7 @@ function formatFlags(run: BugRequirements = {}): string {
 }
 
 const REQUIREMENT_NAMES = [
-  ...(['nemesis', 'nemesisIntervalS', 'workload', 'mix', 'nodes', 'keys', 'opsPerKey'] as const),
+  ...(['nemesis', 'workload', 'mix', 'nodes', 'keys', 'opsPerKey'] as const),
   ...(['concurrency', 'ops', 'timeLimitS', 'timeScale'] as const),
 ];
 

@@ -105,7 +105,6 @@ export interface BugRequirements {
   readonly concurrency?: string;
   readonly ops?: number;
   readonly timeLimitS?: number;
-  readonly nemesisIntervalS?: number;
   /**
    * The factor by which timeouts are scaled. Slower timers let a restart finish before the failure detector notices it.
    */

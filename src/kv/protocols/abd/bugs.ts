@@ -40,7 +40,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
     smallest: '3 nodes, 2 writes',
     explore: '3-w11-g001',
     // A node that was partitioned generates stale timestamps for many keys.
-    run: { nemesis: 'partition:one', nemesisIntervalS: 2, keys: 50, opsPerKey: 0, ops: 5000 },
+    run: { nemesis: 'partition:one', keys: 50, opsPerKey: 0, ops: 5000 },
   },
   {
     name: 'one-too-few',
@@ -57,7 +57,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 restart',
     explore: '3-w1-rst1',
-    run: { nemesis: 'disk:lose-unsynced', nemesisIntervalS: 1 },
+    run: { nemesis: 'disk:lose-unsynced' },
   },
   {
     name: 'take-any',

@@ -2,7 +2,7 @@
 import type { BugInfo } from '../bug-info.ts';
 
 /** Partitions make nodes steal keys from owners that are still running. */
-const PARTITIONS = { nemesis: 'partition', nemesisIntervalS: 2 } as const;
+const PARTITIONS = { nemesis: 'partition' } as const;
 
 export const WPAXOS_BUGS: readonly BugInfo[] = [
   {
@@ -79,6 +79,6 @@ export const WPAXOS_BUGS: readonly BugInfo[] = [
     anomaly: 'a completed write is lost in a power failure',
     smallest: '3 nodes, 1 write, 1 restart: 6 steps',
     explore: '3-w1-rst1',
-    run: { nemesis: 'disk:lose-unsynced', nemesisIntervalS: 1 },
+    run: { nemesis: 'disk:lose-unsynced' },
   },
 ];
