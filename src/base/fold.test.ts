@@ -34,6 +34,9 @@ describe('shell commands', () => {
     );
   });
   test('are not wrapped inside quotes', () => {
+    expect(fold('npx --no -- hermes fuzz --runtime process --seed 7', 30)).toBe(
+      'npx --no -- hermes fuzz \\\n  --runtime process --seed 7',
+    );
     expect(fold("$ hermes check x.jsonl --log-pattern 'panic at the end of it'", 40)).toBe(
       "$ hermes check x.jsonl \\\n  --log-pattern 'panic at the end of it'",
     );

@@ -18,6 +18,7 @@ test.each([
   'hermes fuzzes',
   'a fault in hermes',
   './bin/hermes fuzz',
+  'npx --no -- hermes fuzz',
   'node hermes/bin/run.js fuzz',
 ])('leaves %s unchanged', (text) => {
   setInvocation('npx hermes', COMMANDS);

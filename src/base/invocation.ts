@@ -23,7 +23,7 @@ export function setInvocation(typed: string, commands: readonly string[]): void 
 }
 
 /** A lookbehind that excludes `hermes` inside a path or a longer word, or after a launcher such as `npx`. */
-const STANDALONE_WORD_LOOKBEHIND = String.raw`(?<![\w./-])(?<!\b(?:npx|exec|yarn|bunx) )`;
+const STANDALONE_WORD_LOOKBEHIND = String.raw`(?<![\w./-])(?<!\b(?:npx|npx --no --|exec|yarn|bunx) )`;
 
 /** Rewrites the commands in `text` so that the user can paste them into a shell. */
 export function rewriteCommands(text: string): string {
