@@ -42,7 +42,11 @@ const NEEDS_ISOLATION = [
  * Node imports the tests itself, because code that Vite has transformed is slower to load and to run. These tests need
  * Vite for JSX or for `vi.mock`. Coverage needs it for all tests.
  */
-const NEEDS_VITE = ['src/cli/doctor/findings.test.ts', 'src/cli/fuzz/live-view.test.tsx'];
+const NEEDS_VITE = [
+  'src/cli/doctor/findings.test.ts',
+  'src/cli/fuzz/live-view.test.tsx',
+  'src/kv/replay/build-commit.test.ts',
+];
 const NATIVE = {
   experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
 };
