@@ -19,6 +19,7 @@ test.each([
   'a fault in hermes',
   './bin/hermes fuzz',
   'npx --no -- hermes fuzz',
+  'see npx\n    --no --\n    hermes fuzz',
   'node hermes/bin/run.js fuzz',
 ])('leaves %s unchanged', (text) => {
   setInvocation('npx hermes', COMMANDS);
