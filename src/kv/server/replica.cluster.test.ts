@@ -182,12 +182,12 @@ test('a restarted replica rejects all requests until it has rejoined with all da
     pipe.letGo();
     pipe.cut();
   }
-  let firstServed = '';
-  await eventually(async () => {
-    firstServed = await after.command('GET k');
-    return !/^-(NOTMEMBER|NOTSERVING) /.test(firstServed);
-  }, n3.stderr);
-  expect(firstServed).toBe('newer');
+  // Copying the data takes only milliseconds, and the reads must be frequent enough to overlap it.
+  let response = '';
+  await expect
+    .poll(async () => (response = await after.command('GET k')), { interval: 1, timeout: 30_000 })
+    .not.toMatch(/^-(NOTMEMBER|NOTSERVING) /);
+  expect(response).toBe('newer');
   const { members } = await status(n1);
   expect(members.map((ref) => ref.inc > 1)).toEqual([false, false, true]);
 }, 60_000);
