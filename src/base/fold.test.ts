@@ -33,10 +33,12 @@ describe('shell commands', () => {
       '  again        hermes fuzz \\\n                 --runtime process \\\n                 --nodes 3 --seed 7',
     );
   });
-  test('are not wrapped inside quotes', () => {
+  test('are recognized after a launcher that has flags', () => {
     expect(fold('npx --no -- hermes fuzz --runtime process --seed 7', 30)).toBe(
       'npx --no -- hermes fuzz \\\n  --runtime process --seed 7',
     );
+  });
+  test('are not wrapped inside quotes', () => {
     expect(fold("$ hermes check x.jsonl --log-pattern 'panic at the end of it'", 40)).toBe(
       "$ hermes check x.jsonl \\\n  --log-pattern 'panic at the end of it'",
     );

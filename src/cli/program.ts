@@ -6,11 +6,10 @@ import { shellQuote } from '../base/shell-quote.ts';
 const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;
 /** Matches the launcher of the installed package. pnpm's `hermes` is a shell script that calls it. */
 const INSTALLED = /[\\/]node_modules[\\/]hermes[\\/]bin[\\/]run\.js$/;
-
 /** Matches the executable that npm links into a project. In a clone, npx links it into its `_npx` cache instead. */
 const LINKED = /(?<![\\/]_npx[\\/]\w+)[\\/]node_modules[\\/]\.bin[\\/]/;
 
-/** Returns `npx hermes`, `hermes` or `node …/run.js`, depending on the script path and the environment. */
+/** Returns the command that starts hermes, such as `npx --no -- hermes`, `hermes` or `node …/run.js`. */
 export function detectLauncher(script: string, env: NodeJS.ProcessEnv, cwd: string): string {
   const installed = INSTALLED.test(script);
   const name = installed ? 'hermes' : basename(script).replace(/\.cmd$/, '');

@@ -55,7 +55,7 @@ export interface ClusterDescription extends Pick<
   readonly pid: number;
   /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt: number;
-  /** How long the nodes took to become ready. It is absent until then, and in the supervisors of earlier versions. */
+  /** How long the nodes took to become ready. It is absent during startup, and earlier versions do not report it. */
   readonly startupMs?: number;
   /** Whether the cluster outlives the process that started it. */
   readonly kept: boolean;
