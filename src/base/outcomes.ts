@@ -71,6 +71,11 @@ export function isRejection(outcome: Outcome): boolean {
   return !backsOff(outcome);
 }
 
+/** Returns whether the error says only that the node was not reached or did not answer. */
+export function isSilence(error: string | undefined): boolean {
+  return error === NOT_CONNECTED.error || error === 'timeout';
+}
+
 /** Returns whether a client should wait before its next operation. */
 export function backsOff(outcome: Outcome): boolean {
   return outcome.type === 'fail' && BACK_OFF.has(outcome.error.split(' ', 1)[0] as string);

@@ -21,9 +21,10 @@ import {
 } from './supervisor/supervisor-client.ts';
 import { awaitRecovery } from './await-recovery.ts';
 import { clientNodes, findNode } from './find-node.ts';
+import { type LoginOptions, Logins } from './logins.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';
-import { untilListens, untilResponds, untilSettled } from './until-ready.ts';
+import { untilListens, untilReady, untilResponds, untilSettled } from './until-ready.ts';
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
@@ -34,7 +35,7 @@ const RESTART_TIMEOUT_MS = 30_000;
 const RECOVERY_TIMEOUT_MS = 120_000;
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
-export interface ClusterSystemOptions extends Timing {
+export interface ClusterSystemOptions extends Timing, LoginOptions {
   readonly client: Pick<SupervisorClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
   /**
    * The supervisor that this process started. If it is undefined, the cluster belongs to another process and `stop`
@@ -62,6 +63,7 @@ export class ClusterSystem implements System {
   readonly maintain?: NonNullable<System['maintain']>;
   startupMs: number | undefined;
   readonly #options: ClusterSystemOptions;
+  readonly #logins: Logins;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
@@ -80,6 +82,7 @@ export class ClusterSystem implements System {
 
   constructor(options: ClusterSystemOptions) {
     this.#options = options;
+    this.#logins = new Logins(options);
     this.infos = options.infos;
     this.nodes = options.infos.map(({ name }) => name);
     this.capabilities = options.capabilities;
@@ -151,6 +154,7 @@ export class ClusterSystem implements System {
         if (error instanceof WrongNode) this.#reportWrongNode(error.message);
         else this.#emit({ type: 'client-error', node, hook, error });
       },
+      this.#logins,
     );
     if (this.#supervisorExited) session.retire();
     this.#sessions.push(session);
@@ -173,6 +177,14 @@ export class ClusterSystem implements System {
       target
         .status(findNode(this.infos, node), AbortSignal.timeout(STATUS_TIMEOUT_MS))
         .then(done, () => done(undefined));
+  }
+
+  async awaitReady(nodes: readonly NodeName[], ms: number): Promise<NodeName[]> {
+    const deadline = AbortSignal.any([abortAfter(ms), this.#stopping.signal]);
+    const results = await Promise.allSettled(
+      nodes.map((node) => untilReady(this.#options.target, findNode(this.infos, node), deadline)),
+    );
+    return nodes.filter((_, i) => results[i]?.status === 'rejected');
   }
 
   onEvent(fn: (event: SystemEvent) => void): void {

@@ -30,7 +30,6 @@ import type { Command, Programs } from './driver.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
 import { NotReadyError } from './not-ready-error.ts';
-import { withQueuedConnects } from './session.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 import { isThirdParty } from '../base/deployment-facts.ts';
@@ -157,7 +156,8 @@ export async function shareCluster(
     const options = {
       client,
       own: undefined,
-      target: withQueuedConnects(target),
+      target,
+      queuesLogins: true,
       infos,
       capabilities,
       startupMs,

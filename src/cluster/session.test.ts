@@ -1,9 +1,9 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { Definite, type Op, type Outcome, type Value } from '../base/operation.ts';
 import type { Client } from './target/client.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
-import { ClusterSession, withQueuedConnects } from './session.ts';
+import { ClusterSession } from './session.ts';
 
 const READ: Op = { f: 'read', key: 1, value: null };
 const WRITE: Op = { f: 'write', key: 1, value: 5 };
@@ -151,18 +151,4 @@ describe('ClusterSession', () => {
     await new Promise((resolve) => setTimeout(resolve, 60));
     expect(done).not.toHaveBeenCalled();
   });
-});
-
-test('queued connections pause after a failure, but not after a success', async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const connect = vi.fn<Target['connect']>().mockRejectedValue(new Error('connection refused'));
-  const target = withQueuedConnects({ connect } as unknown as Target);
-  for (let i = 0; i < 40; i++)
-    target.connect({ name: 'n1' } as NodeInfo, AbortSignal.any([])).catch(() => {});
-  await vi.advanceTimersByTimeAsync(150);
-  expect(connect).toHaveBeenCalledTimes(8);
-  connect.mockResolvedValue({} as Client);
-  await vi.advanceTimersByTimeAsync(100);
-  expect(connect).toHaveBeenCalledTimes(40);
 });

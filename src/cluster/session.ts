@@ -3,7 +3,6 @@
  * never resends an operation.
  */
 import { setLongTimeout } from '../base/timers.ts';
-import { aborted } from '../base/aborted.ts';
 import { outcomeFromResponse, outcomeFromError } from '../base/client-outcome.ts';
 import { copySorted } from '../base/json.ts';
 import { isProgrammingError, WorkloadError } from '../base/client-error.ts';
@@ -14,11 +13,8 @@ import type { Client } from './target/client.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Session } from './system.ts';
 import type { Target } from './target.ts';
-import { KeyedMutex } from './keyed-mutex.ts';
+import { Logins, RETRY_DELAY_MS } from './logins.ts';
 
-/** The delay between connection attempts. */
-const RETRY_DELAY_MS = 100;
-const CONNECT_TIMEOUT_MS = 1_000;
 /**
  * The default for `clientTimeoutMs`. It exceeds the replica's own timeout, so that the replica usually reports the
  * outcome itself.
@@ -32,6 +28,8 @@ export class ClusterSession implements Session {
   readonly #node: NodeInfo;
   readonly #timeoutMs: number;
   readonly #onError: OnClientError;
+  readonly #logins: Logins;
+  readonly #failureListeners: (() => void)[] = [];
   #client: Client | undefined;
   #upListeners: (() => void)[] = [];
   #closed = false;
@@ -48,17 +46,23 @@ export class ClusterSession implements Session {
     node: NodeInfo,
     timeoutMs: number = CLIENT_TIMEOUT_MS,
     onError: OnClientError = ignore,
+    logins: Logins = new Logins(),
   ) {
     this.#target = target;
     this.#node = node;
     this.#timeoutMs = timeoutMs;
     this.#onError = onError;
+    this.#logins = logins;
     void this.#connect();
   }
 
   onUp(fn: () => void): void {
     this.#upListeners.push(fn);
     if (this.#client !== undefined) fn();
+  }
+
+  onLoginFailure(fn: () => void): void {
+    this.#failureListeners.push(fn);
   }
 
   submit(op: Op, done: (outcome: Outcome, reconnects?: true) => void): void {
@@ -114,17 +118,20 @@ export class ClusterSession implements Session {
 
   async #connect(): Promise<void> {
     if (this.#closed) return;
-    try {
-      const client = await this.#target.connect(
-        this.#node,
-        AbortSignal.timeout(CONNECT_TIMEOUT_MS),
-      );
-      if (this.#closed) await client.close();
-      else this.#use(client);
-    } catch (error) {
-      if (!this.#closed) this.#onError('connect', error);
-      this.#scheduleReconnect();
-    }
+    const client = await this.#logins.attempt(
+      this.#node.name,
+      (signal) => this.#target.connect(this.#node, signal),
+      (error) => this.#onLoginError(error),
+    );
+    if (client === undefined) this.#scheduleReconnect();
+    else if (this.#closed) await client.close().catch(ignore);
+    else this.#use(client);
+  }
+
+  #onLoginError(error: unknown): void {
+    if (this.#closed) return;
+    this.#onError('connect', error);
+    for (const fn of this.#failureListeners) fn();
   }
 
   #use(client: Client): void {
@@ -147,30 +154,6 @@ export class ClusterSession implements Session {
   #scheduleReconnect(): void {
     if (!this.#closed) this.#retry = setTimeout(() => void this.#connect(), RETRY_DELAY_MS);
   }
-}
-
-const CONCURRENT_CONNECTS = 4;
-const connecting = new KeyedMutex();
-let connectCount = 0;
-
-/**
- * Returns a target that opens only a few connections to a node at a time. If the clients of many runs log in at once,
- * they may all exceed the timeout, and then retry together indefinitely. The queue pauses after a failure, because their
- * attempts to reach a node that is down would otherwise take more processor time than the workloads.
- */
-export function withQueuedConnects(target: Target): Target {
-  const connect: Target['connect'] = (node) =>
-    new Promise((resolve, reject) => {
-      void connecting.run(`${node.name} ${connectCount++ % CONCURRENT_CONNECTS}`, async () => {
-        const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
-        const attempt = (async () => target.connect(node, signal))().then(resolve, (error) => {
-          reject(error);
-          return new Promise((resume) => setTimeout(resume, RETRY_DELAY_MS));
-        });
-        await Promise.race([attempt, aborted(signal).catch(ignore)]);
-      });
-    });
-  return { ...target, connect };
 }
 
 /** Invokes an operation. Any error that the client throws, even synchronously, becomes a rejection. */

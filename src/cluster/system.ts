@@ -54,6 +54,8 @@ export interface System {
    * is present only if the target has `settled`.
    */
   settled?(ms: number, done: (why: string | undefined) => void): void;
+  /** Waits up to `ms` milliseconds for the nodes to be ready, and resolves with those that are not. A simulated system does not have it. */
+  awaitReady?(nodes: readonly NodeName[], ms: number): Promise<NodeName[]>;
   onEvent(fn: (event: SystemEvent) => void): void;
   /** Resolves after `finish()` is called. The simulator advances virtual time until then. */
   run(): Promise<void>;
@@ -83,6 +85,8 @@ export interface Session {
    * Registers a callback for each time the session becomes usable. It is called immediately if the session already is.
    */
   onUp(fn: () => void): void;
+  /** Registers a callback for each attempt to connect that fails or times out. A simulated session does not have it. */
+  onLoginFailure?(fn: () => void): void;
   /**
    * Submits an operation, of which only one may be in flight. `done` is never called before `submit` returns. If
    * `reconnects` is set, the session is unusable until the next `onUp`.

@@ -80,6 +80,11 @@ export interface Target<V = Value> {
   /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
   readonly fixedLeader?: boolean;
   /**
+   * Whether only the leader serves requests. The other nodes must still be `ready`, and their clients should throw
+   * `Unavailable`. hermes finds the leader by its responses.
+   */
+  readonly leaderOnly?: boolean;
+  /**
    * The names of the ports that each node needs in addition to its client port. If this is set, `NodeInfo.places` lists
    * every node's addresses, and the nodes connect to each other directly instead of through the link proxy. Network
    * faults then need a runtime with packet faults, such as netns or docker.

@@ -336,9 +336,10 @@ function describeRecovery(kind: KindAvailability): string {
 /** Describes the longest time for which the clients of a running node got no response. */
 export function describeOutage({ service, suite }: Results): string | undefined {
   const { longestGapMs, longestGapNode } = service;
+  const clients = longestGapNode === null ? 'clients' : `clients of ${longestGapNode}`;
   return longestGapMs === 0 || suite === 'commands'
     ? undefined
-    : `clients of ${longestGapNode} were not served for up to ${duration(longestGapMs)}`;
+    : `${clients} were not served for up to ${duration(longestGapMs)}`;
 }
 
 function describeStall({ stall, faults, suite }: Results): string | undefined {

@@ -13,6 +13,7 @@ import { excuseDistortedWaits } from './run/distorted-waits.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
 import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './run/panics.ts';
+import { suggestLeaderOnly } from './run/leader-only-hint.ts';
 import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
 import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
@@ -93,6 +94,7 @@ export async function concludeRun(
     verdict,
     runRecord,
     events: history.events,
+    workload: context.workload,
     // There is no event loop delay in virtual time.
     loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
     traceHash,
@@ -166,7 +168,7 @@ function decideVerdict(
     (inner, each) => each.amendVerdict?.(inner, history) ?? inner,
     excuseDistortedWaits(promised, runRecord, context.subject.target),
   );
-  return explainVerdict(amended, plan, context);
+  return explainVerdict(suggestLeaderOnly(amended, plan, context, runRecord), plan, context);
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);

@@ -9,11 +9,13 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
+import { LeaderSearch } from './leader-search.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
 import { Surge } from './surge.ts';
+import { createClassifier } from './updates.ts';
 import type { ClientSystem } from './adapter.ts';
 
 export interface ClientPoolOptions<S = unknown> {
@@ -30,6 +32,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly pacing: Pacing;
   /** How long a client waits for a response. Only the pacing `handovers` needs it. */
   readonly timeoutMs?: number;
+  /** Whether only the leader serves, so that the other nodes get few requests. */
+  readonly leaderOnly?: boolean | undefined;
   /** Whether several clients periodically update one key at the same moment. */
   readonly races?: boolean | undefined;
   /**
@@ -85,12 +89,14 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly #planned: Op[][];
   readonly #races: Races<S> | undefined;
   readonly #surge: Surge;
+  readonly #search: LeaderSearch | undefined;
 
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
     this.system = options.system;
     this.count = options.clients;
     this.#remaining = options.ops;
+    if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
     this.#planned = Array.from({ length: options.clients }, () => []);
     const { nodes } = options.system;
     this.workers = Array.from({ length: options.clients }, (_, w) => {
@@ -112,6 +118,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
         canInvoke: () =>
           !this.#stopped && this.#remaining > 0 && !this.#surge.active && this.#pauses === 0,
         locate: (worker, key) => this.#locate(worker, key),
+        serves: (node) => this.#search?.serves(node) ?? true,
       });
   }
 
@@ -207,6 +214,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     if (this.#stopped || this.#remaining <= 0) return 'done';
     if (this.#options.operations !== undefined)
       return this.#planned[this.workers.indexOf(worker)]?.shift() ?? 'done';
+    if (this.#search?.admits(worker.node) === false) return this.#deferToLeader(worker);
     const { keys, workload, state } = this.#options;
     const slot =
       this.#hotSlots.length > 0 ? worker.random.pick(this.#hotSlots) : keys.pickSlot(worker.random);
@@ -220,6 +228,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#inFlight += 1;
     this.#options.keys.recordInvocation(op.key);
     const event = this.#options.recorder.invoke(worker.process, op, worker.node);
+    this.#search?.invoked(worker.node);
     this.#races?.invoked(event);
     this.#publish(event);
     return event;
@@ -229,6 +238,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const event = this.#options.recorder.complete(invocation, outcome);
     this.#inFlight -= 1;
     this.#updateQuota(invocation.key as number, outcome);
+    this.#search?.completed(invocation, event);
     this.#races?.completed(invocation, outcome);
     this.#publish(event, invocation);
     this.#checkDone();
@@ -240,6 +250,18 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   ended(): void {
     this.#checkDone();
+  }
+
+  /** Passes the due operations of a follower's client to its counterpart on the leader, except for one. */
+  #deferToLeader(worker: Worker): 'wait' {
+    const first = worker.thread - (worker.thread % this.system.nodes.length);
+    const counterpart = this.workers.slice(first).find(({ node }) => node === this.#search?.leader);
+    if (counterpart !== undefined && Number.isFinite(worker.due)) {
+      counterpart.due += worker.due - 1;
+      worker.due = 1;
+      counterpart.wake();
+    }
+    return 'wait';
   }
 
   #locate(worker: Worker, key: number): Parameters<Workload['next']>[1] {
@@ -267,6 +289,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.handovers = new HandoverLoad({
       ...this.#options,
       workers: this.workers,
+      classify: createClassifier(workload),
+      search: this.#search,
       random: random.split('handovers'),
       lengthNs: Math.max(1, endNs),
       timeoutNs: timeoutMs * MS,

@@ -4,6 +4,7 @@
  * large number of keys does not exhaust it.
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
+import { NOT_CONNECTED } from '../../base/outcomes.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Session, System } from '../../cluster/system.ts';
 
@@ -21,6 +22,8 @@ export interface FinalReadsOptions {
   /** The first unused process id. */
   readonly firstProcess: number;
   readonly timeoutNs: number;
+  /** If set, one node must serve each operation, and the others may refuse it. */
+  readonly leaderOnly?: boolean | undefined;
 }
 
 /** A final operation that did not succeed before the timeout. */
@@ -28,6 +31,14 @@ export interface FailedRead {
   readonly node: NodeName;
   readonly key: number;
   readonly error: string;
+}
+
+/** The progress that all nodes share. */
+interface Served {
+  /** The number of operations that some node has completed. */
+  count: number;
+  /** The time of the latest response. */
+  lastNs: number;
 }
 
 const RETRY_DELAY_NS = 50e6;
@@ -42,10 +53,11 @@ export function runFinalReads(
   done: (failedReads: readonly FailedRead[]) => void,
 ): void {
   const failedReads: FailedRead[] = [];
+  const served: Served = { count: 0, lastNs: options.system.nowNs() };
   let running = options.nodes.length;
   if (running === 0) return done([]);
   options.nodes.forEach((node, i) => {
-    new NodeReads(options, node, options.firstProcess + i, (failures) => {
+    new NodeReads(options, node, options.firstProcess + i, served, (failures) => {
       failedReads.push(...failures);
       running -= 1;
       if (running === 0) done(failedReads);
@@ -57,6 +69,7 @@ class NodeReads {
   readonly #options: FinalReadsOptions;
   readonly #node: NodeName;
   readonly #session: Session;
+  readonly #served: Served;
   readonly #done: (failedReads: readonly FailedRead[]) => void;
   readonly #failedReads: FailedRead[] = [];
   #process: number;
@@ -70,11 +83,13 @@ class NodeReads {
     options: FinalReadsOptions,
     node: NodeName,
     process: number,
+    served: Served,
     done: (failedReads: readonly FailedRead[]) => void,
   ) {
     this.#options = options;
     this.#node = node;
     this.#process = process;
+    this.#served = served;
     this.#done = done;
     this.#deadlineNs = options.system.nowNs() + options.timeoutNs;
     this.#session = options.system.session(node);
@@ -102,9 +117,13 @@ class NodeReads {
     if (op === undefined) return this.#end();
     if (!this.#up) return this.#retryAfter(WAIT_FOR_SESSION_NS, error);
     const invocation = this.#options.recorder.invoke(this.#process, op, this.#node);
-    this.#session.submit(op, (outcome) => {
+    this.#session.submit(op, (outcome, reconnects) => {
       this.#options.recorder.complete(invocation, outcome);
-      this.#handleOutcome(outcome);
+      const isRefusal =
+        outcome.type === 'fail' && reconnects !== true && outcome.error !== NOT_CONNECTED.error;
+      if (this.#options.leaderOnly === true && isRefusal && outcome.observed === undefined)
+        this.#handleRefusal(outcome.error);
+      else this.#handleOutcome(outcome);
     });
   }
 
@@ -115,11 +134,24 @@ class NodeReads {
       const repeats = outcome.type === 'ok' && hasMore?.(outcome.value) === true;
       if (repeats) this.#repeats += 1;
       else this.#index += 1;
+      this.#served.count = Math.max(this.#served.count, this.#index);
+      this.#served.lastNs = system.nowNs();
       if (this.#deadlineNs - system.nowNs() < timeoutNs / 2)
         this.#deadlineNs = system.nowNs() + timeoutNs;
       return this.#step(repeats ? 'the read did not reach the end' : '');
     }
     this.#retryAfter(RETRY_DELAY_NS, outcome.error);
+  }
+
+  /** A follower continues once another node has served the operation, and waits for as long as that node makes progress. */
+  #handleRefusal(error: string): void {
+    const { system, timeoutNs } = this.#options;
+    const isServed = this.#index < this.#served.count;
+    const progressNs = isServed ? system.nowNs() : this.#served.lastNs;
+    this.#deadlineNs = Math.max(this.#deadlineNs, progressNs + timeoutNs);
+    if (!isServed) return this.#retryAfter(RETRY_DELAY_NS, error);
+    this.#index += 1;
+    this.#step(error);
   }
 
   #retryAfter(ns: number, error: string): void {

@@ -13,6 +13,8 @@ import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Handover } from '../../nemesis/fault.ts';
 import type { KeyPool } from './key-pool.ts';
+import { FOLLOWER_INTERVAL_NS, type LeaderSearch } from './leader-search.ts';
+import type { Classify } from './updates.ts';
 import type { Worker } from './worker.ts';
 
 export interface HandoverLoadOptions {
@@ -20,6 +22,9 @@ export interface HandoverLoadOptions {
   readonly workers: readonly Worker[];
   readonly keys: KeyPool;
   readonly random: Random;
+  readonly classify: Classify;
+  /** It is set if only the leader serves. */
+  readonly search: LeaderSearch | undefined;
   readonly ops: number;
   /** The time over which the operations are spread. */
   readonly lengthNs: number;
@@ -107,7 +112,7 @@ export class HandoverLoad {
 
   handOver(cutOff: readonly NodeName[], handover: Handover): void {
     if (this.#cancelTick === undefined) return;
-    const { keys, random } = this.#options;
+    const { keys, random, search } = this.#options;
     // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
     const floods = this.#isQuiet && handover.updates === 1 && !this.#hasFlooded;
     this.#hasFlooded = floods;
@@ -125,6 +130,7 @@ export class HandoverLoad {
       const isCutOff = cutOff.includes(clients.node);
       clients.awaitedKey = isCutOff ? undefined : this.#written.at(-1);
       clients.keys = isCutOff ? [] : [...earlier];
+      if (search !== undefined) clients.retryNs = 0;
       const idle = isCutOff ? clients.writers.filter((worker) => worker.idle) : [];
       for (const worker of floods ? idle : idle.slice(0, 1)) this.#update(worker);
     }
@@ -141,11 +147,14 @@ export class HandoverLoad {
     const isRecent = this.#recent.delete(worker);
     if (!isResponse(invocation.f, outcome)) {
       if (isAwaitedRead) clients.awaitedKey ??= key;
-      clients.retryNs = retryNs;
+      // Once a leader has taken over, the followers are asked only in case one of them also believes that it leads.
+      const isIdle = !this.#awaitsUpdate && this.#isFollower(worker.node);
+      clients.retryNs = retryNs + (isIdle ? FOLLOWER_INTERVAL_NS : 0);
       this.#burst.delete(worker);
     }
-    if (invocation.f !== 'read' && outcome.type === 'ok') this.#takeUpdate(worker, key, isRecent);
-    if (invocation.f !== 'read' && outcome.type !== 'ok' && isRecent)
+    const mayUpdate = this.#options.classify(invocation) !== 'read';
+    if (mayUpdate && outcome.type === 'ok') this.#takeUpdate(worker, key, isRecent);
+    if (mayUpdate && outcome.type !== 'ok' && isRecent)
       this.#nextUpdateNs = Math.min(this.#nextUpdateNs, retryNs);
     this.#dispatch();
   }
@@ -153,6 +162,10 @@ export class HandoverLoad {
   /** Whether the handover ends with its first update, so that a burst would only lengthen the new leader's log. */
   get #isQuiet(): boolean {
     return this.#handover?.updates === 1;
+  }
+
+  #isFollower(node: NodeName): boolean {
+    return this.#options.search?.serves(node) === false;
   }
 
   #takeUpdate({ node }: Worker, key: number, isRecent: boolean): void {
@@ -190,11 +203,18 @@ export class HandoverLoad {
     if (credit < -RESERVE_SHARE) return;
     const nowNs = this.#options.system.nowNs();
     for (const clients of this.#nodes) if (nowNs >= clients.retryNs) this.#read(clients);
-    const connected = this.#nodes.filter(({ node }) => !this.#cutOff.includes(node));
+    const connected = this.#listUpdated();
     const mayBurst = !this.#awaitsUpdate && !this.#isQuiet && credit > BURST_SHARE;
     if (mayBurst && nowNs >= this.#nextBurstNs) this.#startBurst(connected, nowNs);
     if (this.#burst.size === 0 && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
     for (const worker of this.#burst) if (worker.idle) this.#submit(worker, this.#generate(worker));
+  }
+
+  /** Returns the nodes that get the updates, which are the connected ones, or only their leader if that is known. */
+  #listUpdated(): NodeClients[] {
+    const connected = this.#nodes.filter(({ node }) => !this.#cutOff.includes(node));
+    const leaders = connected.filter(({ node }) => !this.#isFollower(node));
+    return leaders.length > 0 ? leaders : connected;
   }
 
   #read(clients: NodeClients): void {

@@ -3,7 +3,7 @@
  * different one. A race therefore suspends the ordinary operations until the state of a key is known, and then lets
  * several clients update it at the same moment.
  */
-import type { Outcome, Value } from '../../base/operation.ts';
+import type { NodeName, Outcome, Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { System } from '../../cluster/system.ts';
@@ -22,6 +22,8 @@ export interface RacesOptions<S> {
   readonly canInvoke: () => boolean;
   /** Returns the context in which the workload chooses a client's operation on a key. */
   readonly locate: (worker: Worker, key: number) => Parameters<Workload['next']>[1];
+  /** Returns whether the node's clients can contend, which those of a follower that refuses them cannot. */
+  readonly serves: (node: NodeName) => boolean;
   /** Whether races are frequent, often use a fresh key, and stay within the quota of their key. */
   readonly colliding?: boolean | undefined;
   readonly isFaulty?: () => boolean;
@@ -125,9 +127,9 @@ export class Races<S> {
 
   /** Picks idle clients on as many different nodes as possible. */
   #pickContenders(): Worker[] {
-    const { random, workers, keys, colliding } = this.#options;
+    const { random, workers, keys, colliding, serves } = this.#options;
     const limit = colliding === true ? keys.remaining(this.#key) : Infinity;
-    const idle = random.shuffle(workers.filter((worker) => worker.idle));
+    const idle = random.shuffle(workers.filter((worker) => worker.idle && serves(worker.node)));
     const onePerNode = new Map(idle.map((worker) => [worker.node, worker])).values();
     return [...new Set([...onePerNode, ...idle])].slice(
       0,

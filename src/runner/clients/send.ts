@@ -10,7 +10,8 @@ export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
 /** Workloads never use a key at or above this number, which still fits in a 32-bit column. */
 export const FIRST_FRESH_KEY = 1_000_000_000;
 
-const CONNECT_TIMEOUT_NS = 2e9;
+/** How long a session may retry its login. The first attempt always gets its whole time. */
+const RETRY_LOGIN_NS = 2e9;
 
 /**
  * Runs `work` with a new session on the node and closes the session afterwards. If the session does not connect in
@@ -24,7 +25,11 @@ export async function withSession<T>(
   const session = system.session(node);
   try {
     const connected = await new Promise<boolean>((resolve) => {
-      const cancel = system.at(system.nowNs() + CONNECT_TIMEOUT_NS, () => resolve(false));
+      const failed = new Promise<void>((fail) =>
+        session.onLoginFailure === undefined ? fail() : session.onLoginFailure(fail),
+      );
+      const giveUp = (): void => void failed.then(() => resolve(false));
+      const cancel = system.at(system.nowNs() + RETRY_LOGIN_NS, giveUp);
       session.onUp(() => {
         cancel();
         resolve(true);

@@ -77,6 +77,10 @@ export class Worker {
     return !this.#ended && this.#up && !this.busy && !this.#sleeping;
   }
 
+  get hasConnected(): boolean {
+    return this.#connectCount > 0;
+  }
+
   /** Whether the worker has finished. */
   get ended(): boolean {
     return this.#ended;

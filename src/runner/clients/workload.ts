@@ -89,8 +89,8 @@ export interface Workload<S = unknown, V = Value> {
   race?(s: S, at: Parameters<Workload<S, V>['next']>[1]): Op<V> | 'wait' | 'done' | undefined;
   update?(s: S, event: HistoryEvent<V>): void;
   /**
-   * Returns whether a successful operation changed any data. By default, every operation other than a read did. A run
-   * in which none did is `unknown`.
+   * Returns whether a successful operation changed any data. By default, all but `read`, `get`, `list`, `poll` and
+   * `watch` did. A run in which none did is `unknown`, and so is one in which an update succeeded while all nodes were down.
    */
   isUpdate?(completion: HistoryEvent<V>): boolean;
   /** Whether the checks look only for races, so that a run is `unknown` unless updates of one key overlapped. */

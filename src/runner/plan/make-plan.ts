@@ -12,7 +12,7 @@ import { planBugs, withBugDefaults } from './plan-bugs.ts';
 import { planCaveat, planExpectations, planPanicPatterns } from './plan-checks.ts';
 import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
-import type { PlanContext } from './plan-context.ts';
+import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { planOps, planTimeLimit } from './plan-limits.ts';
 import { requirePositive } from './plan-numbers.ts';
@@ -77,6 +77,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     runtime: context.runtime,
     ...given({ hosts, flags: planFlags(request), services }),
     nodes,
+    ...(isLeaderOnly(request, context) && { leaderOnly: true }),
     ...given({ regions }),
     options: {
       ...regionOptions(regions, nodes.length, subject.options ?? []),

@@ -4,7 +4,7 @@ import { hasHandovers, hasStepTriggers } from '../../nemesis/fault.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import { isUrl } from '../../cluster/target/address.ts';
 import type { Plan } from './plan.ts';
-import type { PlanContext } from './plan-context.ts';
+import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import type { PlannedFaults } from './plan-faults.ts';
 import { planFailover } from './plan-failover.ts';
 import { canSteerLoad } from './plan-handovers.ts';
@@ -30,21 +30,24 @@ export function planClients(
 }
 
 export function planClientCount(
-  { concurrency }: PlanRequest,
-  { workload, subject }: PlanContext,
+  request: PlanRequest,
+  context: PlanContext,
   nodes: number,
   pacing?: Pacing,
 ): number {
+  const { workload, subject } = context;
   const defaults = { ...subject.target.defaults, ...workload.defaults };
   const usual = pacing === 'handovers' ? HANDOVER_CLIENTS : DEFAULT_CLIENTS;
-  const text = concurrency ?? String(defaults.concurrency ?? usual);
+  const text = request.concurrency ?? String(defaults.concurrency ?? usual);
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
       `Invalid --concurrency "${text}": expected a number of clients.`,
       'For example: 5, or 2n for two per node.',
     );
-  return requireInteger('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
+  // If only the leader serves, only its clients are busy, and any node may become the leader.
+  const factor = perNode === 'n' || isLeaderOnly(request, context) ? nodes : 1;
+  return requireInteger('--concurrency', Number(number) * factor, 1, 10_000);
 }
 
 export function planPacing(

@@ -113,3 +113,7 @@ export function findMode(
 ): Mode | undefined {
   return modes.find(({ name }) => name === (requested ?? mode)) ?? modes[0];
 }
+
+export function isLeaderOnly({ mode }: Pick<PlanRequest, 'mode'>, context: PlanContext): boolean {
+  return findModeTarget(mode, context).leaderOnly === true;
+}

@@ -6,7 +6,13 @@ import { FAULT_KINDS, findFaultCaveat } from '../../nemesis/kinds.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
-import { type FaultPlanning, findMode, findModeTarget, type PlanContext } from './plan-context.ts';
+import {
+  type FaultPlanning,
+  findMode,
+  findModeTarget,
+  isLeaderOnly,
+  type PlanContext,
+} from './plan-context.ts';
 import { planFailover, planFittedFailover } from './plan-failover.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usesTransactions } from './plan-workload.ts';
@@ -24,7 +30,9 @@ export function planHandovers(
   const hasOwnFaults = bugs.some(({ run }) => run?.nemesis !== undefined);
   const isPossible = replicas.length >= 3 && capabilities.partition === true;
   if (!isPossible || hasOwnFaults || isClassic(request, context)) return undefined;
-  const data = findModeTarget(request.mode, context).survives?.data;
+  const declared = findModeTarget(request.mode, context).survives?.data;
+  // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly.
+  const data = declared === 'memory' && isLeaderOnly(request, context) ? undefined : declared;
   const isPlain = request.nemesis === undefined;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;

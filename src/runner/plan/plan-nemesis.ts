@@ -18,6 +18,7 @@ import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts'
 import { planFailover, planFittedFailover } from './plan-failover.ts';
 import { planHandovers } from './plan-handovers.ts';
 import { requirePositive } from './plan-numbers.ts';
+import { isReadName } from '../clients/updates.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import { selectStepFaults } from './step-faults.ts';
@@ -158,7 +159,7 @@ function listTriggers(request: PlanRequest, context: PlanContext): OpName[] {
   const { workload } = context;
   const mix = planMix(request.mix, workload, context);
   const operations = usedOperations(workload, mix, usesTransactions(workload, context));
-  const updates = operations.filter((f) => f !== 'read');
+  const updates = operations.filter((f) => !isReadName(f));
   const least = Math.min(...updates.map((f) => mix[f] ?? Infinity));
   return updates.filter((f) => (mix[f] ?? Infinity) === least);
 }

@@ -5,6 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { PlanContext } from './plan-context.ts';
+import { isReadName } from '../clients/updates.ts';
 import type { Plan } from './plan.ts';
 import { requireInteger } from './plan-numbers.ts';
 import { planPayloads } from './plan-payloads.ts';
@@ -62,7 +63,7 @@ export function planMix(
   const missing = usedNames.filter((f) => !operations.includes(f));
   // Reads alone prove nothing, so a read-only mix must be requested explicitly.
   const hasUpdates =
-    usedNames.some((f) => f !== 'read') || (text !== undefined && usedNames.length > 0);
+    usedNames.some((f) => !isReadName(f)) || (text !== undefined && usedNames.length > 0);
   if (hasUpdates && missing.length === 0) return mix;
   throw new UserError(
     missing.length > 0

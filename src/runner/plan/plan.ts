@@ -100,6 +100,8 @@ export interface Plan {
   };
   /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
   readonly nodes: readonly NodeName[];
+  /** Set if only the leader serves requests. */
+  readonly leaderOnly?: true;
   /** The round-trip times between the nodes' regions. They apply throughout the run, in addition to any fault. */
   readonly regions?: Regions;
   readonly options: Readonly<Record<string, boolean | number>>;

@@ -4,6 +4,7 @@ import type { Value } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isUnserved } from '../clients/count-races.ts';
+import { type Classify, createClassifier, listWrittenKeys } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 
 export interface UpdateCounts {
@@ -23,21 +24,11 @@ interface Attempt {
   readonly changed: boolean;
 }
 
-const READS: ReadonlySet<string> = new Set(['read', 'get', 'list', 'poll', 'watch']);
-const MICRO_READS: ReadonlySet<Value | undefined> = new Set(['r', 'rp']);
-
 export function countUpdates(
   events: readonly HistoryEvent[],
   workload: Pick<Workload, 'isUpdate'>,
 ): UpdateCounts {
-  const all = listAttempts(events, workload);
-  // If the workload decides what an update is, an operation that never changed anything is one of its reads.
-  const updating = new Set(
-    all.filter(({ changed }) => changed).map(({ completion }) => completion.f),
-  );
-  const attempts = all.filter(
-    ({ completion }) => workload.isUpdate === undefined || updating.has(completion.f),
-  );
+  const attempts = listAttempts(events, createClassifier(workload, events));
   return {
     responded: attempts.filter(({ completion }) => isResponse(completion.f, completion)).length,
     succeeded: attempts.filter(({ changed }) => changed).length,
@@ -46,10 +37,7 @@ export function countUpdates(
 }
 
 /** Returns the operations that may write and that reached the system, in the order of their completions. */
-function listAttempts(
-  events: readonly HistoryEvent[],
-  workload: Pick<Workload, 'isUpdate'>,
-): Attempt[] {
+function listAttempts(events: readonly HistoryEvent[], classify: Classify): Attempt[] {
   const invocations = new Map<HistoryEvent['process'], HistoryEvent>();
   const attempts: Attempt[] = [];
   for (const event of events) {
@@ -58,28 +46,12 @@ function listAttempts(
       continue;
     }
     const invocation = invocations.get(event.process) as HistoryEvent;
-    const keys = listWrittenKeys(invocation, workload);
-    if (keys.length === 0 || invocation.final === true || isUnserved(event)) continue;
-    const changed = event.type === 'ok' && (workload.isUpdate?.(event) ?? !isEmptyDequeue(event));
+    if (classify(invocation) === 'read' || invocation.final === true || isUnserved(event)) continue;
+    const keys = listWrittenKeys(invocation);
+    const changed = classify(event) === 'update';
     attempts.push({ start: invocation.index, end: event.index, completion: event, keys, changed });
   }
   return attempts;
-}
-
-export function listWrittenKeys(
-  { f, key = 0, value }: HistoryEvent,
-  { isUpdate }: Pick<Workload, 'isUpdate'>,
-): Value[] {
-  if (isUpdate !== undefined) return [key];
-  if (f !== 'txn' || !Array.isArray(value)) return READS.has(f) ? [] : [key];
-  const writes = (value as readonly (readonly Value[])[]).filter(
-    (micro) => !MICRO_READS.has(micro?.[0]),
-  );
-  return [...new Set(writes.map((micro) => micro?.[1] ?? null))];
-}
-
-function isEmptyDequeue({ f, value }: HistoryEvent): boolean {
-  return f === 'dequeue' && value === null;
 }
 
 function findOverlapping(attempts: readonly Attempt[]): Attempt[] {

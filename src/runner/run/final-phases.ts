@@ -69,7 +69,9 @@ export class FinalPhases {
     };
     awaitServing(options, (notRecovered) => {
       this.notRecovered = notRecovered;
-      this.#awaitSettled(untilNs, () => this.#awaitReplication(done));
+      this.#awaitReady(untilNs, () =>
+        this.#awaitSettled(untilNs, () => this.#awaitReplication(done)),
+      );
     });
   }
 
@@ -92,6 +94,7 @@ export class FinalPhases {
       firstProcess: load.nextProcess,
       timeoutNs: plan.final.timeoutMs * MS,
       hasMore: workload.hasMore?.bind(workload),
+      leaderOnly: plan.leaderOnly,
       maxRepeats: REPEATS_PER_OPERATION * load.tally.invoked,
     };
     runFinalReads(options, (notServed) => {
@@ -102,6 +105,18 @@ export class FinalPhases {
       const { writeMs } = plan.final;
       if (writeMs === undefined) this.#compare(this.#alive(), () => untilNs, finish);
       else void this.#writeAndCompare(writeMs, finish);
+    });
+  }
+
+  /** A client may report a closed port just like a follower's refusal, so each node must also prove to be ready. */
+  #awaitReady(untilNs: number, done: () => void): void {
+    const { system, plan } = this.#run;
+    if (plan.leaderOnly !== true || system.awaitReady === undefined) return done();
+    const leftMs = Math.max(plan.final.timeoutMs, Math.round((untilNs - system.nowNs()) / MS));
+    void system.awaitReady(this.#alive(), leftMs).then((unready) => {
+      const silent = unready.map((node) => ({ node, state: 'silent' as const }));
+      this.notRecovered = [...this.notRecovered, ...silent];
+      done();
     });
   }
 
@@ -128,30 +143,38 @@ export class FinalPhases {
   }
 
   async #writeAndCompare(writeMs: number, done: () => void): Promise<void> {
+    const { write } = this.#run.load;
+    const deadline = (): number => this.#deadlineNs();
+    // An unknown update may change the keys that are compared, so it follows the comparison.
+    if (write?.isKnown === false)
+      return this.#compare(this.#alive(), deadline, () => void this.#write(writeMs).then(done));
+    await this.#write(writeMs);
+    const { node = null, failures = {} } = this.finalWrite ?? {};
+    const isCurrent = (name: NodeName): boolean =>
+      this.#run.independentKeys === true ||
+      write === undefined ||
+      (node !== null && !(name in failures));
+    this.#compare(this.#alive().filter(isCurrent), deadline, done);
+  }
+
+  async #write(writeMs: number): Promise<void> {
     const run = this.#run;
-    if (run.isDone()) return;
     const { system, load, monitor } = run;
     const { write } = load;
     const nodes = this.#alive();
-    const awaitReplicas = run.independentKeys !== true;
-    const hasCrash = (): boolean => monitor.crashes.length > 0;
+    const isCancelled = (): boolean => run.isDone() || monitor.crashes.length > 0;
     // If the run cannot pass anyway, it does not wait for a write that may never succeed.
-    const canPass = nodes.length > 0 && !hasCrash() && load.tally.unanswered.length === 0;
-    if (write !== undefined && canPass) {
-      run.enter('writing');
-      this.finalWrite = await finalWrite({
-        system,
-        nodes,
-        write,
-        awaitReplicas,
-        timeoutNs: writeMs * MS,
-        isCancelled: () => run.isDone() || hasCrash(),
-      });
-    }
-    const { node = null, failures = {} } = this.finalWrite ?? {};
-    const isCurrent = (name: NodeName): boolean =>
-      !awaitReplicas || write === undefined || (node !== null && !(name in failures));
-    this.#compare(this.#alive().filter(isCurrent), () => this.#deadlineNs(), done);
+    const canPass = nodes.length > 0 && !isCancelled() && load.tally.unanswered.length === 0;
+    if (write === undefined || !canPass) return;
+    run.enter('writing');
+    this.finalWrite = await finalWrite({
+      system,
+      nodes,
+      write,
+      awaitReplicas: run.independentKeys !== true,
+      timeoutNs: writeMs * MS,
+      isCancelled,
+    });
   }
 
   #compare(nodes: readonly NodeName[], deadline: () => number, done: () => void): void {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Handover } from '../../nemesis/fault.ts';
+import { createClassifier } from '../clients/updates.ts';
 import { countHandovers, HandoverWatch } from './handover-watch.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -9,8 +10,10 @@ const NODES = ['n1', 'n2', 'n3'];
 function start(more: Partial<Handover> = {}, endpoints = NODES) {
   const handover: Handover = { updates: 1, awaitsRead: true, minNs: 1, holdNs: 9, ...more };
   const watch = new HandoverWatch(handover, ['n1'], endpoints);
-  const observe = (type: string, f: string, node: string) =>
-    watch.observe({ process: 0, type, f, node, key: 1, value: 1 } as HistoryEvent);
+  const observe = (type: string, f: string, node: string) => {
+    const event = { process: 0, type, f, node, key: 1, value: 1 } as HistoryEvent;
+    return watch.observe(event, createClassifier({})(event));
+  };
   const serve = (f: string, node: string, outcome = 'ok') => {
     observe('invoke', f, node);
     return observe(outcome, f, node);

@@ -2,7 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { FaultReport, Handover } from '../../nemesis/fault.ts';
-import { listWrittenKeys } from './count-updates.ts';
+import type { Access } from '../clients/updates.ts';
 
 export class HandoverWatch {
   readonly #condition: Handover;
@@ -40,11 +40,11 @@ export class HandoverWatch {
   }
 
   /** Returns whether the event completes all that the handover waits for. */
-  observe(event: HistoryEvent): boolean {
+  observe(event: HistoryEvent, access: Access): boolean {
     const { type, process, node = '' } = event;
     if (type === 'invoke') this.#invoked.add(process);
     if (type === 'invoke' || !this.#invoked.delete(process) || type !== 'ok') return false;
-    const isUpdate = listWrittenKeys(event, {}).length > 0;
+    const isUpdate = access === 'update';
     if (this.#cutOff.includes(node)) {
       this.#servesCutOff ||= isUpdate;
       return false;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { createClassifier } from '../clients/updates.ts';
 import { measureAvailability } from './availability.ts';
 import { findLongOutage, findUpdateStall } from './long-outage.ts';
 
@@ -104,12 +105,34 @@ test('a stall ends only with a successful update, and names its fault', () => {
     [8, 9],
   );
   const stall = (faults: ReturnType<typeof record>[]) =>
-    findUpdateStall({ ops: 9, nodes }, events, faults);
+    findUpdateStall({ ops: 9, nodes }, events, faults, createClassifier({}));
   expect(stall([record('link', [])])).toEqual({ startMs: 3000, lengthMs: 6000, fault: 4 });
   const delay = record('link', []);
   const throughout = { ...delay, fault: { ...delay.fault, id: 1 }, startNs: 0, stopNs: 60e9 };
   const partition = record('partition', ['n1']);
   expect(stall([throughout, partition])?.fault).toBe(partition.fault.id);
   expect(stall([])?.fault).toBeNull();
-  expect(findUpdateStall({ ops: 9, nodes }, history([0, 9, undefined, read]), [])).toBeUndefined();
+  expect(
+    findUpdateStall({ ops: 9, nodes }, history([0, 9, undefined, read]), [], createClassifier({})),
+  ).toBeUndefined();
+});
+
+test('the workload decides which operations end a stall', () => {
+  const [fetch, store] = [{ f: 'fetch' }, { f: 'store' }];
+  const events = history(
+    [1, 2, 'no leader', store],
+    [2, 3, undefined, fetch],
+    [4, 5, undefined, store],
+  );
+  const classify = createClassifier({ isUpdate: ({ f }) => f === 'store' }, events);
+  expect(findUpdateStall({ ops: 9, nodes }, events, [], classify)?.lengthMs).toBe(4000);
+});
+
+test("if only the leader serves, a follower's refusal starts an outage only while the leader is down", () => {
+  const events = history([0, 1], [3, 3.1, 'NOTSERVING', { node: 'n2' }], [8, 9]);
+  const plan = { maxOutageMs: 3000, ops: 3, nodes, leaderOnly: true } as const;
+  expect(findLongOutage(plan, events, [])).toBeUndefined();
+  expect(findLongOutage(plan, events, [record('kill', ['n3'])])).toBeUndefined();
+  expect(findLongOutage(plan, events, [record('kill', ['n1'])])?.detail?.['outageMs']).toBe(6000);
+  expect(outageMs(events)).toBe(6000);
 });

@@ -6,8 +6,8 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isRolling } from '../../nemesis/constraints.ts';
 import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
+import type { Classify } from '../clients/updates.ts';
 import type { Plan } from '../plan/plan.ts';
-import { listWrittenKeys } from './count-updates.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 type TimedFault = Pick<FaultRecord, 'fault' | 'nodes' | 'links' | 'startNs' | 'endNs' | 'stopNs'>;
@@ -34,7 +34,7 @@ export interface UpdateStall {
 
 /** Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage. */
 export function findLongOutage(
-  plan: Pick<Plan, 'maxOutageMs' | 'ops' | 'nodes'>,
+  plan: Pick<Plan, 'maxOutageMs' | 'ops' | 'nodes' | 'leaderOnly'>,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
 ): Anomaly | undefined {
@@ -52,14 +52,15 @@ export function findLongOutage(
 
 /** Reads and mismatches may be served locally while every update is blocked, so they do not end a stall. */
 export function findUpdateStall(
-  plan: Pick<Plan, 'ops' | 'nodes'>,
+  plan: Pick<Plan, 'ops' | 'nodes' | 'leaderOnly'>,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
+  classify: Classify,
 ): UpdateStall | undefined {
   const { fromNs, toNs } = findLongestWait(plan, events, faults, (invocation, completion) => {
-    const isUpdate = listWrittenKeys(invocation, {}).length > 0;
-    const isMismatch = completion?.type === 'fail' && isResponse(invocation.f, completion);
-    return { waits: isUpdate && !isMismatch, isServed: isUpdate && completion?.type === 'ok' };
+    const isServed = completion !== undefined && classify(completion) === 'update';
+    const hasResponse = completion !== undefined && isResponse(invocation.f, completion);
+    return { waits: isServed || (classify(invocation) !== 'read' && !hasResponse), isServed };
   });
   if (toNs === fromNs) return undefined;
   // The overlap is relative to both periods, because a fault that lasts for the whole run overlaps every stall.
@@ -83,11 +84,13 @@ type Classifier = (
 ) => { readonly waits: boolean; readonly isServed: boolean };
 
 function findLongestWait(
-  { ops, nodes }: Pick<Plan, 'ops' | 'nodes'>,
+  plan: Pick<Plan, 'ops' | 'nodes' | 'leaderOnly'>,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
   classify: Classifier,
 ): Interval {
+  const { ops, nodes } = plan;
+  const refusals = findRefusals(plan, events, faults);
   const clientNodes = [...new Set(events.flatMap(({ node }) => node ?? []))];
   const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
   const stops = faults.filter(
@@ -104,7 +107,7 @@ function findLongestWait(
     const { type, time, node } = event;
     const partner = partners[i];
     const request = { fromNs: time, toNs: partner?.time ?? Infinity };
-    const waits = type === 'invoke' && classify(event, partner).waits;
+    const waits = type === 'invoke' && !refusals.has(event) && classify(event, partner).waits;
     if (waits) waitsUntilNs.set(node, Math.max(waitsUntilNs.get(node) ?? 0, request.toNs));
     if (waits && fromNs === undefined) {
       const isUnserved = (other: NodeName): boolean =>
@@ -125,6 +128,32 @@ function findLongestWait(
     servedNs = time;
   }
   return longest;
+}
+
+/**
+ * Returns the events of the requests that a follower did not serve, if only the leader serves. Those are no sign of an
+ * outage, unless a fault has stopped or cut off the node that served last.
+ */
+export function findRefusals(
+  { nodes, leaderOnly }: Pick<Plan, 'nodes' | 'leaderOnly'>,
+  events: readonly HistoryEvent[],
+  faults: readonly TimedFault[],
+): Set<HistoryEvent> {
+  const refusals = new Set<HistoryEvent>();
+  if (leaderOnly !== true) return refusals;
+  const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
+  const isDown = (node: NodeName, time: number): boolean =>
+    downtimes.some((each) => each.nodes.includes(node) && each.fromNs <= time && time <= each.toNs);
+  const partners = pairEvents(events);
+  let leader: NodeName | undefined;
+  for (const [i, event] of events.entries()) {
+    const { f, type, node, time } = event;
+    if (isResponse(f, event)) leader = node;
+    if (type !== 'invoke' || leader === undefined || leader === node) continue;
+    const completion = partners[i] ?? event;
+    if (!isResponse(f, completion) && !isDown(leader, time)) refusals.add(event).add(completion);
+  }
+  return refusals;
 }
 
 /** Returns the completion of each invocation, and the invocation of each completion. */

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import { createClassifier } from '../clients/updates.ts';
 import { NemesisRun } from './nemesis-run.ts';
 import { listUnmet } from './run-obligations.ts';
 
@@ -48,8 +49,9 @@ function play({
     onDone: () => {},
   });
   const event = { index: 0, time: 0, process: 0, f: 'write', value: 1, node: 'n1', ...op };
-  at(invokedNs, () => run.observe({ ...event, type: 'invoke' }));
-  at(completedNs, () => run.observe({ ...event, type }));
+  const observe = (each: HistoryEvent) => run.observe(each, createClassifier({})(each));
+  at(invokedNs, () => observe({ ...event, type: 'invoke' }));
+  at(completedNs, () => observe({ ...event, type }));
   run.start();
   while (timers.length > 0) {
     const next = timers.sort((a, b) => a.ns - b.ns).shift() as (typeof timers)[0];
@@ -73,6 +75,7 @@ test.each<[string, Scenario]>([
   ['an operation that completed during the healing', { completedNs: 205 }],
   ['an indeterminate operation', { type: 'info' }],
   ['a read, which a cache may serve', { op: { f: 'read' } }],
+  ['a dequeue, which a client may have prefetched', { op: { f: 'dequeue' } }],
   ['a read-only transaction', { op: { f: 'txn', value: [['r', 1, 2]] } }],
   ["a test file's action, which may use another service", { op: { id: 1 } }],
   ['a write that another node may have served', { faults: [{ nodes: ['n1'] }] }],
@@ -97,4 +100,9 @@ test.each([
       remedy: 'start the server itself as the command of a node',
     },
   ]);
+});
+
+test('a miss makes the earlier and later faults of its kind ineffective too', () => {
+  const records = play({ faults: [{ atNs: 0, forNs: 20 }, {}, { atNs: 300 }] });
+  expect(records.map(({ bitten }) => bitten)).toEqual([false, false, false]);
 });

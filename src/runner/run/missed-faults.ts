@@ -5,14 +5,11 @@
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
+import { type Access, mayBePrefetched } from '../clients/updates.ts';
 import type { FaultRecord } from './fault-record.ts';
 
-/** A client may serve reads from a cache or a prefetch buffer, but it cannot acknowledge these by itself. */
-const UPDATES = new Set(['write', 'cas', 'getset', 'add', 'append', 'delete', 'enqueue', 'send']);
-const MICRO_UPDATES = new Set(['w', 'append']);
-
 /** Receives the clients' events while a fault is in force, and returns the evidence once the fault has proved ineffective. */
-export type MissDetector = (event: HistoryEvent) => string | undefined;
+export type MissDetector = (event: HistoryEvent, access: Access) => string | undefined;
 
 /** Returns a detector for a fault whose injection has just been confirmed, if it must prevent every update. */
 export function createMissDetector(
@@ -25,16 +22,13 @@ export function createMissDetector(
   // A client may be redirected to any node that still runs.
   if (![first, ...first.peers].every(({ name }) => nodes.includes(name))) return undefined;
   const invokers = new Set<HistoryEvent['process']>();
-  return (event) => {
+  return (event, access) => {
     // The response to an earlier invocation may have been in flight, and the action of a test file may use any service.
     if (event.type === 'invoke' && event.id === undefined) invokers.add(event.process);
-    if (event.type !== 'ok' || !invokers.has(event.process) || !isUpdate(event)) return undefined;
+    // A client may serve a read from its cache, but it cannot acknowledge an update by itself.
+    if (access !== 'update' || mayBePrefetched(event) || !invokers.has(event.process))
+      return undefined;
     const state = fault.kind === 'kill' ? 'down' : 'paused';
-    return `a client of ${event.node} completed an update while all nodes were ${state}, so the server must be running elsewhere, such as in a container`;
+    return `a client of ${event.node} completed an update (${event.f}) while all nodes were ${state}, so the server must be running elsewhere, such as in a container`;
   };
-}
-
-function isUpdate({ f, value }: HistoryEvent): boolean {
-  if (f !== 'txn' || !Array.isArray(value)) return UPDATES.has(f);
-  return value.some((micro) => MICRO_UPDATES.has(micro?.[0]));
 }

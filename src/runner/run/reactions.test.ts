@@ -32,7 +32,7 @@ async function measure(
   for (let ms = 0; ms < 12_000; ms += 100) {
     for (const f of ['read', 'write'])
       for (const type of ['invoke', f === 'write' && ms < outageS * 1000 ? 'fail' : 'ok'])
-        reactions.observe({ f, type } as HistoryEvent);
+        reactions.observe({ f, type } as HistoryEvent, f === 'read' ? 'read' : 'attempt');
     await vi.advanceTimersByTimeAsync(100);
   }
   return seconds;

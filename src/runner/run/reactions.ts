@@ -2,19 +2,17 @@
  * Decides when the system has reacted to an adaptive fault. It relies on what clients observe, so it works for any
  * system: a failover is a period in which no update succeeds, followed by one that does.
  */
-import type { NodeName, Value } from '../../base/operation.ts';
+import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import type { System } from '../../cluster/system.ts';
-import { writeTemplate } from './final-write.ts';
+import { type Access, mayBePrefetched } from '../clients/updates.ts';
 
 const POLL_NS = 50e6;
 const LEADER_POLL_NS = 500e6;
 /** Updates that go without a response for this long count as an outage. */
 const OUTAGE_NS = 700e6;
-/** A node without a quorum may still serve these operations. */
-const READS: ReadonlySet<string> = new Set(['read', 'watch', 'poll', 'dequeue']);
 
 export class Reactions {
   readonly #system: Pick<System, 'nowNs' | 'at' | 'leader'>;
@@ -29,9 +27,10 @@ export class Reactions {
     this.#system = system;
   }
 
-  observe(event: HistoryEvent): void {
-    const { f, type, value } = event;
-    if (READS.has(f) || (f === 'txn' && !writeTemplate({ f, value: value as Value }))) return;
+  observe(event: HistoryEvent, access: Access): void {
+    const { f, type } = event;
+    // A node without a quorum may still serve these operations.
+    if (access === 'read' || mayBePrefetched(event)) return;
     const nowNs = this.#system.nowNs();
     if (type === 'invoke') this.#waitingSinceNs = Math.min(this.#waitingSinceNs, nowNs);
     if (type === 'invoke' || !isResponse(f, { ...event, type })) return;

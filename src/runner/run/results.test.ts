@@ -69,6 +69,7 @@ function buildParts(verdict: Verdict, faults: readonly FaultRecord[] = []): Resu
     else open.delete(e.process);
   }
   return {
+    workload: {},
     plan: {
       seed: 7,
       workload: { name: 'rmw' },

@@ -27,7 +27,9 @@ import {
   type VerdictDocument,
   verdictPart,
 } from '../../checkers/analyze/verdict-document.ts';
-import { type UpdateStall, findUpdateStall } from './long-outage.ts';
+import { createClassifier } from '../clients/updates.ts';
+import type { Workload } from '../clients/workload.ts';
+import { type UpdateStall, findRefusals, findUpdateStall } from './long-outage.ts';
 import type { UpdateCounts } from './count-updates.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
 
@@ -173,6 +175,7 @@ export interface ResultParts {
   readonly verdict: Verdict;
   readonly runRecord: RunRecord;
   readonly events: readonly HistoryEvent[];
+  readonly workload: Pick<Workload, 'isUpdate'>;
   readonly loopDelay: LoopDelay;
   readonly traceHash?: string | undefined;
   readonly directory: RunDirectory;
@@ -187,11 +190,13 @@ export function makeResults(parts: ResultParts): Results {
   const lostNodes = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lostNodes.includes(node);
+  const liveEvents = events.filter(isOnLiveHost);
   const service = measureAvailability(
-    events.filter(isOnLiveHost),
+    plan.leaderOnly ? mergeNodes(plan, liveEvents, runRecord.faults) : liveEvents,
     runRecord.faults,
     runRecord.changes.filter(isOnLiveHost),
   );
+  const classify = createClassifier(parts.workload, events);
   const { tally } = runRecord;
   return {
     ...verdictPart(verdict),
@@ -225,9 +230,9 @@ export function makeResults(parts: ResultParts): Results {
     faultKinds: availabilityByKind(runRecord.faults, service),
     ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
-    service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
+    service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode || null },
     ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
-    ...given({ stall: findUpdateStall(plan, events.filter(isOnLiveHost), runRecord.faults) }),
+    ...given({ stall: findUpdateStall(plan, liveEvents, runRecord.faults, classify) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
@@ -247,6 +252,16 @@ export function makeResults(parts: ResultParts): Results {
     },
     again: parts.again,
   };
+}
+
+/** If only the leader serves, the system is available while any node is, so all nodes count as one without a name. */
+function mergeNodes(
+  plan: Plan,
+  events: readonly HistoryEvent[],
+  faults: readonly FaultRecord[],
+): HistoryEvent[] {
+  const refusals = findRefusals(plan, events, faults);
+  return events.filter((event) => !refusals.has(event)).map((event) => ({ ...event, node: '' }));
 }
 
 function measureLongestFaults(faults: readonly FaultRecord[]): Record<string, number> {

@@ -12,43 +12,11 @@ import type { System } from '../../cluster/system.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import type { Progress } from './run-record.ts';
 import type { Plan } from '../plan/plan.ts';
+import { planOf, runPlan } from './map-plan.case.ts';
 import { RunClock } from './run-clock.ts';
 import { measureAvailability } from './availability.ts';
 
 const CAPABILITIES = new MapSystem({ seed: 0, nodes: 1 }).capabilities;
-
-function planOf(overrides: Partial<Plan> = {}): Plan {
-  const nodes = ['n1', 'n2', 'n3'];
-  return {
-    format: 'hermes-plan/1',
-    version: '0',
-    commit: '',
-    seed: 1,
-    protocol: 'hermes',
-    bugs: [],
-    system: 'map',
-    runtime: 'map',
-    nodes,
-    options: {},
-    timing: { scale: 1 },
-    workload: {
-      name: 'rmw',
-      keys: 5,
-      opsPerKey: 0,
-      distribution: 'uniform',
-      mix: rmw.mix,
-      valueBytes: 0,
-    },
-    clients: { count: 5, timeoutMs: 1500, pacing: 'max' },
-    ops: 400,
-    timeLimitMs: 60_000,
-    nemesis: [],
-    faults: [],
-    skipped: [],
-    final: { rejoinMs: 2000, timeoutMs: 3000 },
-    ...overrides,
-  };
-}
 
 function withFaults(nemesis: string): Partial<Plan> {
   const options = { durationNs: undefined, intervalNs: undefined };
@@ -326,3 +294,27 @@ test('waits for a fault whose injection outlasts the time limit', async () => {
   const { runRecord } = await driveMap(plan, {}, undefined, {}, delayInjections);
   expect(runRecord.faults[0]?.bitten).toBe(true);
 });
+
+test.each([
+  [0, 'before'],
+  [1, 'at'],
+])(
+  'if logins fail and %i clients have connected, the run ends %s its time limit',
+  async (connecting, when) => {
+    const system = new MapSystem({ seed: 1, nodes: 3 });
+    const open = system.session.bind(system);
+    let opened = 0;
+    system.session = (node) => {
+      if (opened++ < connecting) return open(node);
+      const error = new Error('too many connections');
+      system.at(system.nowNs(), () =>
+        system.emit({ type: 'client-error', node, hook: 'connect', error }),
+      );
+      return { ...open(node), onUp: () => {} };
+    };
+    const clients = { count: 3, timeoutMs: 1500, pacing: { opsPerSecond: 1 } };
+    const { record } = await runPlan(planOf({ clients }), system);
+    expect(record.tally.connectError).toBe('too many connections');
+    expect(record.durationNs < 60e9 ? 'before' : 'at').toBe(when);
+  },
+);

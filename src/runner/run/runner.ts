@@ -71,6 +71,8 @@ const INJECTION_NS = 30_000 * MS;
 const SETTLE_NS = 200 * MS;
 /** How long the load continues after a schedule whose length is not known in advance. */
 const FINAL_LOAD_NS = 2000 * MS;
+/** How long the clients may fail to connect before the first one has. */
+const NO_CLIENT_NS = 20_000 * MS;
 
 export class Runner {
   readonly #options: RunnerOptions;
@@ -81,6 +83,7 @@ export class Runner {
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
   readonly #notes: string[];
+  readonly #createdNs: number;
   readonly #ended = Promise.withResolvers<RunRecord>();
   /** The parts of the work that have not finished. */
   readonly #working = new Set<Part>(['clients', 'nemesis']);
@@ -97,6 +100,7 @@ export class Runner {
     this.#options = options;
     this.#extensions = extensions;
     this.#notes = [...warnings];
+    this.#createdNs = options.system.nowNs();
     this.#load = new Load({
       ...options,
       extensions,
@@ -397,7 +401,7 @@ export class Runner {
     const checker = this.#violation === undefined ? this.#options.onlineChecker : undefined;
     checker?.take(event);
     if (checker?.violation !== undefined) this.#recordViolation(checker.violation);
-    this.#nemesis.observe(event);
+    this.#nemesis.observe(event, this.#load.classify(event));
   }
 
   #onFault(
@@ -417,12 +421,23 @@ export class Runner {
     if (event.type === 'exit' && this.#extensions.some((each) => each.excusesExit?.(event))) return;
     if (event.type !== 'client-error') return this.#monitor.take(event);
     const { hook, error } = event;
-    if (hook === 'connect') this.#load.tally.takeConnectError(describeError(error));
+    if (hook === 'connect') this.#onConnectError(error);
     // Once a fault has started, an unexpected response may be the cause of a programming error in a user's target.
     const hadFault = this.#nemesis.records.some(({ startNs }) => startNs !== undefined);
     const isTargetBug =
       this.#options.plan.target !== undefined && !hadFault && isProgrammingError(error);
     if (isTargetBug || error instanceof WorkloadError) this.#abort(targetError(hook, error));
+  }
+
+  /** Ends the work if no client can connect, because it would otherwise wait for the time limit. */
+  #onConnectError(error: unknown): void {
+    const { system, plan } = this.#options;
+    const { tally, clients } = this.#load;
+    tally.takeConnectError(describeError(error));
+    if (tally.connectErrors.length > 1) return;
+    system.at(this.#createdNs + NO_CLIENT_NS * Math.max(1, plan.timing.scale), () => {
+      if (!clients.workers.some((worker) => worker.hasConnected)) this.#stopWork();
+    });
   }
 
   #recordViolation(violation: Omit<OnlineViolation, 'timeNs' | 'stopped'>): void {

@@ -66,7 +66,7 @@ export class SharedNemesis {
       isFollower: run > 0,
       explains: (node) => nemesis.explains(node),
       damaged: (node) => nemesis.damaged(node),
-      observe: (event) => (run === 0 ? nemesis.observe(event) : undefined),
+      observe: (event, access) => (run === 0 ? nemesis.observe(event, access) : undefined),
       ready: () => this.#arrive(run),
       start: (nowNs, fromNs) => {
         if (!this.#started) nemesis.start(nowNs, fromNs);

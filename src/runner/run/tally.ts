@@ -3,7 +3,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { count } from '../../base/format.ts';
 import { Histogram } from '../../base/histogram.ts';
-import { isResponse } from '../../base/outcomes.ts';
+import { isResponse, isSilence } from '../../base/outcomes.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 
 /** A `mismatch` is a compare-and-set that found a different value, and so acts as a read. */
@@ -42,6 +42,8 @@ export class Tally {
   invoked = 0;
   readonly byOperation = new Map<string, OperationTally>();
   readonly okByNode = new Map<NodeName, number>();
+  /** The nodes that rejected their first request and have served none since, each with that first error. */
+  readonly rejecting = new Map<NodeName, string>();
   /** The number of errors by message. Messages that differ only in numbers count as one, with `#` where they differ. */
   get errors(): Map<string, number> {
     return new Map([...this.#errors.values()].map(({ text, count }) => [text, count]));
@@ -53,6 +55,7 @@ export class Tally {
     return this.connectErrors.at(-1);
   }
 
+  readonly #asked = new Set<NodeName>();
   readonly #errors = new Map<string, { text: string; count: number }>();
   /** The failed attempts of each operation, or null once the operation has had a response. */
   readonly #unanswered = new Map<string, Unanswered | null>();
@@ -74,6 +77,7 @@ export class Tally {
       return;
     }
     this.#attempt(invocation, event);
+    this.#noteRejection(event);
     const tally = this.#operation(event.f);
     const kind = event.type === 'fail' && event.error === 'mismatch' ? 'mismatch' : event.type;
     tally[kind] += 1;
@@ -125,6 +129,13 @@ export class Tally {
     const attempts = (before?.attempts ?? 0) + 1;
     const entry = { operation, attempts, lastError: completion.error ?? '' };
     this.#unanswered.set(operation, isResponse(f, completion) ? null : entry);
+  }
+
+  #noteRejection(completion: HistoryEvent): void {
+    const { f, node = '', error = '' } = completion;
+    if (isResponse(f, completion)) this.rejecting.delete(node);
+    else if (!this.#asked.has(node) && !isSilence(error)) this.rejecting.set(node, error);
+    this.#asked.add(node);
   }
 
   #error(text: string): void {

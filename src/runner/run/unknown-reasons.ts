@@ -1,5 +1,6 @@
 /** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
 import { count, formatSeconds, joinList } from '../../base/format.ts';
+import { isSilence } from '../../base/outcomes.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
 import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
@@ -22,7 +23,10 @@ export type RunEvents = Pick<
   RecoveryEvents &
   FaultEvents;
 type ClientEvents = Pick<RunRecord, 'wrongResponse' | 'finalWrite'> & {
-  readonly tally?: Pick<RunRecord['tally'], 'unanswered' | 'connectError' | 'invoked'>;
+  readonly tally?: Pick<
+    RunRecord['tally'],
+    'unanswered' | 'connectError' | 'invoked' | 'rejecting'
+  >;
 };
 export type RecoveryEvents = Pick<RunRecord, 'notRecovered' | 'notServed'>;
 type FaultEvents = Pick<RunRecord, 'faults' | 'interrupted'>;
@@ -147,14 +151,25 @@ export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownRe
   };
 }
 
-export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason | undefined {
+export function notServed({
+  notServed: missing,
+  tally,
+}: RecoveryEvents & ClientEvents): UnknownReason | undefined {
   const [first] = missing;
   if (first === undefined) return undefined;
+  const detail = { missing: missing.map(({ node, key, error }) => [node, key, error]) };
+  const nodes = [...new Set(missing.map(({ node }) => node))].toSorted();
+  const rejections = [...(tally?.rejecting ?? [])].filter(([node]) => nodes.includes(node));
+  if (rejections.length === nodes.length && !missing.some(({ error }) => isSilence(error))) {
+    const errors = byNode(Object.fromEntries(rejections.toSorted(([a], [b]) => (a < b ? -1 : 1))));
+    const why = `${joinList(nodes)} rejected every request from the start, including the final reads (${errors}).`;
+    return { reason: 'not-served', why, detail };
+  }
   const moreFailures = missing.length === 1 ? '' : `, and ${missing.length - 1} more reads failed`;
   return {
     reason: 'not-served',
     why: `key ${first.key} was not served by ${first.node} after all faults were healed (${first.error})${moreFailures}. The values on these replicas are unknown. The nodes' logs may show why.`,
-    detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
+    detail,
   };
 }
 

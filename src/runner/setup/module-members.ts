@@ -56,6 +56,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   status: 'function?',
   leader: 'function?',
   fixedLeader: 'boolean?',
+  leaderOnly: 'boolean?',
   ports: 'strings?',
   failoverMs: 'number?',
   settled: 'function?',
