@@ -107,8 +107,11 @@ test('runs cluster subcommands as child processes, which Ctrl-C stops', async ()
   writeFileSync(
     script,
     `import { writeFileSync } from 'node:fs';
+     process.on('SIGINT', (signal) => {
+       writeFileSync('${state}/signal', signal);
+       process.exit(130);
+     });
      writeFileSync('${state}/args', process.argv.slice(2).join(' '));
-     process.on('SIGINT', () => process.exit(130));
      if (process.argv.includes('--watch')) setTimeout(() => process.exit(1), 20_000);`,
   );
   try {
@@ -125,12 +128,11 @@ test('runs cluster subcommands as child processes, which Ctrl-C stops', async ()
     expect(readFileSync(join(state, 'args'), 'utf8')).toBe('cluster partition n1 / n2 --name lab');
     expect(result.lines).toEqual([{ node: 'n2', line: 'partition n1 / n2' }]);
     rmSync(join(state, 'args'));
-    const began = performance.now();
     await atTerminal(['status --watch\r', 'q\r'], async (typing) => {
       await expect.poll(() => existsSync(join(state, 'args')), { timeout: 5_000 }).toBe(true);
       typing.write('\x03');
     });
-    expect(performance.now() - began).toBeLessThan(15_000);
+    expect(readFileSync(join(state, 'signal'), 'utf8')).toBe('SIGINT');
   } finally {
     process.argv.splice(0, 2, node, started);
   }

@@ -45,10 +45,11 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
   });
   expect(results).toMatchObject({ valid: 'unknown', reason: 'holder-gone' });
   expect(killedMs).toBeGreaterThan(0);
-  // The time limit was 60 s.
-  expect(results.durationMs).toBeLessThan(30_000);
+  const events = readFileSync(directory.events, 'utf8');
+  expect(events).toContain('"type":"gone"');
+  // A run that had reached its time limit would have entered the healing phase.
+  expect(events.match(/(?<="type":"phase","phase":")\w+/g)).toEqual(['done']);
   expect(history.final ?? []).toEqual([]);
-  expect(readFileSync(directory.events, 'utf8')).toContain('"type":"gone"');
   expect(await eventually(() => findClusterProcesses(state.root).length === 0, 20_000)).toBe(true);
   expect(await listClusters()).toEqual([]);
 });
