@@ -10,6 +10,12 @@ if (!process.features.typescript) {
   );
 }
 
+/**
+ * The number of cluster tests that run at once. Real processes miss their deadlines on an overloaded machine, so a higher
+ * number shortens the suite but makes it less reliable.
+ */
+export const CLUSTER_WORKERS = 3;
+
 const TIMES = readTimes();
 const SMOKE = 'commands/smoke.cluster.test.ts';
 /** Only thorough runs include the tests that have "(nightly)" in their titles. */
@@ -51,6 +57,15 @@ const NATIVE = {
   experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
 };
 
+/** No other test runs at the same time as these files. */
+const NEEDS_IDLE_MACHINE = [
+  // The scripts lose unsynced pages, which a `sync` in another test, such as Galera's state transfer, would write.
+  'scripts/docs/reports.nightly.test.ts',
+  // These hunts need more than two clusters to find their bugs in time.
+  'examples/two-defects/two-defects.nightly.test.ts',
+  'scripts/docs/tutorial.nightly.test.ts',
+];
+
 const TESTS = '{src,workloads,targets,commands,examples,bin,scripts,bench}/**/*.test.{ts,tsx}';
 const UNIT = {
   // Some tests terminate their own threads, which occasionally takes down a parent thread and the whole run.
@@ -59,6 +74,14 @@ const UNIT = {
   sequence: { groupOrder: 0 },
   maxWorkers: '100%', // The default leaves one core idle.
   testTimeout: 30_000,
+};
+const CLUSTER = {
+  ...NATIVE,
+  pool: 'forks',
+  // A worker runs one test or hook at a time, even a `concurrent` one, so the number of workers limits the clusters.
+  maxConcurrency: 1,
+  testTimeout: 120_000,
+  hookTimeout: 60_000,
 };
 
 function find(patterns: string | readonly string[], exclude: readonly string[] = []): string[] {
@@ -72,7 +95,7 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
 function selectTests(
   mode: string,
   isThorough: boolean,
-): Record<'isolated' | 'transformed' | 'shared' | 'cluster', string[]> {
+): Record<'isolated' | 'transformed' | 'shared' | 'cluster' | 'exclusive', string[]> {
   const all = find(TESTS).filter((file) => isThorough || !isNightly(file));
   const candidates = all.filter((file) => !isCluster(file));
   const quick = new Set([SMOKE, ...selectQuick(candidates, TIMES)]);
@@ -87,7 +110,8 @@ function selectTests(
     isolated: unit.filter((file) => isolated.has(file)),
     transformed: unit.filter((file) => NEEDS_VITE.includes(file)),
     shared: unit.filter((file) => !isolated.has(file) && !NEEDS_VITE.includes(file)),
-    cluster: files.filter(isCluster),
+    cluster: files.filter((file) => isCluster(file) && !NEEDS_IDLE_MACHINE.includes(file)),
+    exclusive: files.filter((file) => NEEDS_IDLE_MACHINE.includes(file)),
   };
 }
 
@@ -126,7 +150,7 @@ export default defineConfig(({ mode }) => {
     process.env['HERMES_CASES'] ??= '0.25';
     process.env['HERMES_SEEDS'] ??= '10';
   }
-  const { isolated, transformed, shared, cluster } = selectTests(mode, isThorough);
+  const { isolated, transformed, shared, cluster, exclusive } = selectTests(mode, isThorough);
   return {
     test: {
       testNamePattern: isThorough ? undefined : NOT_NIGHTLY,
@@ -169,13 +193,19 @@ export default defineConfig(({ mode }) => {
           test: {
             name: 'cluster',
             include: cluster,
-            ...NATIVE,
-            pool: 'forks',
-            // Real processes depend on real time, so they run last and only three files at a time.
+            ...CLUSTER,
+            // Real processes depend on real time, so they run after the unit tests, which use every core.
             sequence: { groupOrder: 1 },
-            maxWorkers: 3,
-            testTimeout: 120_000,
-            hookTimeout: 60_000,
+            maxWorkers: CLUSTER_WORKERS,
+          },
+        },
+        {
+          test: {
+            name: 'cluster-exclusive',
+            include: exclusive,
+            ...CLUSTER,
+            sequence: { groupOrder: 2 },
+            maxWorkers: 1,
           },
         },
       ].map((project) => ({ extends: true as const, ...project })),

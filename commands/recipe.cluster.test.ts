@@ -40,10 +40,8 @@ test('report --markdown has the recipe and the evidence', async () => {
 });
 
 test('replay stops at the first failure, and passes once the source is fixed', async () => {
-  const [broken, fixed] = await Promise.all([
-    hermes(`replay ${recipe} --json`),
-    hermes(`replay ${recipe} --tries 1`, { COUNTER_FIXED: '1' }),
-  ]);
+  const broken = await hermes(`replay ${recipe} --json`);
+  const fixed = await hermes(`replay ${recipe} --tries 1`, { COUNTER_FIXED: '1' });
   const { reproduced, results, passes } = JSON.parse(broken.stdout);
   expect([broken.code, reproduced, results.length]).toEqual([1, true, passes + 1]);
   expect(fixed.stdout).toMatch(/^✔ valid +1 run passed[^]*Without a fix[^]*\d+%[^]*--tries \d/);
@@ -74,7 +72,7 @@ test('a second shrink replaces the recipe only once it has confirmed a new one (
       'shrunk/results.json',
     ].map((file) => readFileSync(join(dir, file), 'utf8'));
   const before = readFiles();
-  const failed = await hermes(`shrink ${dir} --for 1s`, { COUNTER_FIXED: '1' });
+  const failed = await hermes(`shrink ${dir} --for 1s --jobs 2`, { COUNTER_FIXED: '1' });
   expect(failed.stderr).toContain('The time ran out');
   expect(readFiles()).toEqual(before);
 
@@ -92,7 +90,7 @@ test('a hunt does not diagnose the failures that --known lists (nightly)', async
   writeFileSync(known, 'nonlinearizable\nnonlinearizable-updates\n');
   const flags = `--runtime process --nodes 1 --workload rmw --nemesis none --known ${known}`;
   const { code, stdout } = await hermes(
-    `hunt --target examples/counter/target.ts ${flags} --for 40s --json`,
+    `hunt --target examples/counter/target.ts ${flags} --for 40s --jobs 2 --json`,
   );
   const { groups, diagnosis } = JSON.parse(stdout) as HuntResult;
   expect(new Set(groups.map(({ status }) => status))).toEqual(new Set(['known']));

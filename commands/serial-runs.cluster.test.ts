@@ -102,7 +102,7 @@ function listSubjects({ comparison }: Pick<Results, 'comparison'>): string[] | u
   return comparison?.differences.map(({ subject }) => subject);
 }
 
-describe.concurrent('the command', () => {
+describe('the command', () => {
   test('reports a race and a partial call in every format, and passes their replay after the fix', async () => {
     const { directory, file, hermes, read } = save(SERVICE_TEST);
     const junit = join(directory, 'junit.xml');

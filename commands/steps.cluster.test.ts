@@ -108,7 +108,7 @@ function flatten(text: string): string {
   return text.replaceAll(/\s+/g, ' ');
 }
 
-describe.concurrent('the schedules', { timeout: 300_000 }, () => {
+describe('the schedules', { timeout: 300_000 }, () => {
   test('find a race without flags, and every report shows its statements', async () => {
     const directory = save('race', COUNTED);
     const junit = join(directory, 'junit.xml');
@@ -218,6 +218,8 @@ describe.concurrent('the schedules', { timeout: 300_000 }, () => {
       join(directory, 'app.hermes.ts'),
       '--store',
       directory,
+      '--jobs',
+      '1',
     ]);
     child.stderr.on('data', (text: string) => text.includes('✘ new') && child.kill('SIGINT'));
     const { code, stdout } = await ended;

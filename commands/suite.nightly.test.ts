@@ -95,7 +95,15 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
         const { results } = await fuzz(compose, `${SHORT} --nemesis pause`);
         const directory = results.files['dir'] as string;
         expect((await run(['replay', directory])).code).toBe(1);
-        const { stdout } = await run(['shrink', directory, '--time-limit', '1200', '--json']);
+        const { stdout } = await run([
+          'shrink',
+          directory,
+          '--time-limit',
+          '1200',
+          '--jobs',
+          '2',
+          '--json',
+        ]);
         expect((JSON.parse(stdout) as ShrinkResult).after).toMatchObject({
           faults: 0,
           operations: 1,
@@ -105,7 +113,7 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
 
     test('a hunt reports a failure and what no run reached', async () => {
       const compose = await create('hunted', { first_check: 'assert sometimes never false' });
-      const flags = `${SHORT} --nemesis kill --for 60s --no-shrink --json`.split(' ');
+      const flags = `${SHORT} --nemesis kill --for 60s --jobs 2 --no-shrink --json`.split(' ');
       const argv = ['hunt', '--compose', compose, '--store', join(root, 'hunts'), ...flags];
       const { stdout } = await run(argv, { APPENDONLY: 'no' });
       const { groups, coverage } = JSON.parse(stdout) as HuntResult;

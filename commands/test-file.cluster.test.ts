@@ -85,7 +85,7 @@ function appendTo(route: string, members: Partial<Test> = {}): Test {
   });
 }
 
-describe.concurrent('the command', () => {
+describe('the command', () => {
   test('finds a race, and check and replay repeat the verdict', async () => {
     const file = save(
       'racy',
@@ -156,7 +156,7 @@ describe.concurrent('the command', () => {
   });
 });
 
-describe.concurrent('the library', () => {
+describe('the library', () => {
   test('passes a correct service, and stores no credential', async () => {
     const signIn = { authorization: `Bearer ${TOKEN}` };
     const { actions } = appendTo('safe');

@@ -47,16 +47,16 @@ test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, a
     };`,
   );
   const { files } = await hermes(`fuzz ${claims} --seed 1`);
-  const { after, diagram } = await hermes(`shrink ${files.dir}`);
+  const { after, diagram } = await hermes(`shrink ${files.dir} --jobs 2`);
   expect(after.operations).toBe(2);
   expect(diagram).toContain('"one claim succeeds" was false for 1 key.');
 });
 
 test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
-  const found = await hermes(`hunt ${file} --for 45s`);
+  const found = await hermes(`hunt ${file} --for 45s --jobs 2`);
   expect(JSON.stringify(found)).toContain('assertion: no increment is lost');
   // A pass needs three finished runs, which a loaded machine performs one at a time.
-  const fixed = await hermes(`hunt ${file} --for 2m`, { COUNTER_FIXED: '1' });
+  const fixed = await hermes(`hunt ${file} --for 2m --jobs 2`, { COUNTER_FIXED: '1' });
   expect(fixed, fixed.why).toMatchObject({ valid: true });
 });
 

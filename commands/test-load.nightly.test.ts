@@ -37,7 +37,7 @@ function serve(handler: string, before = ''): string {
     createServer(${handler}).listen(process.env.PORT);`;
 }
 
-describe.concurrent('a service with one worker', { timeout: 600_000 }, () => {
+describe('a service with one worker', { timeout: 600_000 }, () => {
   const server = serve(
     `({ url }, response) => void (queue = queue
       .then(() => new Promise((done) => setTimeout(done, url === '/slow' ? process.env.SLOW_MS : 10)))
@@ -71,7 +71,7 @@ describe.concurrent('a service with one worker', { timeout: 600_000 }, () => {
   });
 });
 
-describe.concurrent('a start that fails', { timeout: 300_000 }, () => {
+describe('a start that fails', { timeout: 300_000 }, () => {
   const processes = `processes: {
     idp: { command: 'node idp.mjs' },
     api: { command: 'node api.mjs', env: { LOGIN_URL: 'http://localhost:$IDP_PORT' } },

@@ -75,7 +75,7 @@ async function run(members: string, files?: Record<string, string>) {
   return { code, output: (stdout + stderr).replaceAll(/\s+/g, ' '), stored, read, results };
 }
 
-describe.concurrent('processes', () => {
+describe('processes', () => {
   test('lose their memory in a kill, which a replay shows again', async () => {
     const { code, output, stored } = await run(`
       processes: { api: { command: 'node counter.cjs', env: { VOLATILE: '1' } } },
@@ -198,7 +198,7 @@ test('another program on a fixed port receives no request', async () => {
   expect(received).toBe('');
 });
 
-describe.concurrent('the preflight', () => {
+describe('the preflight', () => {
   const API = `processes: { api: { command: 'node counter.cjs' } }, faults: []`;
 
   test('ends a run in which prepare never works', async () => {

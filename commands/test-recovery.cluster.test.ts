@@ -57,7 +57,7 @@ async function run(mode: string, members: string, command = 'exec node app.cjs')
 const RESTART = `faults: [restart('redis', '100ms')], timeLimit: 5`;
 const RESTART_AND_KILL = `faults: [restart('redis', '100ms'), kill('api1', '100ms')]`;
 
-describe.concurrent('an application', () => {
+describe('an application', () => {
   test.for([
     ['no-reconnect', RESTART_AND_KILL, 'the restart of redis'],
     // The first response of api1 comes after the time that is planned for the first fault.

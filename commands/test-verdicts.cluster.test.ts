@@ -65,7 +65,7 @@ function count(address: string, members: Partial<Test> = {}): Test {
   });
 }
 
-describe.concurrent('the recovery', () => {
+describe('the recovery', () => {
   test('makes a run invalid, quotes the responses, and is checked again from the history', async () => {
     const address = await serveCounter((_, response) => response.writeHead(500).end('NOSCRIPT'));
     const file = save(

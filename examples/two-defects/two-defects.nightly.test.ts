@@ -16,7 +16,7 @@ test(
   { timeout: 1_800_000 },
   async () => {
     const { child, ended } = hermes(
-      'hunt --target examples/two-defects/target.ts --nemesis sweep,partition,kill --for 20m',
+      'hunt --target examples/two-defects/target.ts --nemesis sweep,partition,kill --for 20m --jobs 4',
     );
     let progress = '';
     child.stderr.on('data', (text: string) => {

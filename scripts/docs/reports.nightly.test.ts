@@ -1,4 +1,4 @@
-/** Runs the reproduction scripts against the installed servers. */
+/** Runs the reproduction scripts against the installed servers. `NEEDS_IDLE_MACHINE` makes this file run alone. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -20,9 +20,7 @@ const nats = findProgram({ program: 'nats-server', package: 'nats-server' });
 const redis = findProgram({ program: 'redis-server', package: 'redis-server' });
 const celery = findProgram({ program: 'celery', package: 'celery', folders: ['/opt/celery/bin'] });
 const NOBODY = { uid: 65_534, gid: 65_534 };
-/** Galera's state transfer in a concurrent test runs `sync`, which also writes the pages that a script is about to lose. */
-const RETRY_ONCE = { retry: 1 };
-/** On a busy machine, a member may restart more slowly than etcd's write times out. The script then ends before its power loss. */
+/** On a slow machine, a member may restart more slowly than etcd's write times out. The script then ends before its power loss. */
 const RETRY_TIMEOUTS = { retry: { count: 2, condition: /deadline exceeded|request timed out/ } };
 
 /** These scripts need root to attach `strace` to a server, and some also to mount a loop device. */
@@ -35,7 +33,7 @@ function canTrace(...programs: string[]): boolean {
 
 async function runScript(script: string, program = server, shell = 'sh'): Promise<string[]> {
   const source = readDoc(`reports/${script}`); // The user nobody cannot read the file.
-  // The scripts' ports are in the ephemeral range, where a connection of another test may hold them.
+  // The scripts' ports are in the ephemeral range, where a connection of another process may hold them.
   const ports = await freePorts('127.0.0.1', 3);
   const text = source.replaceAll(/\b5410([1-3])\b/g, (_, n: string) => `${ports[Number(n) - 1]}`);
   const env = { ...process.env, PATH: `${dirname(program as string)}:${process.env['PATH']}` };
@@ -46,9 +44,9 @@ async function runScript(script: string, program = server, shell = 'sh'): Promis
 
 // Both outcomes depend on timing and on the version of PostgreSQL, so only the control cases are fixed.
 
-test
-  .skipIf(server === undefined)
-  .concurrent('a crashed standby may serve an older state until replay catches up', async () => {
+test.skipIf(server === undefined)(
+  'a crashed standby may serve an older state until replay catches up',
+  async () => {
     const lines = await runScript('postgres-standby-crash.sh');
     const [forgot, ...rest] = lines.slice(3);
     expect(lines.slice(0, 3)).toEqual([
@@ -58,15 +56,17 @@ test
     ]);
     expect(forgot).toMatch(/^ {2}after a stop in mode immediate it shows n = [12]$/);
     expect(rest.at(-1) ?? forgot).toBe('  after a stop in mode immediate it shows n = 2');
-  });
+  },
+);
 
-test
-  .skipIf(server === undefined)
-  .concurrent('SERIALIZABLE may miss a cycle during a concurrent commit', async () => {
+test.skipIf(server === undefined)(
+  'SERIALIZABLE may miss a cycle during a concurrent commit',
+  async () => {
     const [after, meanwhile] = await runScript('postgres-serializable.sh');
     expect(after).toMatch(/^The pivot commits after the writer has: refused: /);
     expect(meanwhile).toMatch(/: (refused: |all commit; .* the reader read a = 1 and b = 0$)/);
-  });
+  },
+);
 
 test.skipIf(minio === undefined)('a versioned bucket of MinIO hides a write', async () => {
   expect(await runScript('minio-versioned-write.sh', minio)).toEqual([
@@ -104,7 +104,7 @@ test.skipIf(nats === undefined)('a direct get of NATS returns an older revision'
   expect(revisions[3]).toBeLessThan(2001);
 });
 
-test.skipIf(nats === undefined)('NATS 2.9 deletes the latest value', RETRY_ONCE, async () => {
+test.skipIf(nats === undefined)('NATS 2.9 deletes the latest value', async () => {
   const { stdout } = await promisify(execFile)('bash', [docPath('reports/nats-block-order.sh')]);
   const [version = '', control, trial] = stdout.split('\n');
   expect(control).toBe('blocks 8 and 9: new; after restart 1: new; after restart 2: new');
@@ -136,7 +136,7 @@ test.skipIf(!canTrace('java') || !existsSync('/usr/share/java/zookeeper.jar')).e
   [[], '[a, c, zookeeper]'],
   [['new-log'], 'exited'],
   [['new-log', 'control'], '[a, b, c, zookeeper]'],
-])('zookeeper-unsynced-log.sh %j', RETRY_ONCE, async (args, expected) => {
+])('zookeeper-unsynced-log.sh %j', async (args, expected) => {
   const script = docPath('reports/zookeeper-unsynced-log.sh');
   const { stdout } = await promisify(execFile)('sh', [script, ...args]);
   expect(stdout).toContain(`server 1 has ${expected}\n`);

@@ -33,7 +33,7 @@ async function hermes(command: string, run: string, ...flags: string[]) {
 const HELD = '! A is held before this reaches redis: SET KEY 1';
 const KILLED = 'is killed before this reaches redis: SADD KEY:b';
 
-describe.concurrent('a stored run', () => {
+describe('a stored run', () => {
   test.each([
     ['schedule/*', `${HELD} B calls add on api2`],
     ['trap/*', KILLED],

@@ -1,5 +1,5 @@
 /** Runs correct and buggy node programs under every workload. */
-import { existsSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
@@ -34,8 +34,6 @@ const hooks = { signal: new AbortController().signal, note: () => {} };
 /** Wraps an example node in a script that uses this test's Node, which the shell might not find. */
 function program(name: string): string {
   const path = join(dir, name);
-  // Rewriting the script could truncate it while a concurrent test starts it.
-  if (existsSync(path)) return path;
   const source = fileURLToPath(new URL(`../../examples/maelstrom/${name}.ts`, import.meta.url));
   writeFileSync(path, `#!/bin/sh\nexec '${process.execPath}' '${source}' "$@"\n`, { mode: 0o755 });
   return path;
@@ -56,7 +54,7 @@ function run(...args: Parameters<typeof runOptions>): Promise<TestResult> {
   return runTest(runOptions(...args), hooks);
 }
 
-test.concurrent.each<[workload: string, program: string, more?: Partial<TestFlags>]>([
+test.each<[workload: string, program: string, more?: Partial<TestFlags>]>([
   ['echo', 'echo', { 'node-count': 1 }],
   ['unique-ids', 'unique-ids', { availability: 'total' }],
   ['broadcast', 'broadcast', { nemesis: ['partition'], 'nemesis-interval': '0.3' }],
@@ -79,7 +77,7 @@ function expectProblem({ valid, problems }: TestResult, kind: string): void {
   expect(problems.map((problem) => problem.kind)).toContain(kind);
 }
 
-test.concurrent.each([
+test.each([
   ['echo', 'wrong', 'echo', 1],
   ['echo', 'chatty', 'never-ok', 1],
   ['unique-ids', 'wrong', 'duplicate-id', 2],
@@ -104,7 +102,7 @@ const partition = (at: number, until: number): PlannedFault => ({
   until,
 });
 
-test.concurrent.each([
+test.each([
   ['broadcast', 'broadcast', 'broadcast', 'lost'],
   ['g-counter', 'counter', 'add', 'wrong-sum'],
 ])('%s: detects the bug no-retry', async (workload, name, f, kind) => {
@@ -138,7 +136,7 @@ test('lin-kv: detects the bug own-reads', async () => {
 
 const READ = ['r', 0, null];
 
-test.concurrent.each<[string, string, string, string, (value: number) => unknown]>([
+test.each<[string, string, string, string, (value: number) => unknown]>([
   ['txn-list-append', 'transactions', 'incompatible-order', 'txn', (n) => [['append', 0, n], READ]],
   ['txn-rw-register', 'transactions', 'lost-update', 'txn', (n) => [READ, ['w', 0, n]]],
   ['kafka', 'log', 'inconsistent-offsets', 'send', (n) => [['send', '0', n]]],
@@ -166,7 +164,7 @@ test("writes Maelstrom's files and can check the test again from them", async ()
   expect(again.document).toEqual(lossy.document);
 });
 
-test.concurrent('replay reproduces the recorded responses and detects a different program', async () => {
+test('replay reproduces the recorded responses and detects a different program', async () => {
   const stored = readTest(lossy.dir);
   const same = await replayTest(stored, undefined, hooks);
   expect(same).toMatchObject({ different: 0, first: undefined, missing: 0, valid: false });
@@ -181,7 +179,7 @@ test.concurrent('replay reproduces the recorded responses and detects a differen
   expect(fixed.first).toMatchObject({ recorded: { echo: 'what?' } });
 });
 
-test.concurrent('shrinks a message lost in a partition to one request and one fault (nightly)', async () => {
+test('shrinks a message lost in a partition to one request and one fault (nightly)', async () => {
   const stored = readTest(lossy.dir);
   const options = { bin: undefined, tries: 1, timeLimitS: 60, problems: lossy.problems };
   const shrunk = await shrinkTest(stored, options, hooks);
@@ -225,14 +223,14 @@ const EXITS_EARLY = nodeSource(`
   console.error('done');
   process.exit(7);`);
 
-test.concurrent('lets a node send requests before it responds to init', async () => {
+test('lets a node send requests before it responds to init', async () => {
   const path = join(dir, 'asks-first');
   writeFileSync(path, CALLS_SERVICE_FIRST, { mode: 0o755 });
   const { valid } = await run('echo', 'echo', { ...SINGLE, bin: path });
   expect(valid).toBe(true);
 });
 
-test.concurrent('reports a node that is silent, writes garbage or exits, with its last output', async () => {
+test('reports a node that is silent, writes garbage or exits, with its last output', async () => {
   const bad = (script: string): string => {
     const path = join(mkdtempSync(join(dir, 'bad-')), 'node');
     writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });

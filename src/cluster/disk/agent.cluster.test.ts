@@ -358,7 +358,7 @@ for name in 'file1', 'file2', 'other':
   });
 });
 
-describe.skipIf(!supported).concurrent(`the disk agent${skipped}`, () => {
+describe.skipIf(!supported)(`the disk agent${skipped}`, () => {
   const serverOf = ({ pid }: Child): number =>
     Number(fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
   const isRunning = (pid: number): boolean => {

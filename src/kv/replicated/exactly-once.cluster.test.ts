@@ -189,7 +189,7 @@ async function rejection(promise: Promise<unknown>): Promise<[kind: string, mess
   return [error instanceof Definite ? 'definite' : 'indeterminate', error.message];
 }
 
-describe.concurrent('one replica', () => {
+describe('one replica', () => {
   test.for([
     { exactlyOnce: true, expected: 2 },
     { exactlyOnce: false, expected: 3 },

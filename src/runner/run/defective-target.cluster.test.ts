@@ -95,7 +95,7 @@ function filesIn(directory: string): string {
 
 const withKill = { faults: [KILL] };
 
-describe.concurrent('a run', () => {
+describe('a run', () => {
   test('of a correct store is valid, ends with a write and compares the replicas', async () => {
     const { results, history } = await run('none', { nodes: 2 });
     expect(results).toMatchObject({ valid: true, finalWrite: { node: 'n1', failures: {} } });
@@ -112,7 +112,7 @@ describe.concurrent('a run', () => {
   });
 });
 
-describe.concurrent('a defective client', () => {
+describe('a defective client', () => {
   test.each([
     ['calls a misspelled function', /invoke\(\) threw ReferenceError: reqest is not defined/],
     ['fails late', /invoke\(\) threw TypeError: body.map is not a function/],
@@ -175,7 +175,7 @@ describe.concurrent('a defective client', () => {
   });
 });
 
-describe.concurrent('a defective server', () => {
+describe('a defective server', () => {
   test('that reads stale values passes the initial check where the check allows them', async () => {
     const { results } = await run('reads stale values', { expect: ['monotonic-reads'] });
     expect(results.reason).not.toBe('initial-check');
