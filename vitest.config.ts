@@ -153,7 +153,7 @@ export default defineConfig(({ mode }) => {
   const { isolated, transformed, shared, cluster, exclusive } = selectTests(mode, isThorough);
   return {
     test: {
-      testNamePattern: isThorough ? undefined : NOT_NIGHTLY,
+      testNamePattern: isThorough ? '' : NOT_NIGHTLY,
       disableConsoleIntercept: true,
       sequence: { sequencer: LongestFirst },
       globalSetup: 'scripts/global-setup.js',
