@@ -151,14 +151,14 @@ describe('the schedules', { timeout: 300_000 }, () => {
     for (const { covered, total } of Object.values(schedules)) expect(covered).toBe(total);
   });
 
-  test('show a key that does not settle as a suspect, before it becomes a violation', async () => {
+  test('show a key that does not settle as a suspect, before it becomes a violation (nightly)', async () => {
     const directory = save('crash', `${PAIRED}, eventually: ${IS_PAIRED}, settle: '1s'`);
     const { code, summary, progress } = await run(directory, ['fuzz']);
     expect(progress).toContain('? suspect: "paired" is false');
     expect([code, summary]).toEqual([1, expect.stringContaining('api1 is killed before')]);
   });
 
-  test('replay a suspect that a later restart has repaired', async () => {
+  test('replay a suspect that a later restart has repaired (nightly)', async () => {
     const directory = save(
       'repair',
       `${PAIRED}, eventually: ${IS_PAIRED}, faults: ['kill'], settle: '1s'`,
@@ -202,7 +202,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
     ]);
   });
 
-  test('end although the application keeps renewing its keys', async () => {
+  test('end although the application keeps renewing its keys (nightly)', async () => {
     const directory = save('lease', `${COUNTED}, faults: []`);
     const flags = ['--time-limit', '6', '--failover', '2.345'];
     const { code, summary, results, read } = await run(directory, ['fuzz', ...flags]);

@@ -40,7 +40,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(results.anomalies).toMatchObject([{ type: 'assertion', form: 'has a row' }]);
     });
 
-    test('reports lost data and eight simultaneous failures, also when checked again', async () => {
+    test('reports lost data and eight simultaneous failures, also when checked again (nightly)', async () => {
       const compose = await create('invalid', {
         first_fail: `redis-cli -h redis sadd elements early && echo early >> /tmp/acknowledged
 for i in 1 2 3 4 5 6 7 8; do assert always "process $i" false & done; wait`,

@@ -42,7 +42,7 @@ test.each([
   expect(one.code).toBe(code);
 });
 
-test('prints a line for each real run, and the last run in full (nightly)', async () => {
+test('prints a line for each real run, and the last run in full', async () => {
   const flags = '--runtime process --nodes 1 --ops 200 --nemesis none --seeds 1..3'.split(' ');
   const [first = '', second = ''] = await shards(2, [...fuzz, ...flags]);
   const whole = await hermes('merge', second, first);

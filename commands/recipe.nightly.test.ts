@@ -48,7 +48,7 @@ test('replay stops at the first failure, and passes once the source is fixed', a
   expect(fixed.code).toBe(0);
 });
 
-test('replay continues after another failure, which still makes the verdict invalid (nightly)', async () => {
+test('replay continues after another failure, which still makes the verdict invalid', async () => {
   const stored = JSON.parse(readFileSync(join(recipe, 'recipe.json'), 'utf8'));
   stored.recipe = { ...stored.recipe, symptom: 'crash', stopsEarly: false };
   stored.report.shows = ['crash'];
@@ -62,7 +62,7 @@ test('replay continues after another failure, which still makes the verdict inva
   expect(code).toBe(1);
 });
 
-test('a second shrink replaces the recipe only once it has confirmed a new one (nightly)', async () => {
+test('a second shrink replaces the recipe only once it has confirmed a new one', async () => {
   const dir = dirname(recipe);
   const readFiles = (): string[] =>
     [
@@ -85,7 +85,7 @@ test('a second shrink replaces the recipe only once it has confirmed a new one (
   expect(readdirSync(dir).filter((name) => /^\.|^recipe-\d/.test(name))).toEqual(['recipe-1']);
 }, 120_000);
 
-test('a hunt does not diagnose the failures that --known lists (nightly)', async () => {
+test('a hunt does not diagnose the failures that --known lists', async () => {
   const known = join(store, 'known.txt');
   writeFileSync(known, 'nonlinearizable\nnonlinearizable-updates\n');
   const flags = `--runtime process --nodes 1 --workload rmw --nemesis none --known ${known}`;

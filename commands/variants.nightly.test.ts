@@ -79,7 +79,7 @@ test.each([
   expect(stderr).toContain(message);
 });
 
-test('the modes of a simulated batch each get a line, a result and their test cases (nightly)', async () => {
+test('the modes of a simulated batch each get a line, a result and their test cases', async () => {
   const command = `${SIMULATED} --nemesis none --mode linearizable,lease --seeds 1..2`;
   const { code, stdout, stderr, cases } = await hermes(`${command} --open`);
   expect([code, cases.length]).toEqual([0, 4]);

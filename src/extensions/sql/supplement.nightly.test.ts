@@ -185,7 +185,7 @@ describe.each(DIALECTS)('%s', (dialect) => {
 
   beforeAll(async () => void (await server.query(OBJECTS[dialect])));
 
-  test('a transaction has its effect in production, or the omission is named (nightly)', async () => {
+  test('a transaction has its effect in production, or the omission is named', async () => {
     const before = await server.dump();
     for (const [setup, body, query, expected, user = 'admin'] of [...COMMON, ...CASES[dialect]]) {
       const text = toFile(setup, body, query);

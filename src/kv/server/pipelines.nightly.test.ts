@@ -84,7 +84,7 @@ describe.each(selectVariants(['hermes', 'raft']))('%s', (protocol) => {
   });
 });
 
-test('of two clients that each set a key and read the other, at least one sees a write (nightly)', async () => {
+test('of two clients that each set a key and read the other, at least one sees a write', async () => {
   await using cluster = await startReplicas(3, ['--time-scale', '5']);
   const [n1, n2] = cluster.nodes as [TestReplica, TestReplica];
   for (const other of [n1, n2]) {

@@ -76,7 +76,7 @@ describe('an application', () => {
     },
   );
 
-  test('passes if its active instance has become the standby (nightly)', async () => {
+  test('passes if its active instance has become the standby', async () => {
     const { code, summary } = await run('standby', RESTART);
     expect(code, summary).toBe(0);
     expect(summary).toContain('only 1 of 2 instances had to recover');
@@ -86,7 +86,7 @@ describe('an application', () => {
     ['a lock in each call', 'lock-no-reconnect', 7],
     ['a lease at its start', 'lease-no-reconnect', 7],
     ['no lease', 'no-reconnect', 1],
-  ] as const)('gets the pauses that it needs if it takes %s (nightly)', async ([, mode, count]) => {
+  ] as const)('gets the pauses that it needs if it takes %s', async ([, mode, count]) => {
     const { directory } = await run(mode, '');
     const [file = ''] = globSync(join(directory, 'app', '2*', 'plan.json'));
     const { faults } = JSON.parse(readFileSync(file, 'utf8')) as Plan;
