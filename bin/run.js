@@ -9,7 +9,13 @@ import { OLDEST, isTooOld } from './oldest-node.cjs';
 const CANNOT_START = 254; // The exit code for user errors; src/cli/exit-status.ts lists all codes.
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-if (isTooOld) await reexecute();
+// Bun also reports a version of Node, but it cannot supervise a cluster.
+if (process.versions.bun !== undefined)
+  fail(
+    `hermes needs Node ${OLDEST} or later; this is Bun ${process.versions.bun}.`,
+    'Put Node in the PATH, and run bunx --no-install hermes without --bun.',
+  );
+else if (isTooOld) await reexecute();
 else await start();
 
 async function start() {

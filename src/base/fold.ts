@@ -9,7 +9,7 @@ const MIN_COLUMNS = 20;
 
 /** Returns whether the text is a shell command, optionally after a prompt. Wrapping a command requires backslashes. */
 export function isCommand(text: string): boolean {
-  return /^(\$ )?((npx (--no -- )?|pnpm exec |yarn |bunx |\S+\/)?hermes|node \S+\.[jt]s) [^·]*(?<![a-z]\.)$/.test(
+  return /^(\$ )?((npx (--no -- )?|pnpm exec |yarn |bunx (--no-install )?|\S+\/)?hermes|node \S+\.[jt]s) [^·]*(?<![a-z]\.)$/.test(
     text,
   );
 }

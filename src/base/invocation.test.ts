@@ -30,3 +30,8 @@ test('changes nothing when invoked as hermes', () => {
   setInvocation('hermes', COMMANDS);
   expect(rewriteCommands('hermes fuzz')).toBe('hermes fuzz');
 });
+
+test("does not repeat Bun's launcher", () => {
+  setInvocation('bunx --no-install hermes', ['fuzz']);
+  expect(rewriteCommands(rewriteCommands('hermes fuzz'))).toBe('bunx --no-install hermes fuzz');
+});

@@ -26,7 +26,7 @@ export function setInvocation(typed: string, commands: readonly string[]): void 
  * A lookbehind that excludes `hermes` inside a path or a longer word, or after a launcher such as `npx`. Help is
  * rewritten again after it has been wrapped, so a launcher may span lines.
  */
-const STANDALONE_WORD_LOOKBEHIND = String.raw`(?<![\w./-])(?<!\b(?:npx|npx\s+--no\s+--|exec|yarn|bunx)\s+)`;
+const STANDALONE_WORD_LOOKBEHIND = String.raw`(?<![\w./-])(?<!\b(?:npx|npx\s+--no\s+--|exec|yarn|bunx|bunx\s+--no-install)\s+)`;
 
 /** Rewrites the commands in `text` so that the user can paste them into a shell. */
 export function rewriteCommands(text: string): string {

@@ -24,6 +24,11 @@ describe('printed commands use the launcher that started the program', () => {
       'pnpm exec hermes',
     ],
     ['/home/me/.yarn/cache/x.zip/node_modules/hermes/bin/run.js', YARN, 'yarn hermes'],
+    [
+      '/home/me/app/node_modules/.bin/hermes',
+      { npm_config_user_agent: 'bun/1.5.0' },
+      'bunx --no-install hermes',
+    ],
     [`/home/me/app/${PNPM}`, PATH, 'npx --no -- hermes'],
     [`/home/me/.pnpm/5/${PNPM}`, PATH, 'hermes'],
     ['/home/me/app/bin/run.js', { npm_command: 'exec' }, 'node bin/run.js'],

@@ -2,8 +2,8 @@
 import { basename, delimiter, dirname, relative } from 'node:path';
 import { shellQuote } from '../base/shell-quote.ts';
 
-/** The command with which each package manager runs a project's executables. */
-const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;
+/** The command with which each package manager runs a project's executables without downloading any. */
+const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx --no-install' } as const;
 /** Matches the launcher of the installed package. pnpm's `hermes` is a shell script that calls it. */
 const INSTALLED = /[\\/]node_modules[\\/]hermes[\\/]bin[\\/]run\.js$/;
 /** Matches the executable that npm links into a project. In a clone, npx links it into its `_npx` cache instead. */
