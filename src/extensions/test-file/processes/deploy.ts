@@ -9,7 +9,7 @@ import { getSpec, withSpec } from '../../../cluster/target/target-spec.ts';
 import { PLAN_OPTIONS } from '../../../runner/options/option-table.ts';
 import type { PlanRequest } from '../../../runner/plan/plan-request.ts';
 import { type Deployment, deployLayout } from '../../../runner/setup/deployment.ts';
-import { readEnvFiles } from './env-files.ts';
+import { listExpansions, readEnvFiles } from './env-files.ts';
 import type { Instance } from './instances.ts';
 import { planLayout } from './layout.ts';
 import { createProgram, getMarker } from './program.ts';
@@ -30,7 +30,7 @@ export function withProcesses(
 ): Target {
   for (const { command, env = {} } of all) {
     rememberLikelySecrets({ command });
-    rememberEnvFiles(command, directory);
+    rememberEnvFiles(command, directory, env);
     rememberSecrets(env);
     for (const value of Object.values(env)) if (value?.includes?.('://')) redactAddresses(value);
   }
@@ -48,8 +48,10 @@ export function withProcesses(
   return withSpec(target, getSpec(base));
 }
 
-function rememberEnvFiles(command: string, directory: string): void {
-  for (const { variables } of readEnvFiles(command, directory)) rememberLikelySecrets(variables);
+function rememberEnvFiles(command: string, directory: string, env: NodeJS.ProcessEnv = {}): void {
+  const files = readEnvFiles(command, directory);
+  for (const { variables } of files) rememberLikelySecrets(variables);
+  for (const each of listExpansions(files, { ...process.env, ...env })) rememberLikelySecrets(each);
 }
 
 /** A script may start the application in a directory that the command does not name. */

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../../history/directory.case.ts';
-import { readEnvFiles } from './env-files.ts';
+import { listExpansions, readEnvFiles } from './env-files.ts';
 
 const root = testDirectory();
 mkdirSync(join(root, '.git'));
@@ -54,4 +54,26 @@ test('reads the files of every directory up to the root of the repository', () =
     'shop/api/.env',
     'shop/.env',
   ]);
+});
+
+test.each([
+  [String.raw`made\$up`, ['made$up']],
+  ['$WORD-${WORD}', ['first-first', 'second-second']],
+  ['${INHERITED}', ['inherited']],
+  ['${MISSING:-made-up}', ['made-up']],
+  ['${WORD:-made-up}', ['first', 'second', 'made-up']],
+  ['${MISSING-${WORD:+made-up}}', ['made-up']],
+  ['${INDIRECT}', ['inherited!']],
+])('expands %s as any loader may', (value, expected) => {
+  const files = [
+    { path: '.env', variables: { KEY: value, WORD: 'first', INDIRECT: '$INHERITED!' } },
+    { path: '.env.local', variables: { WORD: 'second' } },
+  ];
+  const values = listExpansions(files, { INHERITED: 'inherited' }).flatMap(({ KEY }) => KEY ?? []);
+  expect(new Set(values)).toEqual(new Set(expected));
+});
+
+test('the expansion of a variable that refers to itself ends', () => {
+  const files = [{ path: '.env', variables: { KEY: '$KEY'.repeat(20) } }];
+  expect(listExpansions(files, {})).toHaveLength(2);
 });

@@ -12,6 +12,11 @@ const MAX_FILE_BYTES = 1e6;
  */
 const DEFINITION =
   /^(?:export )?(\w+)(?: ?= ?|: )(?:"(.*?)"|'(.*?)'|([^\s"'#]\S*(?: +[^\s#]\S*)*))/gm;
+/** An innermost `$NAME`, `${NAME}`, `${NAME:-default}` or `${NAME:+alternative}`. The colon is optional. */
+const REFERENCE = /(?<!\\)\$(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
+/** These limits end the expansion of variables that refer to each other. */
+const MAX_DEPTH = 8;
+const MAX_EXPANDED_LENGTH = 8192;
 
 type Variables = Record<string, string>;
 
@@ -39,6 +44,38 @@ export function readEnvFiles(command: string, directory: string): EnvFile[] {
         variables,
       })),
     );
+}
+
+/**
+ * Returns the variables as loaders such as dotenv-expand and Next.js may expand them. The loaders disagree about which
+ * file defines a name, and about whether a default precedes that definition, so a variable may have several values.
+ */
+export function listExpansions(files: readonly EnvFile[], env: NodeJS.ProcessEnv): Variables[] {
+  const merge = (group: readonly EnvFile[]): Variables =>
+    Object.fromEntries(group.toReversed().flatMap(({ variables }) => Object.entries(variables)));
+  const scopes = [...Map.groupBy(files, ({ path }) => path).values()].map(merge);
+  const all = merge(files);
+  const entries = files.flatMap(({ variables }) => Object.entries(variables));
+  return entries
+    .filter(([, value]) => value.includes('$'))
+    .flatMap(([name, value]) =>
+      scopes.flatMap((scope) => [
+        { [name]: expand(value, (each) => env[each] ?? scope[each] ?? all[each]) },
+        { [name]: expand(value, (each, fallback) => env[each] || fallback || all[each]) },
+      ]),
+    );
+}
+
+function expand(
+  value: string,
+  lookUp: (name: string, fallback: string) => string | undefined,
+): string {
+  let text = value;
+  for (let depth = 0; depth < MAX_DEPTH && text.length <= MAX_EXPANDED_LENGTH; depth++)
+    text = text.replaceAll(REFERENCE, (_, bare?: string, name = bare, sign = '', word = '') =>
+      sign === '+' ? (lookUp(name, '') ? word : '') : lookUp(name, word) || word,
+    );
+  return text.replaceAll(String.raw`\$`, '$');
 }
 
 function listAncestors(directory: string): string[] {
