@@ -12,13 +12,16 @@ import {
   peekMysql,
   resizeRedoLog,
 } from './mysql/database.ts';
-import { sqlAccess } from './sql/operations.ts';
-import type {
-  NodeInfo,
-  NodePlace,
-  Program,
-  StartOptions,
-  Target,
+import { verifyDeadlocks } from './mysql/galera-session.ts';
+import type { SqlConnection } from './sql/connection.ts';
+import { sqlAccess, type SqlLogin } from './sql/operations.ts';
+import {
+  closeOnFailure,
+  type NodeInfo,
+  type NodePlace,
+  type Program,
+  type StartOptions,
+  type Target,
 } from '../src/cluster/target-api.ts';
 import { INNODB_KNOBS, mariadbProgram } from './mariadb.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
@@ -94,9 +97,9 @@ export default galera('sync');
 
 function galera(mode: string): Target {
   const connect: Target['connect'] = (node, signal) =>
-    connectMysql(node, 'REPEATABLE READ', signal, [
-      `wsrep_sync_wait = ${mode === 'sync' ? 15 : 0}`,
-    ]);
+    connectMysql(node, 'REPEATABLE READ', signal, (_, settings) =>
+      openGalera(node, settings, mode === 'sync', signal),
+    );
   return {
     name: 'galera',
     needs: [
@@ -136,9 +139,21 @@ function galera(mode: string): Target {
     peek: (node, key, signal) => peekMysql(node, key, signal, ['wsrep_sync_wait = 0']),
     connect,
     sql: sqlAccess('mysql', 'repeatable read', (node, signal, login) =>
-      openSession(node, ['wsrep_sync_wait = 15'], signal, login),
+      openGalera(node, [], true, signal, login),
     ),
   };
+}
+
+async function openGalera(
+  node: NodeInfo,
+  settings: readonly string[],
+  waitsBeforeReads: boolean,
+  signal: AbortSignal,
+  login?: SqlLogin,
+): Promise<SqlConnection> {
+  const wait = `wsrep_sync_wait = ${waitsBeforeReads ? 15 : 8}`;
+  const session = await openSession(node, [...settings, wait], signal, login);
+  return closeOnFailure(session, signal, () => verifyDeadlocks(session));
 }
 
 function program(node: NodeInfo, { bootstrap }: StartOptions): Program {

@@ -76,18 +76,13 @@ export async function flushLogs(node: NodeInfo, signal: AbortSignal): Promise<vo
   await execute(node, 'FLUSH LOCAL LOGS', signal);
 }
 
-/** Connects a client. `settings` are assignments to session variables. */
 export async function connectMysql(
   node: NodeInfo,
   level: string,
   signal: AbortSignal,
-  settings: readonly string[] = [],
+  open: typeof openSession = openSession,
 ): Promise<Client> {
-  const client = await openSession(
-    node,
-    [`TRANSACTION ISOLATION LEVEL ${level}`, ...settings],
-    signal,
-  );
+  const client = await open(node, [`TRANSACTION ISOLATION LEVEL ${level}`], signal);
   return sqlClient({ ...MYSQL_DIALECT, ...sqlKeys(node) }, client);
 }
 
@@ -102,6 +97,7 @@ export function peekMysql(
   }));
 }
 
+/** `settings` are assignments to session variables. */
 export async function openSession(
   node: NodeInfo,
   settings: readonly string[],

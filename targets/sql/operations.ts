@@ -47,7 +47,8 @@ export const LONG_FORK_CAVEAT =
 /**
  * The only errors of COMMIT that prove a rollback: serialization failure or, in MariaDB and Galera, deadlock (40001),
  * and PostgreSQL's deadlock (40P01). Both manuals tell clients to retry the transaction after them. Other errors may
- * follow a commit that took effect, such as a PostgreSQL PANIC or Galera's loss of its primary component.
+ * follow a commit that took effect, such as a PostgreSQL PANIC or Galera's loss of its primary component. Galera may
+ * report that loss as a deadlock too, which `verifyDeadlocks` detects.
  */
 const CONFLICTS: ReadonlySet<string> = new Set(['40001', '40P01']);
 

@@ -43,8 +43,12 @@ export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
   readonly checkTable?: (session: SqlSession, table: string) => Promise<void>;
   readonly tableOptions?: string;
   readonly dialect: (level: string, readsReplicas: boolean) => Omit<Dialect, 'table' | 'run'>;
-  /** Configures the session of a client. */
-  readonly prepare?: (session: SqlSession, level: string, readsReplicas: boolean) => Promise<void>;
+  /** Configures the session of a client, and returns the session to use. */
+  readonly prepare?: (
+    session: SqlConnection,
+    level: string,
+    readsReplicas: boolean,
+  ) => Promise<SqlConnection>;
 }
 
 const FAILOVER_CAVEAT =
@@ -205,10 +209,10 @@ async function prepare(
   session: SqlConnection,
   signal: AbortSignal,
 ): Promise<SqlConnection> {
-  await closeOnFailure(session, signal, async () =>
+  const prepared = await closeOnFailure(session, signal, async () =>
     system.prepare?.(session, isolationLevel(mode), mode === 'replica'),
   );
-  return session;
+  return prepared ?? session;
 }
 
 async function openWriter(

@@ -2,10 +2,11 @@
 import { userInfo } from 'node:os';
 import { type Target, type UrlSettings, UserError } from '../../src/cluster/target-api.ts';
 import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
+import { verifyDeadlocks } from '../mysql/galera-session.ts';
 import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
-import type { SqlError, SqlSession } from '../sql/connection.ts';
+import type { SqlConnection, SqlError } from '../sql/connection.ts';
 import { isolationMode, replicaMode, resolveTls, sqlUrlTarget } from '../sql/url-target.ts';
 
 const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
@@ -62,10 +63,17 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
   });
 }
 
-async function prepare(session: SqlSession, level: string, readsReplicas: boolean): Promise<void> {
+async function prepare(
+  session: SqlConnection,
+  level: string,
+  readsReplicas: boolean,
+): Promise<SqlConnection> {
   await session.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
-  if (readsReplicas) return;
   // Every Galera node is writable, but its reads are stale unless they wait for earlier commits.
   const { rows } = await session.query("SHOW VARIABLES LIKE 'wsrep_on'");
-  if (rows[0]?.[1] === 'ON') await session.query('SET SESSION wsrep_sync_wait = 15');
+  if (rows[0]?.[1] !== 'ON') return session;
+  await session.query(
+    `SET SESSION wsrep_sync_wait = ${readsReplicas ? '@@wsrep_sync_wait | 8' : 15}`,
+  );
+  return verifyDeadlocks(session);
 }
