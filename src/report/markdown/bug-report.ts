@@ -142,8 +142,10 @@ function listFaults({ faults }: Results): string[] {
 function describeLogs({ focus, nodes }: LogExcerpt): string[] {
   const logged = nodes.filter(({ lines }) => lines.length > 0);
   const limit = Math.ceil(MAX_LOG_LINES / logged.length);
-  const excerpts = logged.flatMap(({ node, lines }) => {
-    const before = lines.filter(({ timeNs }) => timeNs <= focus.timeNs).length;
+  const excerpts = logged.flatMap(({ node, lines, fatalLine }) => {
+    const before = lines.filter(({ line, timeNs }) =>
+      fatalLine === undefined ? timeNs <= focus.timeNs : line <= fatalLine,
+    ).length;
     const shown = lines.slice(0, before + Math.ceil(limit * AFTER_SHARE)).slice(-limit);
     return [
       `### ${span(node)}`,

@@ -1,6 +1,7 @@
 /** Selects a bounded number of log lines from each node, around the moment at which a run went wrong. */
 import { stripVTControlCharacters } from 'node:util';
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { printable } from '../../base/printable.ts';
 import { redactLog } from '../../base/secrets.ts';
@@ -11,6 +12,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
+import { DEFAULT_PANIC_PATTERNS, findPanic } from './panics.ts';
 import { nodeLogs, readLines } from './run-logs.ts';
 
 export interface LogExcerpt {
@@ -24,6 +26,8 @@ export interface NodeExcerpt {
   readonly startNs: number | undefined;
   /** The number of lines in the whole log. */
   readonly total: number;
+  /** The number of the line that reports why the node crashed. The excerpt surrounds it, whatever the focus is. */
+  readonly fatalLine?: number;
   /** Consecutive lines, numbered from 1, without secrets or control characters. */
   readonly lines: readonly {
     readonly line: number;
@@ -65,9 +69,10 @@ export async function readLogExcerpt(
     const records = times.get(node) ?? [];
     const total = records.at(-1)?.lines ?? 0;
     const before = records.findLast(({ time }) => time <= focus.timeNs)?.lines ?? 0;
+    const fatalLine = await findFatalLine(node, file, outcome);
     const wanted = Math.max(
       limit,
-      (focus.lines?.[node] ?? before) + Math.floor(limit * AFTER_SHARE),
+      (fatalLine ?? focus.lines?.[node] ?? before) + Math.floor(limit * AFTER_SHARE),
     );
     const last = Math.min(total, wanted);
     let line = Math.max(0, last - limit);
@@ -80,9 +85,21 @@ export async function readLogExcerpt(
       const shown = isSimulated ? text.replace(/^\S+ /, '') : text;
       lines.push({ line, timeNs: records[next]!.time, text: sanitize(shown) });
     }
-    return { node, startNs: isSimulated ? undefined : records[0]?.time, total, lines };
+    const startNs = isSimulated ? undefined : records[0]?.time;
+    return { node, startNs, total, ...given({ fatalLine }), lines };
   });
   return { focus, nodes: await Promise.all(nodes) };
+}
+
+/** Thousands of lines of stack traces may separate the fatal line from the exit. */
+async function findFatalLine(
+  node: NodeName,
+  file: string,
+  { anomalies }: Outcome,
+): Promise<number | undefined> {
+  if (!anomalies.some(({ type, detail }) => type === 'crash' && detail?.['node'] === node))
+    return undefined;
+  return (await findPanic(node, readLines(file), DEFAULT_PANIC_PATTERNS, false))?.line;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

@@ -125,3 +125,21 @@ test('panics are found under any node name, but not in the log of the clients', 
     { node: 'redis-master', line: 2, excerpt: ['WARNING: DATA RACE'] },
   ]);
 });
+
+test('the excerpt of each crashed node has its fatal line, however long the stack trace is', async () => {
+  watcher.begin();
+  const fatal = { db1: 'Fatal Python error: Segmentation fault', db2: 'panic: nil map' };
+  for (const [node, line] of Object.entries(fatal))
+    write(node, `${'serving\n'.repeat(5000)}${line}\n${'  a frame\n'.repeat(5000)}`);
+  await watcher.save();
+  const crashes = Object.keys(fatal).map((node) => ({
+    type: 'crash',
+    why: '',
+    operations: [],
+    detail: { node },
+  }));
+  const { nodes = [] } =
+    (await excerpt([{ type: 'exit', node: 'db1', time: 10e6 }], crashes)) ?? {};
+  const found = nodes.map(({ lines, fatalLine }) => lines.find(({ line }) => line === fatalLine));
+  expect(found.map((line) => line?.text)).toEqual(Object.values(fatal));
+});

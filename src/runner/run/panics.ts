@@ -18,6 +18,7 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   /^(?:panic|fatal error): /,
   /http: panic serving /,
   /^WARNING: DATA RACE$/,
+  /^SIG(?:SEGV: segmentation violation|ILL: illegal instruction|ABRT: abort)$/,
   // This pattern matches Rust's panics and stack overflows.
   /thread '[^']*'(?: \(\d+\))? (?:panicked at|has overflowed its stack)/,
   // These patterns match JVM crashes and failed Java assertions.
@@ -28,6 +29,10 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   /^Assertion failed: .*(?:, line \d+\.|: \d+\))$/,
   /^\*\*\* (?:stack smashing|buffer overflow) detected \*\*\*/,
   /^terminate called (?:after throwing|without an active exception)/,
+  /^(?:(?:free|malloc|realloc|munmap_chunk)\(\): |double free or corruption|corrupted (?:size|double-linked))/,
+  // These patterns match a segmentation fault as a shell, Python and MySQL report it.
+  /^(?:\S+: line \d+: +\d+ |Fatal Python error: )?Segmentation fault\b/,
+  /\b(?:mysqld|mariadbd) got signal 11\b/,
   // These patterns match the reports of sanitizers.
   /(?:ERROR|WARNING): (?:Address|Leak|Memory|Thread|UndefinedBehavior)Sanitizer:/,
   /^\S+:\d+:\d+: runtime error: /,
