@@ -41,7 +41,7 @@ const NEEDS_ISOLATION = [
   'src/report/markdown/bug-report',
   'src/runner/{run/log-times,setup/test-setup}',
   'src/search/hunt/hunt-loop',
-  'targets/url/*',
+  'targets/{shared/retry,url/*}',
 ].map((name) => `${name}.test.ts`);
 
 /**

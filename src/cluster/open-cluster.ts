@@ -30,8 +30,8 @@ import type { Command, Programs } from './driver.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
 import { NotReadyError } from './not-ready-error.ts';
-import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
-import { untilReady } from './until-ready.ts';
+import { setUp, SharedSetupError, tearDown, withDefaultTeardown } from './target-hooks.ts';
+import { type OnWait, untilReady, watchRetries } from './until-ready.ts';
 import { isThirdParty } from '../base/deployment-facts.ts';
 
 /** The timeout of each startup step in milliseconds. The timeouts are generous because the machine may be busy. */
@@ -60,7 +60,7 @@ export async function openCluster(
   settings: ProbedSettings,
   target: Target,
   options: RuntimeOptions,
-  onPhase: (phase: string) => void,
+  onPhase: (phase: string, detail?: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
   const { name, nodes, basePort, links, disks, regions, seed } = options;
@@ -151,7 +151,10 @@ export async function shareCluster(
     const infos = clientNodes(nodes)
       .map((node) => (run === name ? node : { ...node, run, sharedWith: node.run }))
       .map((node) => (direct ? withOwnAddresses(node) : node));
-    if (run !== name) await setUp(target, infos);
+    if (run !== name)
+      await setUp(target, infos).catch((error: UserError) => {
+        throw target.isolatesRuns === true ? new SharedSetupError(error) : error;
+      });
     if (capabilities.power === true && target.setup !== undefined) await client.call('flush', {});
     const options = {
       client,
@@ -184,7 +187,7 @@ async function open(
   config: SupervisorConfig & StartupSettings,
   baseTarget: Target,
   options: RuntimeOptions,
-  onPhase: (phase: string) => void,
+  onPhase: (phase: string, detail?: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
   const count = options.nodes.length;
@@ -217,7 +220,8 @@ async function open(
       }),
     });
     const noun = layout === undefined ? 'replica' : 'service';
-    onPhase(`${plural(count, noun)} serving`);
+    const phase = `${plural(count, noun)} serving`;
+    onPhase(phase);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
     const announced = options.beforeStart?.({
@@ -232,7 +236,9 @@ async function open(
       const started = client.call('start', { nodes, programs, upgrades });
       await runStep(timeouts.start, `starting the ${noun}s`, stop, started);
       const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
-      await waitUntilAllReady(target, awaited, timeouts.ready * timeScale, config.logDir, stop);
+      const onWait: OnWait = (reason) => onPhase(phase, reason);
+      const readyMs = timeouts.ready * timeScale;
+      await waitUntilAllReady(target, awaited, readyMs, config.logDir, stop, onWait);
     }
     system.startupMs = Math.round(system.nowNs() / 1e6);
     await Promise.race([client.call('recordStartup', { ms: system.startupMs }), stop]);
@@ -240,7 +246,8 @@ async function open(
     mayHaveData = true;
     if (target.setup !== undefined) {
       onPhase('set-up');
-      await Promise.race([setUp(target, infos), stop]);
+      const onWait: OnWait = (reason) => onPhase('set-up', reason);
+      await Promise.race([setUp(target, infos, undefined, onWait), stop]);
     }
     // Installers and set-up scripts often skip fsync, so the first power loss would otherwise destroy their work.
     if (config.disks === 'mounted')
@@ -321,8 +328,10 @@ async function waitUntilAllReady(
   timeoutMs: number,
   logDir: string,
   stop: Promise<never>,
+  onWait: OnWait,
 ): Promise<void> {
   const finished = new AbortController();
+  watchRetries(finished.signal, onWait);
   const timer = setLongTimeout(() => finished.abort(), timeoutMs);
   const ready = infos.map((info) =>
     untilReady(target, info, finished.signal, LOGIN_GRACE_MS).catch((error: Error) => {

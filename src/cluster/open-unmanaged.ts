@@ -59,6 +59,7 @@ export async function openUnmanaged(
   baseTarget: Target,
   clientTimeoutMs: number,
   signal: AbortSignal,
+  onPhase?: (phase: string, detail: string) => void,
 ): Promise<ClusterSystem> {
   const target = withDefaultTeardown(baseTarget);
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
@@ -75,7 +76,7 @@ export async function openUnmanaged(
     ),
   );
   const teardown = (): Promise<string[]> => tearDown(target, infos);
-  const setup = setUp(target, infos);
+  const setup = setUp(target, infos, undefined, (reason) => onPhase?.('set-up', reason));
   try {
     await raceAbort(setup, signal);
   } catch (error) {

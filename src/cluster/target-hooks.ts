@@ -5,19 +5,34 @@ import { UserError } from '../base/user-error.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
 import { withTimeout } from '../base/timers.ts';
+import { type OnWait, watchRetries } from './until-ready.ts';
 
 const SETUP_TIMEOUT_MS = 60_000;
 /** How long an aborted `setup` may take to report what it was waiting for. */
 const ABORT_GRACE_MS = 500;
 const TEARDOWN_TIMEOUT_MS = 30_000;
 
+/** The `setup` of a target that declares `isolatesRuns` has failed on a cluster that it had already set up. */
+export class SharedSetupError extends UserError {
+  constructor({ message, hint }: UserError) {
+    const fix =
+      'setup() is called again for each run that shares the cluster. Skip its one-time steps if node.sharedWith is set, or remove isolatesRuns.';
+    super(
+      `with isolatesRuns, a repeated setup() failed: ${message}`,
+      hint === undefined ? fix : `${fix}\n${hint}`,
+    );
+  }
+}
+
 /** Throws a `UserError` if `setup` throws or times out. */
 export async function setUp(
   target: Target,
   nodes: readonly NodeInfo[],
   timeoutMs: number = SETUP_TIMEOUT_MS,
+  onWait?: OnWait,
 ): Promise<void> {
   const signal = AbortSignal.timeout(timeoutMs);
+  watchRetries(signal, onWait);
   const timeout = (cause: unknown): UserError =>
     new UserError(
       `the setup() of the target ${target.name} did not finish within ${timeoutMs / 1000} s.`,

@@ -10,6 +10,22 @@ import type { Target } from './target.ts';
 import { LoginError } from './target/login-error.ts';
 
 const POLLING = { intervalMs: 5, maxIntervalMs: 50 };
+const REPORT_INTERVAL_MS = 5000;
+
+/** Receives the current error of a long wait, without secrets. */
+export type OnWait = (reason: string) => void;
+
+/** Reports the errors that a loop dispatches as `retry` events of its signal, if the wait is long and they have changed. */
+export function watchRetries(signal: AbortSignal, onWait: OnWait | undefined): void {
+  let reported = { reason: '', ms: performance.now() };
+  signal.addEventListener('retry', (event) => {
+    if (signal.aborted || performance.now() - reported.ms < REPORT_INTERVAL_MS) return;
+    const reason = `still waiting: ${describeError((event as CustomEvent).detail)}`;
+    if (reason === reported.reason) return;
+    reported = { reason, ms: performance.now() };
+    onWait?.(reason);
+  });
+}
 
 /**
  * Resolves when the target reports the node as ready. If `signal` aborts, rejects with the last error. A `LoginError`
@@ -83,6 +99,7 @@ async function poll(
     } catch (error) {
       throwIfFinal?.(error);
       if (!signal.aborted) lastError = describeError(error);
+      signal.dispatchEvent(new CustomEvent('retry', { detail: `${failure}: ${lastError}` }));
       return false;
     }
   };

@@ -5,7 +5,8 @@ import { POWER_LOSSES, underFaults } from '../shared/fault-caveats.ts';
 import type { Login } from '../shared/login.ts';
 import { retry } from '../shared/retry.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
-import { openConnection, requestJson, withConnection } from './connection.ts';
+import { type AccountInfo, capacities, chooseMaxBytes } from './capacity.ts';
+import { isRejection, openConnection, requestJson, withConnection } from './connection.ts';
 import { invoke } from './operations.ts';
 import {
   CONSUMER,
@@ -58,11 +59,6 @@ export const MODES: readonly Mode[] = [
   },
 ];
 
-interface AccountInfo {
-  readonly storage: number;
-  readonly limits: { readonly max_storage: number };
-}
-
 /** The largest replication factor that JetStream supports. */
 const MAX_REPLICAS = 5;
 const LEADER_TIMEOUT_MS = 1_500;
@@ -93,6 +89,9 @@ export function natsClient(
       );
       // Every replica of a message counts against the limit of the account.
       const factor = replicas ?? Math.min(node.endpoints?.length ?? MAX_REPLICAS, MAX_REPLICAS);
+      const { bucket, log, queue } = getStreams(node);
+      const sized = [bucket, log, queue].flatMap(({ name }) => capacities.get(name) ?? []);
+      if (sized.length > 0) return Math.min(...sized.map((each) => each.maxBytes - each.usedBytes));
       return limits.max_storage > 0 ? (limits.max_storage - storage) / factor : undefined;
     },
     modes: MODES,
@@ -110,11 +109,12 @@ export function natsClient(
       if (isShared && !usesQueue) return;
       const factor = replicas ?? Math.min(nodes.length, MAX_REPLICAS);
       // Streams can be created only after the servers have elected a leader for their metadata.
-      await retry(signal, () =>
+      await retry(signal, isRejection, () =>
         withStreams(nodes[0] as NodeInfo, signal, async (connection, streams) => {
           // A request that arrives before the election is dropped, and this one has the shorter timeout.
-          await requestJson(connection, '$JS.API.INFO', undefined);
-          if (!isShared) await createStreams(connection, streams, factor);
+          const account = await requestJson<AccountInfo>(connection, '$JS.API.INFO', undefined);
+          const maxBytes = chooseMaxBytes(account, factor);
+          if (!isShared) await createStreams(connection, streams, factor, maxBytes);
           await createConsumer(connection, streams);
           await requireCurrent(connection, streams);
         }),

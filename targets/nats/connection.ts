@@ -3,7 +3,8 @@ import type { Msg, NatsConnection, RequestOptions } from '@nats-io/transport-nod
 import { closeOnFailure, type NodeInfo, Unavailable } from '../../src/cluster/target-api.ts';
 import { asLoginError, CREDENTIALS_HINT, type Login, tlsOptions } from '../shared/login.ts';
 
-const CONNECT_TIMEOUT_MS = 2_000;
+/** The driver cannot abort a login, so this limits how long a paused server holds the socket of an abandoned one. */
+const CONNECT_TIMEOUT_MS = 15_000;
 /** A server drops a request for which it knows no leader, so requests time out well before the client does. */
 export const REQUEST_TIMEOUT_MS = 1_000;
 /** The driver's error for a connection that is closed before the server's greeting, as a forwarder does. */
@@ -14,11 +15,18 @@ const LOGIN_REJECTED = /authorization violation|permissions violation/i;
 export const ERROR_CODES = {
   unavailable: 10_008,
   noMessage: 10_037,
+  noStorage: 10_047,
   noStream: 10_059,
   wrongLastSequence: 10_071,
   /** NATS 2.11 and later reject a conditional write with this code while another write to its key is in flight. */
   concurrentWrite: 10_164,
 } as const;
+
+/**
+ * A cluster that is forming may report that it has no suitable peers, is unavailable, lacks the consumer, lacks resources,
+ * lacks the stream, or has the stream or the consumer offline.
+ */
+const FORMING_CODES: readonly number[] = [10_005, 10_008, 10_014, 10_023, 10_059, 10_118, 10_119];
 
 /** An error response of the JetStream API. */
 export class JetStreamError extends Error {
@@ -33,6 +41,10 @@ export function hasCode(error: unknown, code: keyof typeof ERROR_CODES): boolean
   return error instanceof JetStreamError && error.code === ERROR_CODES[code];
 }
 
+export function isRejection(error: unknown): boolean {
+  return error instanceof JetStreamError && !FORMING_CODES.includes(error.code);
+}
+
 /**
  * Connects to the node and to no other server. Reconnects are off, because the driver would then resend the requests
  * that it has buffered.
@@ -44,7 +56,7 @@ export async function openConnection(
 ): Promise<NatsConnection> {
   const { connect } = await import('./driver.ts');
   const credentials = user === undefined ? { token: password } : { user, pass: password };
-  const connection = await connect({
+  const opening = connect({
     servers: `${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`,
     ...(password !== undefined && (credentials as object)),
     // Without null, the driver would switch to TLS if the server offers it, and ignore the node's name.
@@ -59,8 +71,13 @@ export async function openConnection(
       NO_GREETING.test(error.message) ? new Error('connection closed') : error,
     ),
   );
-  if (!signal.aborted) return connection;
-  await connection.close();
+  const abandoned = Promise.withResolvers<undefined>();
+  const close = (): void => abandoned.resolve(undefined);
+  const connection = await closeOnFailure({ close }, signal, () =>
+    Promise.race([abandoned.promise, opening]),
+  );
+  if (connection !== undefined) return connection;
+  opening.then((late) => late.close()).catch(() => {});
   throw new Error('connection timed out');
 }
 

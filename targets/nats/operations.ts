@@ -3,6 +3,7 @@ import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
 import { Definite, type Op, Unavailable, type Value } from '../../src/cluster/target-api.ts';
 import { asDefinite } from '../shared/as-definite.ts';
 import { decodeValue } from '../shared/decode-value.ts';
+import { reserveSpace } from './capacity.ts';
 import { hasCode, request, REQUEST_TIMEOUT_MS, requestJson } from './connection.ts';
 import { describeConsumer, QUEUE_KEY, type Stream, type Streams } from './streams.ts';
 
@@ -47,10 +48,11 @@ export async function invoke(context: Context, op: Op, signal: AbortSignal): Pro
 /** Returns the sequence number that the stream assigned to the message. */
 async function publish(
   { connection }: Context,
-  { prefix }: Stream,
+  { name, prefix }: Stream,
   { key, value }: Op,
   headers?: MsgHdrs,
 ): Promise<number> {
+  reserveSpace(name, `${prefix}.${key}`, value);
   const options = { timeout: PUBLISH_TIMEOUT_MS, ...(headers && { headers }) };
   return (await requestJson<{ seq: number }>(connection, `${prefix}.${key}`, value, options)).seq;
 }

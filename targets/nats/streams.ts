@@ -2,6 +2,7 @@
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { NodeInfo } from '../../src/cluster/target-api.ts';
 import { isExternal, runNamespace } from '../shared/run-namespace.ts';
+import { capacities } from './capacity.ts';
 import { hasCode, requestJson } from './connection.ts';
 
 export interface Stream {
@@ -41,6 +42,9 @@ export const QUEUE_KEY = 0;
 const ACK_WAIT_NS = 1e9;
 /** Creating a Raft group includes an election. */
 const ADMIN = { timeout: 5_000 };
+/** A stream that does not fit shrinks by this much, so that it leaves space for the others. */
+const SHRINK_FACTOR = 16;
+const MIN_STREAM_BYTES = 65_536;
 
 /** The runs that share a cluster have their own subjects in the same streams, because a new stream needs an election. */
 export function getStreams(node: NodeInfo): Streams {
@@ -55,24 +59,41 @@ export function getStreams(node: NodeInfo): Streams {
   };
 }
 
-/** Creates the streams. It is idempotent. */
+/** Creates the streams, with at most `maxBytes` each. It is idempotent. */
 export async function createStreams(
   connection: NatsConnection,
   { bucket, log, queue }: Streams,
   replicas: number,
+  maxBytes?: number,
 ): Promise<void> {
-  const create = ({ name, prefix }: Stream, settings: object): Promise<unknown> => {
+  const create = async ({ name, prefix }: Stream, settings: object): Promise<void> => {
+    // NATS 2.9 would count the size of a stream that an earlier attempt has created twice.
+    if (capacities.has(name) && (await exists(connection, name))) return;
+    const bytes = capacities.get(name)?.maxBytes ?? maxBytes;
+    const sizes = name === bucket.name ? new Map<string, number>() : undefined;
+    if (bytes !== undefined) capacities.set(name, { maxBytes: bytes, usedBytes: 0, sizes });
+    const limit = bytes === undefined ? {} : { max_bytes: bytes, discard: 'new' };
     const config = { name, subjects: [`${prefix}.>`], storage: 'file', num_replicas: replicas };
-    return requestJson(
-      connection,
-      `$JS.API.STREAM.CREATE.${name}`,
-      { ...config, ...settings },
-      ADMIN,
-    );
+    const subject = `$JS.API.STREAM.CREATE.${name}`;
+    try {
+      await requestJson(connection, subject, { ...config, ...settings, ...limit }, ADMIN);
+    } catch (error) {
+      // A client cannot read the server's own limit, nor always what other streams have reserved.
+      if (bytes !== undefined && bytes > MIN_STREAM_BYTES && hasCode(error, 'noStorage'))
+        capacities.set(name, { maxBytes: Math.floor(bytes / SHRINK_FACTOR), usedBytes: 0, sizes });
+      throw error;
+    }
   };
   await create(bucket, { max_msgs_per_subject: 1, discard: 'new', allow_direct: true });
   await create(log, { allow_direct: true });
   await create(queue, { retention: 'workqueue' });
+}
+
+function exists(connection: NatsConnection, name: string): Promise<boolean> {
+  return requestJson(connection, `$JS.API.STREAM.INFO.${name}`, undefined).then(
+    () => true,
+    (error: Error) => (hasCode(error, 'noStream') ? false : Promise.reject(error)),
+  );
 }
 
 /** Creates the consumer. It is idempotent. */

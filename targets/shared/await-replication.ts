@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeInfo, Op, Target } from '../../src/cluster/target-api.ts';
 import { withConnection } from './message-client.ts';
+import { reportRetry } from './retry.ts';
 
 /** The key of the replication marker. Workloads never use negative keys. */
 const MARKER_KEY = -1;
@@ -27,9 +28,10 @@ export async function awaitReplication(
       invoke(node, { f: 'read', key: MARKER_KEY, value: null }).catch((error: unknown) => error);
     for (let seen = await read(); seen !== marker; seen = await read()) {
       await sleep(POLL_MS);
-      if (!signal.aborted) continue;
       const reason = seen instanceof Error ? `: ${seen.message}` : '';
-      throw new Error(`${node.name} has not replicated the latest write${reason}`);
+      const error = new Error(`${node.name} has not replicated the latest write${reason}`);
+      if (signal.aborted) throw error;
+      reportRetry(signal, error);
     }
   }
 }

@@ -6,6 +6,7 @@ import {
   type NodeInfo,
   Unavailable,
 } from '../../src/cluster/target-api.ts';
+import { reportRetry } from './retry.ts';
 
 /** How long a client waits for its own node before it also tries the others. */
 const OWN_NODE_MS = 300;
@@ -67,6 +68,7 @@ export async function whileUnavailable(
       return await action();
     } catch (error) {
       if (!isUnavailable(error)) throw error;
+      reportRetry(signal, error);
       await sleep(POLL_MS);
       if (signal.aborted) throw error;
     }

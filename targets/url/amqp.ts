@@ -71,7 +71,7 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
     signal: AbortSignal,
     replaces: boolean,
   ): Promise<void> =>
-    retry(signal, async () => {
+    retry(signal, isRejection, async () => {
       const [node] = nodes as [NodeInfo];
       await withChannel(node, login, signal, async (channel) => {
         if (replaces) await channel.deleteQueue(keyPrefix(node));
@@ -112,4 +112,9 @@ function amqpClient(login: Login, quorumArguments: object | undefined): Target {
       return new QueueClient(await openConnection(node, login, signal), name, queue);
     },
   };
+}
+
+/** A cluster that is forming reports a missing queue, an internal error or a closed connection instead. */
+function isRejection(error: unknown): boolean {
+  return /RESOURCE.LOCKED|NOT.ALLOWED|NOT.IMPLEMENTED|COMMAND.INVALID/.test(String(error));
 }

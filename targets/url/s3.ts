@@ -88,7 +88,7 @@ function s3Client(settings: BucketSettings, operations: readonly string[]): Targ
     forOperations: (used) => s3Client(settings, used),
     ready: list,
     setup: (nodes, signal) =>
-      retry(signal, (attempt) =>
+      retry(signal, isRejection, (attempt) =>
         withBucket(nodes[attempt % nodes.length] as NodeInfo, async (bucket) => {
           const name = `probe/${attempt}`;
           const timeout = withProbeTimeout(signal);
@@ -108,6 +108,11 @@ function s3Client(settings: BucketSettings, operations: readonly string[]): Targ
       };
     },
   };
+}
+
+/** A store that is starting or overloaded responds with one of these statuses. */
+function isRejection(error: unknown): boolean {
+  return error instanceof S3Error && ![408, 429, 500, 502, 503, 504].includes(error.status);
 }
 
 function withProbeTimeout(signal: AbortSignal): AbortSignal {

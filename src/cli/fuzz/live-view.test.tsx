@@ -123,3 +123,7 @@ test('escapes control characters in messages, warnings and steps', () => {
   const frame = frameOf({ message: text, warnings: [text], steps });
   expect(frame.split('a\\u202e\uFFFDb')).toHaveLength(4);
 });
+
+test('shows the current error of a step that is being retried', () => {
+  expect(frameOf({ wait: 'still waiting: no leader' })).toContain('still waiting: no leader');
+});

@@ -52,6 +52,8 @@ export interface LiveState {
   verdict: string | undefined;
   message: string | undefined;
   announcement?: readonly string[];
+  /** The current error of a step that is being retried. */
+  wait?: string | undefined;
   readonly rates: Rates;
 }
 
@@ -80,11 +82,14 @@ export function liveView(): View {
   };
   return {
     onPlan: (plan, _directory, warnings) => void Object.assign(state, { plan, warnings }),
-    onPhase(text) {
+    onPhase(text, detail?: string) {
+      state.wait = detail;
+      if (detail !== undefined) return;
       endStep();
       state.steps = [...state.steps, { text, beganMs: performance.now(), endedMs: undefined }];
     },
     onRunning(getProgress) {
+      state.wait = undefined;
       endStep();
       state.getProgress = getProgress;
     },
@@ -136,6 +141,7 @@ export function Live({ state }: { readonly state: LiveState }) {
         state.announcement?.map((line, i) => (
           <Text key={i} color="yellow" wrap="truncate">{`  ${printable(line)}`}</Text>
         ))}
+      {state.wait !== undefined && <Text>{wrapText(`    ${printable(state.wait)}`)}</Text>}
       {message !== undefined && <Text>{wrapText(`  ${message}`)}</Text>}
       {checking && verdict === undefined && <Text>{'  checking the history'}</Text>}
       {verdict !== undefined && <Text>{`${wrapText(verdict)}\n  cleaning up`}</Text>}

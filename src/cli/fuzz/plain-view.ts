@@ -50,7 +50,8 @@ export function plainView(
       for (const { kind, reason } of runPlan.skipped) write(`  skipped ${kind}: ${reason}`);
       for (const warning of warnings) write(warningLine(warning));
     },
-    onPhase(text) {
+    onPhase(text, detail?: string) {
+      if (detail !== undefined) return write(`  · ${text}  ${detail}`);
       endStep();
       step = { text, beganMs: performance.now() };
     },

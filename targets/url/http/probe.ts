@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LoginError, type NodeInfo, UserError } from '../../../src/cluster/target-api.ts';
 import { rethrowCertificateAlert } from '../../shared/dial-tls.ts';
+import { reportRetry } from '../../shared/retry.ts';
 import { describeResponse, type HttpResponse, interpret, selectVersion } from './exchange.ts';
 import type { Arguments, Store } from './store.ts';
 import { type Entry, type EntryName, findCreatingEntry, type Template } from './template.ts';
@@ -70,6 +71,7 @@ export async function tryEntries(
         if (!signal.aborted) last = `${node.name}: ${message.replace(/^NOTSERVING /, '')}`;
       }
       if (signal.aborted || performance.now() > deadline) break;
+      reportRetry(signal, last);
       await sleep(PROBE_INTERVAL_MS);
     }
     const { method, path } = entries[name] as Entry;
