@@ -19,7 +19,8 @@ import { parseRedirection, Primary } from './primary.ts';
 const HEAD_START_MS = 300;
 /** A sentinel names a server, and a member of Redis Cluster may name another with MOVED. */
 const MAX_REFERRALS = 2;
-const IMPORTER_TIMEOUT_MS = 1_000;
+/** The login to a distant node takes several round trips. The timeout of the operation still applies. */
+const IMPORTER_TIMEOUT_MS = 10_000;
 const LOGIN_REJECTED = /^(?:WRONGPASS|NOAUTH|NOPERM|DENIED|ERR invalid password)/;
 
 /** An open connection and the role of its server. A referrer, such as a sentinel, names the primary. */
