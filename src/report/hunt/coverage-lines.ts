@@ -40,7 +40,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
   );
   return withText([
     ['tested', `${result.system}, ${result.runtime} runtime, ${describeTime(result)}`],
-    ['runs', describeRuns(result)],
+    ['runs', describeRuns(result) + explainSharedFailures(result)],
     ...labelRows('wasted', abbreviate(wastedRows)),
     featureLine('workloads', 'workload'),
     featureLine('modes', 'mode'),
@@ -80,4 +80,11 @@ function describeReached(total: number, unreached: number): string {
 
 function mostFrequentFirst(counts: Readonly<Record<string, number>>): [string, number][] {
   return Object.entries(counts).toSorted(([, a], [, b]) => b - a);
+}
+
+function explainSharedFailures({ runs, groups }: HuntResult): string {
+  const occurrences = groups.reduce((sum, group) => sum + group.count, 0);
+  return occurrences < runs.failed + runs.suspect
+    ? '; a failure that concurrent runs on one cluster share counts as one occurrence'
+    : '';
 }

@@ -80,7 +80,8 @@ test('shows a failure with its smallest run, its commands and the coverage', () 
                and pass --known FILE, so that it no longer affects the verdict.
 
   tested       etcd 3.4.23, process runtime, 10 min
-  runs         68 passed, 23 failed, 1 suspect, 4 wasted
+  runs         68 passed, 23 failed, 1 suspect, 4 wasted; a failure that
+               concurrent runs on one cluster share counts as one occurrence
   wasted       3 runs: almost no operation succeeded
                1 run: the cluster did not start
   workloads    watch (62 runs), register (30)
@@ -142,3 +143,10 @@ test.each([
   [200_000, '3 min 20 s'],
   [8 * 3_600_000 + 20_000, '8 h'],
 ])('formats %d ms as %s', (ms, text) => expect(formatElapsed(ms)).toBe(text));
+
+test('explains why more runs failed than the failures occurred in', () => {
+  const runs = { passed: 1, failed: 7, suspect: 0, wasted: 0 };
+  const formatWith = (count: number): string => format(hunt({ runs, groups: [group({ count })] }));
+  expect(formatWith(1)).toContain('7 failed; a failure that concurrent runs');
+  expect(formatWith(7)).toContain('7 failed\n');
+});

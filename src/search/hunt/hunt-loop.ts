@@ -105,6 +105,7 @@ export class HuntLoop {
   #drawnRounds = 0;
   #finishedRounds = 0;
   #hasFinalWaste = false;
+  #hasShared = false;
   #errors = { count: 0, endMs: 0 };
   #shortestRunMs = 0;
   #reactionMs = 0;
@@ -224,13 +225,15 @@ export class HuntLoop {
   }
 
   /** Concurrent rounds count once, because a brief overload may fail all of them. */
-  #countErrors({ error }: RoundOutcome, startMs: number, endMs: number): void {
+  #countErrors({ error, canShare }: RoundOutcome, startMs: number, endMs: number): void {
+    this.#hasShared ||= canShare === true;
     if (error === undefined) {
       this.#errors.count = 0;
       return;
     }
     if (startMs >= this.#errors.endMs) this.#errors = { count: this.#errors.count + 1, endMs };
-    if (this.#errors.count >= MAX_SUCCESSIVE_ERRORS)
+    // A `setup` that has never succeeded for a run would fail in nearly every round.
+    if (this.#errors.count >= MAX_SUCCESSIVE_ERRORS || (canShare === false && !this.#hasShared))
       this.tally = { ...this.tally, coverage: { ...this.tally.coverage, gaveUp: error } };
   }
 

@@ -56,6 +56,8 @@ export interface RoundOutcome {
   readonly runs: readonly RunOutcome[];
   /** The cause, if an error ended the whole round. */
   readonly error?: string;
+  /** Whether the target's `setup` succeeded when it was repeated for a run. It is omitted if the round does not show that. */
+  readonly canShare?: boolean;
   /** Whether the machine was too busy for the round. */
   readonly overloaded: boolean;
   /** Whether the worker has kept the cluster. */

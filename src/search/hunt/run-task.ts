@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { abortAfter } from '../../base/timers.ts';
 import { given } from '../../base/given.ts';
 import type { Limits } from '../../checkers/verdict.ts';
+import { SharedSetupError } from '../../cluster/target-hooks.ts';
 import { getSignature } from '../../checkers/signature.ts';
 import { cutRun } from '../diagnosis/cut-run.ts';
 import type { CutRun } from '../diagnosis/recipe.ts';
@@ -125,6 +126,9 @@ async function record(
       runs.push({ setup, directory: await createRunIn(task.dir, { seed, startedAt: new Date() }) });
     const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs, fresh });
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
+    const setupError = finished.find((result) => result instanceof SharedSetupError);
+    if (setupError !== undefined && finished.every((result) => result instanceof Error))
+      return { ...createWastedRound(setupError), canShare: false };
     const delaysMs: number[] = [];
     let injected: readonly FaultResult[] = [];
     for (const [i, result] of finished.entries()) {
@@ -155,6 +159,7 @@ async function record(
       runs: outcomes,
       overloaded: isDelayed || isStalled,
       warm: rounds.isWarm,
+      ...(fresh !== true && { canShare: true }),
       reactionMs: Math.max(0, ...injected.map(({ counters }) => counters['reactionMs'] ?? 0)),
       powerLosses: injected.filter(({ kind }) => kind === 'power').map(({ bitten }) => bitten),
     };
