@@ -76,7 +76,7 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
       run: run.name,
       logDir: directory.nodes,
       trace: options.trace ?? false,
-      onPhase: (phase) => observer.onPhase?.(phase),
+      onPhase: (phase, detail) => observer.onPhase?.(phase, detail),
       signal: AbortSignal.any([options.interrupt, options.abort]),
     });
     return await use({ ...opened, stop });

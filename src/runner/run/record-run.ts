@@ -23,7 +23,7 @@ import type { OpenRun } from './run-extension.ts';
 /** Callbacks that report the progress of a recording. */
 export interface RecordingObserver {
   /** Called when a set-up step starts. */
-  onPhase?(phase: string): void;
+  onPhase?(phase: string, detail?: string): void;
   /** Called just before the first operation, with a function that returns the current progress. */
   onRunning?(look: () => Progress): void;
   /** Called when the online check finds a violation, which makes the run invalid. */

@@ -38,7 +38,7 @@ export interface OpenOptions {
   readonly logDir: string;
   /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot write traces is rejected. */
   readonly trace: boolean | 'if possible';
-  readonly onPhase: (phase: string) => void;
+  readonly onPhase: (phase: string, detail?: string) => void;
   readonly signal: AbortSignal;
   readonly upgrade?: RuntimeOptions['upgrade'];
   readonly beforeStart?: RuntimeOptions['beforeStart'];
@@ -237,12 +237,13 @@ function externalCluster(addresses: string, target: Target): Deployment {
     runtime: `address ${redactAddresses(addresses)}`,
     capabilities: UNMANAGED_CAPABILITIES,
     nodes: parseAddresses(addresses, '', target).map(({ name }) => name),
-    open: (plan, runTarget, { run, signal }) =>
+    open: (plan, runTarget, { run, signal, onPhase }) =>
       openUnmanaged(
         parseAddresses(addresses, run, runTarget),
         runTarget,
         plan.clients.timeoutMs,
         signal,
+        onPhase,
       ),
   };
 }
