@@ -44,6 +44,7 @@ export function memberScript(host: string, port: number): string {
       console.log('received', line);
       const [op, host, port] = line.split(' ');
       if (op === 'exit') process.exit(3);
+      if (op === 'cwd') return s.end(process.cwd());
       if (op !== 'dial') return s.end(incarnation);
       const peer = net.connect({ host, port, timeout: 1000 }).on('error', () => {});
       peer.on('connect', () => s.end('reached')).on('timeout', () => peer.destroy()).on('close', () => s.end());
@@ -118,6 +119,13 @@ export function driverConforms(kind: ClusterKind): void {
       expect(incarnations).not.toContain('');
       expect(new Set(incarnations).size).toBe(2);
     });
+
+    test.skipIf(kind.layout !== undefined)(
+      "starts a target's program in its data directory",
+      async () => {
+        expect(await ask('n1', 'cwd')).toBe((await member('n1')).dataDir);
+      },
+    );
 
     test('pauses and resumes a member', async () => {
       const before = await ask('n1');

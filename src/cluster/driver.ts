@@ -155,6 +155,8 @@ export interface Command extends Omit<
 > {
   /** The settings for dropping privileges, present if the program must not run as root. */
   readonly unprivileged?: Unprivileged;
+  /** The working directory. It is omitted if the command changes to it by itself. */
+  readonly directory?: string | undefined;
 }
 
 export interface Unprivileged {

@@ -91,3 +91,10 @@ test('a plain directory cannot lose power', async () => {
     'needs a mounted disk',
   );
 });
+
+test('a core dump is damaged only if a pattern names it', async () => {
+  write('core', 'dump');
+  write('core.123', 'dump');
+  expect(await damage('bitflip', 1, ['**'])).toEqual({ counters: { bytesDamaged: 0 } });
+  expect((await damage('bitflip', 1, ['core.*'])).detail).toContain('core.123');
+});

@@ -3,8 +3,16 @@
  * administrator, so whatever the server may read, every local user may read.
  */
 import { execFileSync, type SpawnOptions, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { delimiter, isAbsolute } from 'node:path';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
+import { delimiter, isAbsolute, resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { findTool } from '../netns/tool.ts';
 import { closedDirectory } from '../state/data-directory.ts';
@@ -32,10 +40,11 @@ const INHERITED_VARIABLES =
  * network namespace. Throws a `UserError` if the program must not run as root and cannot run as anything else.
  */
 export function prepareSpawn(argv: readonly string[], command: Command): Spawn {
-  const { unprivileged } = command;
-  const env = { ...process.env, ...command.env };
-  if (unprivileged === undefined) return { argv, options: { env } };
-  const cwd = unprivileged.dataDir;
+  const { unprivileged, directory } = command;
+  const cwd = unprivileged?.dataDir ?? directory;
+  if (cwd === undefined) return { argv, options: { env: { ...process.env, ...command.env } } };
+  const env: NodeJS.ProcessEnv = { ...process.env, ...command.env, PWD: cwd };
+  if (unprivileged === undefined) return prepareInDirectory(argv, command, cwd, env);
   if (process.getuid?.() !== 0) return { argv, options: { cwd, env } };
 
   const prefix = argv.slice(0, -1 - command.args.length);
@@ -47,7 +56,10 @@ export function prepareSpawn(argv: readonly string[], command: Command): Spawn {
   transferOwnership(cwd, account);
   checkAccess(unprivileged, env['PATH'] ?? '', account);
   const inherited = Object.entries(process.env).filter(([name]) => INHERITED_VARIABLES.test(name));
-  const options = { cwd, env: { ...Object.fromEntries(inherited), HOME: cwd, ...command.env } };
+  const options = {
+    cwd,
+    env: { ...Object.fromEntries(inherited), HOME: cwd, ...command.env, PWD: cwd },
+  };
   // Node clears the supplementary groups when it sets the ids, and the kernel clears the capabilities.
   if (prefix.length === 0) return { argv, options: { ...options, ...account }, account };
   // Only root can enter the namespace, so the ids change afterwards. The working directory changes last, because an
@@ -59,6 +71,26 @@ export function prepareSpawn(argv: readonly string[], command: Command): Spawn {
     options: { ...options, cwd: '/' },
     account,
   };
+}
+
+/**
+ * Resolves a relative command and relative search paths against the directory of this process. Code is then never loaded
+ * from the data directory, whose owner may be less privileged and whose file system may be stalled by a fault.
+ */
+function prepareInDirectory(
+  argv: readonly string[],
+  { command, args }: Command,
+  cwd: string,
+  env: NodeJS.ProcessEnv,
+): Spawn {
+  // The dynamic linker expands entries such as `$ORIGIN/lib` by itself.
+  const toAbsolute = (path: string): string => (/^[/$]/.test(path) ? path : resolve(path));
+  for (const name of ['PATH', 'LD_LIBRARY_PATH'])
+    if (env[name]) env[name] = env[name].split(delimiter).map(toAbsolute).join(delimiter);
+  // The directory may have been removed by hand, to simulate the loss of a disk.
+  mkdirSync(cwd, { recursive: true, mode: 0o700 });
+  const executable = command.includes('/') ? toAbsolute(command) : command;
+  return { argv: argv.with(-1 - args.length, executable), options: { cwd, env } };
 }
 
 /**

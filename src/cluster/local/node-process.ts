@@ -80,7 +80,9 @@ export class NodeProcess {
     this.#marker = ownMarker ?? this.#marker;
     this.#userCommand = ownMarker === undefined ? undefined : argv;
     const env = { ...program.env, [MARKER_VARIABLE]: this.#marker };
-    const { argv: line, options, account } = prepareSpawn(argv, { ...program, env });
+    // A test file's process changes to the test's directory, against which its relative search paths must resolve.
+    const directory = ownMarker === undefined ? program.directory : undefined;
+    const { argv: line, options, account } = prepareSpawn(argv, { ...program, env, directory });
     mkdirSync(dirname(this.logFile), { recursive: true });
     const log = openSync(this.logFile, 'a');
     // A program that logs to /dev/stderr reopens the file, which only its owner may do.

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { findTool } from '../netns/tool.ts';
 
 /** The value of this variable identifies the processes of a node, even those that have become daemons. */
@@ -47,7 +48,7 @@ export function createMarkPrefix(marker: string): string[] {
   if (!/^Max file locks +\S+ +unlimited/m.test(readProc('self/limits'))) return [];
   const limit = toLockLimit(marker);
   const prlimit = findTool('prlimit');
-  if (prlimit !== undefined) return [prlimit, `--locks=${limit}:`, '--'];
+  if (prlimit !== undefined) return [resolve(prlimit), `--locks=${limit}:`, '--'];
   // A shell is the second choice, because it may drop variables such as `discovery.type`. The option depends on the shell.
   const script = `{ ulimit -S -x ${limit} || ulimit -S -w ${limit}; } 2>/dev/null; exec "$@"`;
   return ['/bin/sh', '-c', script, 'sh'];

@@ -1,14 +1,11 @@
 /** The executables of a target, and how it starts a node's process. */
 import type { NodeName } from '../../base/operation.ts';
 
-/** Describes how to start a node's process. */
+/** Describes how to start a node's process. Its working directory is the node's data directory. */
 export interface Program {
   readonly command: string;
   readonly args: readonly string[];
-  /**
-   * Files to write into the node's data directory before its first start, by name. A program that uses `files`,
-   * `before`, `beforeEach`, `beside` or `notAsRoot` runs in that directory.
-   */
+  /** Files to write into the node's data directory before its first start, by name. */
   readonly files?: Readonly<Record<string, string>>;
   /** Commands to run in order in the node's data directory before its first start, such as `initdb`. */
   readonly before?: readonly (readonly string[])[];

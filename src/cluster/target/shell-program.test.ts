@@ -16,9 +16,12 @@ const run = (program: Program): string => {
   return execFileSync(command, [...args], { encoding: 'utf8' });
 };
 
-test('leaves a plain program unchanged', () => {
+test('runs a plain program in the data directory without a shell', () => {
   const program = { command: 'etcd', args: ['--name', 'n1'] };
-  expect(toSingleCommand(program, { dataDir } as NodeInfo)).toEqual(program);
+  expect(toSingleCommand(program, { dataDir } as NodeInfo)).toEqual({
+    ...program,
+    directory: dataDir,
+  });
 });
 
 test("writes files and runs set-up commands once, in the node's directory", () => {

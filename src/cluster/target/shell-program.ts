@@ -18,7 +18,8 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
   const { files, before, beforeEach, beside, notAsRoot, ...rest } = program;
   const argv = [program.command, ...program.args];
   const baseCommand = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
-  if ([files, before, beforeEach, beside].every((part) => part === undefined)) return baseCommand;
+  if ([files, before, beforeEach, beside].every((part) => part === undefined))
+    return { ...baseCommand, directory: dataDir };
   const steps = [
     // Remove whatever an interrupted set-up left behind.
     'rm -rf ./*',

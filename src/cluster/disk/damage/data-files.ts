@@ -16,12 +16,15 @@ export interface Chunk {
 
 export const CHUNK_BYTES = 256 * 1024;
 const ZEROS = Buffer.alloc(CHUNK_BYTES);
+/** The kernel writes a core dump into the working directory. No node reads it, so damaging it would test nothing. */
+const CORE_DUMP = /^core(\.\d+)?$/;
 
 /** Returns the regular files that match a pattern, sorted by path. It does not follow symbolic links. */
 export function findFiles(directories: readonly string[], patterns: readonly string[]): DataFile[] {
   return directories.flatMap((directory) =>
     listFiles(directory, '')
       .filter((name) => patterns.some((pattern) => matchesGlob(name, pattern)))
+      .filter((name) => !(patterns.includes('**') && CORE_DUMP.test(name)))
       .sort()
       .map((name) => {
         const path = join(directory, name);
