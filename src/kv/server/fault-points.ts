@@ -10,6 +10,7 @@
  * | CLOCK SKEW ms | the wall clock is offset |
  * | DISK FULL, EIO WRITE or SYNC, SLOW ms, LOSE [ms], TORN | see `faulty-disk.ts`; a trailing NOW forces an immediate log write |
  * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends the faults; jumps are reverted, but accumulated drift remains |
+ * | ID token, followed by any of these | once a CLEAR has had this token, a fault that has it is rejected |
  */
 import type { Reply } from '../../cluster/wire/resp.ts';
 import { toReply } from '../resp/resp-write.ts';
@@ -26,7 +27,7 @@ export interface FaultPointsOptions {
 }
 
 const USAGE =
-  'HERMES FAULT CLOCK OFFSET ms|RATE ppm|STROBE ms period|SKEW ms, DISK FULL|EIO WRITE|EIO SYNC|SLOW ms|LOSE [ms]|TORN [NOW], CLEAR [CLOCK|DISK]';
+  'HERMES FAULT CLOCK OFFSET ms|RATE ppm|STROBE ms period|SKEW ms, DISK FULL|EIO WRITE|EIO SYNC|SLOW ms|LOSE [ms]|TORN [NOW], CLEAR [CLOCK|DISK], each optionally after ID token';
 const PROBE_DELAY_MS = 10;
 const MAX_PPM = 500_000;
 const MAX_MS = 7 * 86_400_000;
@@ -34,6 +35,8 @@ const MAX_MS = 7 * 86_400_000;
 export class FaultPoints {
   readonly disk = new FaultyDisk(openLogFile);
   readonly #options: FaultPointsOptions;
+  /** The tokens of the healed faults. A request that has timed out may still arrive after its CLEAR. */
+  readonly #healed = new Set<string>();
   #strobe: NodeJS.Timeout | undefined;
   /** The total of the injected clock jumps, in µs, which is reverted when the fault is cleared. */
   #jumpedUs = 0;
@@ -45,8 +48,12 @@ export class FaultPoints {
   }
 
   /** Executes the arguments of `HERMES FAULT`. */
-  async execute(words: readonly string[]): Promise<Reply> {
+  async execute(words: readonly string[], token?: string): Promise<Reply> {
     const [target = '', kind = '', ...rest] = words.map((word) => word.toLowerCase());
+    if (target === 'id' && token === undefined) return this.execute(rest, kind);
+    if (token !== undefined && target === 'clear') this.#healed.add(token);
+    else if (token !== undefined && this.#healed.has(token))
+      return { type: 'error', code: 'HEALED', message: `fault ${token} has already been healed` };
     const measurement =
       target === 'clock'
         ? this.#clock(kind, rest.map(Number))

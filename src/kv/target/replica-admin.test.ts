@@ -49,6 +49,8 @@ class FakeReplica {
         : { type: 'bulk', value: Buffer.from(this.who) };
     if (text === 'HERMES STATUS')
       return { type: 'bulk', value: Buffer.from('{"state":"serving"}') };
+    if (text.startsWith('HERMES FAULT ID')) return { type: 'error', code: 'ERR', message: 'usage' };
+    if (text.startsWith('HERMES FAULT')) return { type: 'bulk', value: Buffer.from('{}') };
     return { type: 'simple', text: 'OK' };
   }
 }
@@ -147,4 +149,10 @@ test('a session at a wrong replica reports it, stays disconnected, and connects 
   expect(await new Promise((done) => session.submit(op, done))).toMatchObject({ type: 'ok' });
   session.close();
   expect(fake.asked.filter((text) => !text.startsWith('HERMES '))).toHaveLength(1);
+});
+
+test('repeats a fault command without its token for the replica of an earlier build', async () => {
+  const { fake, node } = await at(IDENTITY);
+  expect(await FAULTS.undo(node, { kind: 'disk' } as Fault, late())).toEqual({});
+  expect(fake.asked.at(-1)).toBe('HERMES FAULT CLEAR DISK');
 });

@@ -4,23 +4,37 @@ import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../nemesis/program-effects.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { ProgramFaults } from '../../cluster/target.ts';
+import { ReplicaError } from '../../cluster/target/refused.ts';
 import { queryJson } from './replica-admin.ts';
 
 /** The measurements that a fault point returned, by name. */
 type Measurements = Readonly<Record<string, number | undefined>>;
 
+/** Identifies each injection by its `Fault` object, because the runs on one cluster reuse the ids of faults. */
+const TOKENS = new WeakMap<Fault, string>();
+
 export const FAULTS: ProgramFaults = {
-  apply: async (node, fault, signal) => toCounters(await sendFault(node, faultArgs(fault), signal)),
+  apply: async (node, fault, signal) =>
+    toCounters(await sendFault(node, fault, faultArgs(fault), signal)),
   undo: async (node, fault, signal) =>
-    toCounters(await sendFault(node, ['CLEAR', fault.kind.toUpperCase()], signal)),
+    toCounters(await sendFault(node, fault, ['CLEAR', fault.kind.toUpperCase()], signal)),
 };
 
 async function sendFault(
   node: NodeInfo,
+  fault: Fault,
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<Measurements> {
-  return (await queryJson(node, ['HERMES', 'FAULT', ...words], signal)) as Measurements;
+  const token = TOKENS.get(fault) ?? crypto.randomUUID();
+  TOKENS.set(fault, token);
+  const send = (...prefix: string[]): Promise<Measurements> =>
+    queryJson(node, ['HERMES', 'FAULT', ...prefix, ...words], signal) as Promise<Measurements>;
+  return send('ID', token).catch((error: unknown) => {
+    // The replica of an earlier build, as in a rolling upgrade, does not know `ID`.
+    if (error instanceof ReplicaError && error.message.startsWith('ERR ')) return send();
+    throw error;
+  });
 }
 
 /** Returns the command for a fault. Throws if replicas do not support its kind or shape. */
