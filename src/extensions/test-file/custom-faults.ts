@@ -25,6 +25,9 @@ interface ActiveFault {
   readonly ends: (() => void)[];
   /** What `start` returned, if it did something. */
   started?: unknown;
+  /** Resolves when `start` has returned or timed out. */
+  starting?: Promise<unknown>;
+  isHealed?: boolean;
   error?: string;
 }
 
@@ -77,10 +80,11 @@ export class CustomFaults {
     }
     const active: ActiveFault = { fault, definition, nodes: new Set(), kills: new Map(), ends: [] };
     this.#active.set(fault.id, active);
-    await this.#call(active, 'start', async (context) => {
+    active.starting = this.#call(active, 'start', async (context) => {
       const started = await definition.start(context);
       if (started !== undefined) active.started = toJson(started, `start of "${fault.shape}"`);
     });
+    await active.starting;
     return this.#report(active);
   }
 
@@ -88,6 +92,7 @@ export class CustomFaults {
   async #undo(id: number): Promise<FaultReport> {
     const active = this.#active.get(id) as ActiveFault;
     this.#active.delete(id);
+    await active.starting;
     const { definition, started } = active;
     const stop = async (context: FaultContext<unknown>): Promise<unknown> =>
       definition.stop?.(context, started);
@@ -99,6 +104,7 @@ export class CustomFaults {
         timeoutMs: 2 * TIMEOUT_MS,
         isCancelled: () => attempt >= STOP_ATTEMPTS,
       });
+    active.isHealed = true;
     for (const killId of active.kills.values()) {
       const { error } = await this.#ask((done) => this.#environment.system.undo(killId, done));
       if (error !== undefined) active.error ??= error;
@@ -144,6 +150,8 @@ export class CustomFaults {
   #createActions(active: ActiveFault): Pick<FaultContext<unknown>, 'kill' | 'exec'> {
     const { system, services, disturbances } = this.#environment;
     const select = (call: string, service: string): NodeName => {
+      // A function that has timed out keeps running, and nothing would restart a service that it killed now.
+      if (active.isHealed) throw new Error(`${call} was called after the fault had been healed`);
       if (system.exec === undefined)
         throw new WorkloadError(
           `${call} is unavailable, because hermes did not start the service.`,
