@@ -42,7 +42,7 @@ export class Cluster {
   readonly #packets: NodePackets;
   /** Removed members stay listed, because active faults may still refer to their addresses. */
   readonly #members = new Map<NodeName, Member>();
-  /** Serializes the changes of the membership. */
+  /** Serializes the changes of the membership, and each member's pauses and resumptions. */
   readonly #mutex = new KeyedMutex();
   readonly #servers: Server[] = [];
   readonly #forwardedPorts = new Map<NodeName, readonly ForwardedPort[]>();
@@ -147,7 +147,7 @@ export class Cluster {
   async pause(node: NodeName, fault: number): Promise<boolean> {
     const { pauses } = this.#member(node);
     pauses.add(fault);
-    return this.driver.signal(node, 'pause').catch((error: unknown) => {
+    return this.#signalInOrder(node, 'pause').catch((error: unknown) => {
       pauses.delete(fault);
       throw error;
     });
@@ -157,7 +157,12 @@ export class Cluster {
   async resume(node: NodeName, fault: number): Promise<void> {
     const member = this.#members.get(node);
     member?.pauses.delete(fault);
-    if (member?.pauses.size === 0 && !member.removed) await this.driver.signal(node, 'resume');
+    if (member?.pauses.size === 0 && !member.removed) await this.#signalInOrder(node, 'resume');
+  }
+
+  /** A driver may reorder concurrent signals, and a pause that follows its resumption would never end. */
+  #signalInOrder(node: NodeName, signal: 'pause' | 'resume'): Promise<boolean> {
+    return this.#mutex.run(`signal ${node}`, () => this.driver.signal(node, signal));
   }
 
   /** Kills a member. Returns false if it was already down. */

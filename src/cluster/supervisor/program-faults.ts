@@ -4,8 +4,9 @@
  * the fault rather than as a crash. If the target has no injection points, clock faults go through the driver.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { abortAfter, waitUntil } from '../../base/timers.ts';
+import { abortAfter, sleep, waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { ProgramFaults as TargetFaults, Target } from '../target.ts';
 import { type ClockFaultContext, ClockFaults } from '../clock/clock-faults.ts';
@@ -43,12 +44,15 @@ interface ActiveProgramFault {
   readonly ended: Set<NodeName>;
   /** Whether the fault is being healed. */
   healing: boolean;
-  done: Promise<void>;
+  /** Resolves when no request to apply the fault is in flight. */
+  done: Promise<unknown>;
 }
 
 export class ProgramFaults {
   readonly #context: ProgramFaultContext;
   readonly #applied = new Map<number, ActiveProgramFault>();
+  /** The healed faults that an unresponsive node still has, with one entry for each node. */
+  readonly #overdue = new Set<ActiveProgramFault>();
   readonly #clocks: ClockFaults;
 
   constructor(context: ProgramFaultContext) {
@@ -76,12 +80,11 @@ export class ProgramFaults {
     };
     this.#applied.set(fault.id, applied);
     try {
-      const faults = await this.#faults();
-      applied.done = this.#applyTo(applied, nodes, faults);
-      await applied.done;
+      await this.#applyTo(applied, nodes, await this.#faults());
       return { ...applied.counters };
     } catch (error) {
-      this.#applied.delete(fault.id);
+      // Other nodes may have accepted the fault.
+      await this.heal(fault.id).catch(() => {});
       throw error;
     }
   }
@@ -93,7 +96,7 @@ export class ProgramFaults {
     if (applied === undefined) return {};
     // The fault is marked as healing first, so that it is not reapplied to a node that the healing restarts.
     applied.healing = true;
-    await applied.done.catch(() => {});
+    await applied.done;
     try {
       const faults = await this.#faults();
       await Promise.all(applied.nodes.map((node) => this.#undoOn(applied, node, faults)));
@@ -103,27 +106,24 @@ export class ProgramFaults {
     }
   }
 
-  /** Records an unexpected exit of a node, and attributes it to any active disk fault on that node. */
-  exited(node: NodeName): void {
-    for (const { fault, nodes, ended } of this.#applied.values())
+  /**
+   * Records an unexpected exit of a node, and attributes it to any disk fault on that node. Returns true if the fault has
+   * been reported as healed, so that the run would take the exit for a crash.
+   */
+  exited(node: NodeName): boolean {
+    for (const { fault, nodes, ended } of [...this.#applied.values(), ...this.#overdue])
       if (fault.kind === 'disk' && nodes.includes(node)) ended.add(node);
+    return [...this.#overdue].some(
+      ({ fault, nodes }) => nodes.includes(node) && getShapeSpec(fault)?.mayCrash === true,
+    );
   }
 
   /** Reapplies the active faults to a node that was restarted. */
   async restarted(node: NodeName): Promise<void> {
     const { faults } = await this.#context.target();
     if (faults === undefined) return this.#clocks.restarted(node);
-    const active = [...this.#applied.values()].filter(
-      ({ nodes, healing }) => !healing && nodes.includes(node),
-    );
-    await Promise.all(
-      active.map(async (applied) => {
-        const reapplied = this.#untilApplied(applied, node, faults);
-        // Errors are reported to the caller that injected the fault, so `done` tracks only completion.
-        applied.done = Promise.allSettled([applied.done, reapplied]).then(() => {});
-        await reapplied;
-      }),
-    ).catch(() => {});
+    const active = [...this.#applied.values()].filter(({ nodes }) => nodes.includes(node));
+    await Promise.all(active.map((applied) => this.#untilApplied(applied, node, faults)));
   }
 
   async #faults(): Promise<TargetFaults> {
@@ -140,12 +140,11 @@ export class ProgramFaults {
   ): Promise<void> {
     await Promise.all(
       nodes.map(async (node) => {
-        const info = this.#info(node);
         // A node that is down gets the fault when it restarts. An unresponsive one gets it as soon as it responds.
         if (await this.#context.down(node)) return;
-        const signal = this.#deadline(RESPONSE_TIMEOUT_MS);
+        const info = this.#info(node);
         try {
-          add(applied.counters, await faults.apply(info, applied.fault, signal));
+          await this.#apply(applied, info, faults);
         } catch (error) {
           if (error instanceof ReplicaError) throw error;
           void this.#untilApplied(applied, node, faults);
@@ -159,33 +158,51 @@ export class ProgramFaults {
     node: NodeName,
     faults: TargetFaults,
   ): Promise<void> {
-    const { fault, counters } = applied;
     await this.#retry(START_TIMEOUT_MS, async () => {
-      if (applied.healing || this.#applied.get(fault.id) !== applied) return true;
-      add(
-        counters,
-        await faults.apply(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)),
-      );
+      await this.#apply(applied, this.#info(node), faults);
       return true;
     });
   }
 
+  /** Sends every request to apply a fault. None starts once the healing has begun, and that waits for those in flight. */
+  async #apply(applied: ActiveProgramFault, node: NodeInfo, faults: TargetFaults): Promise<void> {
+    if (applied.healing) return;
+    const response = faults.apply(node, applied.fault, this.#deadline(RESPONSE_TIMEOUT_MS));
+    applied.done = Promise.allSettled([applied.done, response]);
+    add(applied.counters, await response);
+  }
+
   async #undoOn(applied: ActiveProgramFault, node: NodeName, faults: TargetFaults): Promise<void> {
-    const { fault, counters } = applied;
+    const { fault } = applied;
     if (!this.#context.infos().some(({ name }) => name === node)) return;
     if (!(await this.#context.down(node))) {
-      const deadline = this.#deadline(RESPONSE_TIMEOUT_MS);
-      const result = await faults.undo(this.#info(node), fault, deadline).catch(() => undefined);
-      if (result !== undefined) {
-        add(counters, result);
+      if (await this.#undo(applied, node, faults))
         return this.#reapplyOthers(applied, node, faults);
-      }
       // If the node has not exited, it may be paused, so the fault is healed as soon as it responds.
       const exitMs = fault.kind === 'disk' ? DISK_EXIT_TIMEOUT_MS : EXIT_TIMEOUT_MS;
       if (!(await this.#retry(exitMs, () => this.#context.down(node))))
         // A node that is removed in the meantime needs no healing.
-        return void this.#untilUndone(fault, node, faults).catch(() => {});
+        return void this.#untilUndone(applied, node, faults).catch(() => {});
     }
+    await this.#restartIfEnded(applied, node);
+  }
+
+  /** Returns whether the node responded. One that rejects the request has no such fault. */
+  async #undo(applied: ActiveProgramFault, node: NodeName, faults: TargetFaults): Promise<boolean> {
+    const info = this.#info(node);
+    try {
+      add(
+        applied.counters,
+        await faults.undo(info, applied.fault, this.#deadline(RESPONSE_TIMEOUT_MS)),
+      );
+      return true;
+    } catch (error) {
+      return error instanceof ReplicaError;
+    }
+  }
+
+  async #restartIfEnded(applied: ActiveProgramFault, node: NodeName): Promise<void> {
+    const { fault, counters } = applied;
     if (fault.kind !== 'disk') return;
     // A container is down before its exit is reported, which waits for the end of its log.
     await this.#retry(
@@ -213,13 +230,25 @@ export class ProgramFaults {
     await Promise.all(active.map((other) => this.#applyTo(other, [node], faults)));
   }
 
-  async #untilUndone(fault: Fault, node: NodeName, faults: TargetFaults): Promise<void> {
-    await this.#retry(START_TIMEOUT_MS, () =>
-      faults.undo(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)).then(
-        () => true,
-        () => this.#context.down(node),
-      ),
-    );
+  /** This has no time limit, because a pause may last for any time. */
+  async #untilUndone(
+    applied: ActiveProgramFault,
+    node: NodeName,
+    faults: TargetFaults,
+  ): Promise<void> {
+    const { signal } = this.#context;
+    const overdue: ActiveProgramFault = { ...applied, nodes: [node] };
+    this.#overdue.add(overdue);
+    try {
+      while (!signal.aborted && !(await this.#context.down(node))) {
+        if (await this.#undo(applied, node, faults))
+          return await this.#reapplyOthers(applied, node, faults);
+        await sleep(RETRY_DELAY_MS);
+      }
+      await this.#restartIfEnded(applied, node);
+    } finally {
+      this.#overdue.delete(overdue);
+    }
   }
 
   #info(node: NodeName): NodeInfo {

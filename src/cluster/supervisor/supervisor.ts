@@ -70,7 +70,10 @@ export class Supervisor {
   handleEvent(event: DriverEvent): void {
     this.#cluster.handleEvent(event);
     if (this.#stopping.signal.aborted) return;
-    if (event.type === 'exit') this.#programFaults.exited(event.node);
+    if (event.type === 'exit' && this.#programFaults.exited(event.node)) {
+      const text = `${event.node} exited because of a disk fault while it was too unresponsive to be healed`;
+      return this.#emit({ type: 'note', text });
+    }
     if (event.type === 'lost') {
       process.stderr.write(`${event.reason}\n`);
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.

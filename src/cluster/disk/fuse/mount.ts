@@ -31,14 +31,16 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
     process.kill(process.pid, 'SIGTERM');
   });
   const wake = (): Promise<unknown> => statfs(directory).catch(() => {});
-  await wake();
+  let lastWake = wake();
+  await lastWake;
 
   const request = async (request: DiskRequest): Promise<DiskResult> => {
     // Pages that were modified through mmap are still in the kernel.
     if (request.op === 'flush')
       await runTool(['sync', '-f', directory], { timeoutMs: 0 }).catch(() => {});
     // The kernel's queue is ordered, so this waits for the asynchronous requests of processes that have exited.
-    await wake();
+    // The calls are chained, because the removal of a trap could otherwise overtake the request that sets it.
+    await (lastWake = lastWake.then(wake));
     const response = server.request(request);
     const settled = Promise.allSettled([response]);
     do await wake();
