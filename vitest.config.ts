@@ -33,6 +33,7 @@ const NEEDS_ISOLATION = [
   'src/base/{invocation,secrets,*timers,modules/import-file}',
   'src/checkers/{online/memory,analyze/{check-in-worker,user-modules}}',
   'src/cli/{explain,hermes-command,main,fuzz/{every-flag,plain-view},repl/*}',
+  'src/cluster/{logins,supervisor/healing-order}',
   'src/cluster/{session,target/address,clock/clock-faults,netns/{fault-rules,probe},kubernetes/*}',
   'src/cluster/docker/{engine,packet-features,image/{base-image,image-lock}}',
   'src/extensions/test-file/preflight',

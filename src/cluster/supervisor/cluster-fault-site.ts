@@ -1,7 +1,7 @@
 /** Connects the fault engine to a real cluster. The target changes the membership, and the cluster does the rest. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { sleep, waitUntil } from '../../base/timers.ts';
+import { abortAfter, sleep, waitUntil } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultSite, Members } from '../../nemesis/fault-site.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
@@ -10,7 +10,7 @@ import type { MemberChanges, Target } from '../target.ts';
 import { clientNodes, findNode } from '../find-node.ts';
 import { LIST_SOCKETS, parseListeningPorts } from '../listening-ports.ts';
 import type { Cluster } from './cluster.ts';
-import type { ProgramFaults } from './program-faults.ts';
+import { LATE_REQUEST_MS, type ProgramFaults } from './program-faults.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
 export interface FaultSiteContext {
@@ -87,7 +87,7 @@ function createMembers(context: FaultSiteContext): Members {
     };
   const retry = (ms: number, attempt: (signal: AbortSignal) => Promise<boolean>): Work<boolean> =>
     fromPromise(() => {
-      const signal = AbortSignal.any([context.signal, AbortSignal.timeout(ms)]);
+      const signal = AbortSignal.any([context.signal, abortAfter(ms)]);
       return waitUntil(() => attempt(signal).catch(() => false), {
         intervalMs: RETRY_DELAY_MS,
         signal,
@@ -98,10 +98,21 @@ function createMembers(context: FaultSiteContext): Members {
       await (await loadChanges())[op](findNode(cluster.infos, node), signal);
       return true;
     });
+  /** The nodes that may still execute a request to leave, which would then undo their rejoining. */
+  const leaving = new Set<NodeName>();
   return {
     view: () => fromPromise(() => loadChanges().then(fetchView)),
-    join: (node) => change('join', node, JOIN_TIMEOUT_MS),
-    leave: (node) => change('leave', node, LEAVE_TIMEOUT_MS),
+    *join(node) {
+      const hasJoined = yield* change('join', node, JOIN_TIMEOUT_MS);
+      if (!hasJoined || !leaving.delete(node)) return hasJoined;
+      yield* fromPromise(() => sleep(LATE_REQUEST_MS));
+      return yield* change('join', node, JOIN_TIMEOUT_MS);
+    },
+    *leave(node) {
+      const hasLeft = yield* change('leave', node, LEAVE_TIMEOUT_MS);
+      if (!hasLeft) leaving.add(node);
+      return hasLeft;
+    },
     has: (node, wanted) =>
       retry(LEAVE_TIMEOUT_MS, async () => {
         // Without statuses, the result of the target's own operation is the only evidence.

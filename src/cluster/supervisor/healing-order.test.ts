@@ -1,15 +1,18 @@
 /** Forces the orders of requests in which a fault could be in effect after it has been healed. */
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { aborted } from '../../base/aborted.ts';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
 import { buildFault } from '../../nemesis/fault-site.case.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { toPromise } from '../../nemesis/work.ts';
 import type { Driver, Signal } from '../driver.ts';
 import type { ProgramFaults as Hooks, Target } from '../target.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import { ReplicaError } from '../target/refused.ts';
+import { createClusterFaultSite, type FaultSiteContext } from './cluster-fault-site.ts';
 import { Cluster } from './cluster.ts';
 import { ProgramFaults } from './program-faults.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
@@ -131,4 +134,42 @@ test('a resumption does not overtake a slow pause', async () => {
   await Promise.all([cluster.pause('n1', 1), cluster.resume('n1', 1)]);
   await cluster.destroy();
   expect(signals).toEqual(['pause', 'resume']);
+});
+
+test('a request that has timed out and arrives after the undo is undone too', async () => {
+  let isArmed = false;
+  const programs = createProgramFaults({
+    apply: (_node, _fault, signal) => aborted(signal),
+    undo: async () => {
+      const wasArmed = isArmed;
+      isArmed = false;
+      if (!wasArmed) setTimeout(() => (isArmed = true), 100);
+      return {};
+    },
+  });
+  const healed = programs.inject(diskFull(1), ['n1']).then(() => programs.heal(1));
+  await vi.runAllTimersAsync();
+  await healed;
+  expect(isArmed).toBe(false);
+});
+
+test('a node that executes a failed request to leave after the one to rejoin joins again', async () => {
+  let isMember = true;
+  const members: Target['members'] = {
+    leave: (_, signal) => aborted(signal),
+    join: async () => {
+      if (isMember) setTimeout(() => (isMember = false), 100);
+      isMember = true;
+    },
+  };
+  const site = createClusterFaultSite({
+    cluster: { infos: [{ name: 'n1' }], driver: {} },
+    config: {},
+    target: async () => ({ members }),
+    signal: new AbortController().signal,
+  } as unknown as FaultSiteContext);
+  const healed = toPromise(site.members.leave('n1')).then(() => toPromise(site.members.join('n1')));
+  await vi.runAllTimersAsync();
+  expect(await healed).toBe(true);
+  expect(isMember).toBe(true);
 });

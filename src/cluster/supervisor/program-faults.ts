@@ -33,6 +33,8 @@ const EXIT_TIMEOUT_MS = 1_000;
  */
 const DISK_EXIT_TIMEOUT_MS = 5_000;
 const RETRY_DELAY_MS = 50;
+/** How long a node that responds again may take to execute the requests that timed out while it did not. */
+export const LATE_REQUEST_MS = 1_000;
 
 type Counts = Record<string, number>;
 
@@ -42,6 +44,8 @@ interface ActiveProgramFault {
   readonly counters: Counts;
   /** The nodes that exited because of the fault. */
   readonly ended: Set<NodeName>;
+  /** The nodes at which a request to apply the fault has timed out, and so may still arrive. */
+  readonly timedOut: Set<NodeName>;
   /** Whether the fault is being healed. */
   healing: boolean;
   /** Resolves when no request to apply the fault is in flight. */
@@ -75,6 +79,7 @@ export class ProgramFaults {
       nodes,
       counters: {},
       ended: new Set<NodeName>(),
+      timedOut: new Set<NodeName>(),
       healing: false,
       done: Promise.resolve(),
     };
@@ -167,7 +172,13 @@ export class ProgramFaults {
   /** Sends every request to apply a fault. None starts once the healing has begun, and that waits for those in flight. */
   async #apply(applied: ActiveProgramFault, node: NodeInfo, faults: TargetFaults): Promise<void> {
     if (applied.healing) return;
-    const response = faults.apply(node, applied.fault, this.#deadline(RESPONSE_TIMEOUT_MS));
+    const deadline = this.#deadline(RESPONSE_TIMEOUT_MS);
+    const response = Promise.resolve(faults.apply(node, applied.fault, deadline)).catch(
+      (error: unknown) => {
+        if (deadline.aborted) applied.timedOut.add(node.name);
+        throw error;
+      },
+    );
     applied.done = Promise.allSettled([applied.done, response]);
     add(applied.counters, await response);
   }
@@ -187,7 +198,10 @@ export class ProgramFaults {
     await this.#restartIfEnded(applied, node);
   }
 
-  /** Returns whether the node responded. One that rejects the request has no such fault. */
+  /**
+   * Returns whether the node responded. One that rejects the request has no such fault. The request is repeated if one to apply
+   * the fault may have been executed after it.
+   */
   async #undo(applied: ActiveProgramFault, node: NodeName, faults: TargetFaults): Promise<boolean> {
     const info = this.#info(node);
     try {
@@ -195,10 +209,12 @@ export class ProgramFaults {
         applied.counters,
         await faults.undo(info, applied.fault, this.#deadline(RESPONSE_TIMEOUT_MS)),
       );
-      return true;
     } catch (error) {
       return error instanceof ReplicaError;
     }
+    if (!applied.timedOut.delete(node)) return true;
+    await sleep(LATE_REQUEST_MS);
+    return this.#undo({ ...applied, counters: {} }, node, faults);
   }
 
   async #restartIfEnded(applied: ActiveProgramFault, node: NodeName): Promise<void> {
