@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -104,3 +104,12 @@ test.each(['inherited/n1', 'constant'])(
     expect(await other.hold(true)).toBe(true);
   },
 );
+
+test('the end of a log keeps the error that precedes a long stack trace', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const error = 'Exception in thread "main" java.lang.StackOverflowError';
+  const frame = '\tat com.example.raft.Log.append(Log.java:120)';
+  writeFileSync(join(dir, 'log'), `started\n${error}\n${`${frame}\n`.repeat(1024)}`);
+  expect(lastLines(join(dir, 'log'))).toEqual(['started', error, frame, frame, frame, frame]);
+});

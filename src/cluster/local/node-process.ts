@@ -35,6 +35,10 @@ const DAEMON_GRACE_MS = 3_000;
 const MAX_SIGNAL_ROUNDS = 10;
 const TAIL_LINES = 20;
 const TAIL_BYTES = 16_384;
+/** This holds the trace of a stack overflow in the JVM, which has 1,024 frames. */
+const SCANNED_BYTES = 262_144;
+/** Matches the first frames of a stack trace of the JVM, Node or .NET, and then the other ones. */
+const STACK_TRACE = /^((?:[ \t]+at .*\n){4})(?:[ \t]+at .*\n)+/gm;
 
 export class NodeProcess {
   readonly node: NodeName;
@@ -313,15 +317,16 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Returns the last lines of a log without reading the whole file. */
+/** Returns the last lines of a log without reading the whole file. Stack traces are shortened, so that their errors remain. */
 export function lastLines(file: string, count = TAIL_LINES): string[] {
   let log: number | undefined;
   try {
     log = openSync(file, 'r');
     const { size } = fstatSync(log);
-    const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
+    const bytes = Buffer.alloc(Math.min(size, SCANNED_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
-    return bytes.toString('utf8').trimEnd().split('\n').slice(-count);
+    const text = bytes.toString('utf8').replaceAll(STACK_TRACE, '$1');
+    return text.slice(-TAIL_BYTES).trimEnd().split('\n').slice(-count);
   } catch {
     return [];
   } finally {

@@ -174,7 +174,9 @@ function crashAnomaly(
 
 /** A stack trace follows the line that names an uncaught exception. */
 function quoteLog(log: readonly string[]): string {
-  const exception = log.findLast((line) => /^[\w.]*(?:Error|Exception|error)\b.*:/.test(line));
+  const exception = log.findLast((line) =>
+    /^(?:Exception in thread |[\w.]*(?:Error|Exception|error)\b.*:)/.test(line),
+  );
   const last = log.at(-1) ?? '';
   if (exception !== undefined && exception !== last) return ` Its last error: ${exception}`;
   return last && ` The last line of its log: ${last}`;
