@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { aborted } from '../base/aborted.ts';
-import { setUp, tearDown } from './target-hooks.ts';
+import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
+import type { NodeInfo } from './target/node-info.ts';
 
 const target = {
   name: 'mine',
@@ -21,4 +22,26 @@ test.each([
 
 test('reports leftover data if the target has no teardown', async () => {
   expect(await tearDown(target, [])).toEqual([expect.stringContaining('no teardown()')]);
+});
+
+test('the default teardown deletes the keys through whichever node serves', async () => {
+  const deleted: number[] = [];
+  const wrapped = withDefaultTeardown({
+    ...target,
+    operations: ['delete'],
+    connect: async ({ name }) => ({
+      async invoke({ f, key }) {
+        if (name !== 'n2') throw new Error('not the leader');
+        if (f === 'delete') deleted.push(key);
+      },
+      close: async () => {},
+    }),
+  });
+  const [follower, leader] = ['n1', 'n2'].map((name) => ({ name, run: 'r' }) as NodeInfo);
+  const { signal } = new AbortController();
+  const client = await wrapped.connect(leader!, signal);
+  await client.invoke({ f: 'write', key: 7, value: 1 }, signal);
+  expect(await tearDown(wrapped, [follower!])).toEqual([expect.stringContaining('not the leader')]);
+  expect(await tearDown(wrapped, [follower!, leader!])).toEqual([]);
+  expect(deleted).toEqual([7]);
 });

@@ -80,17 +80,34 @@ export function withDefaultTeardown(target: Target): Target {
         },
       };
     },
-    async teardown([node], signal) {
-      const client = await target.connect(node as NodeInfo, signal);
-      try {
-        for (const key of keys) {
-          const op = { f: 'delete', key, value: null };
-          const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
-          if (outcome.type !== 'ok') throw new Error(outcome.error);
-        }
-      } finally {
-        await client.close();
+    async teardown(nodes, signal) {
+      const errors: unknown[] = [];
+      // A node may be down, or refuse the deletions because it is not the leader.
+      for (const node of nodes) {
+        await deleteKeys(target, node, keys, signal).catch((error: unknown) => errors.push(error));
+        if (keys.size === 0) return;
       }
+      throw errors[0];
     },
   };
+}
+
+/** Removes each key from the set once the node has deleted it. */
+async function deleteKeys(
+  target: Target,
+  node: NodeInfo,
+  keys: Set<number>,
+  signal: AbortSignal,
+): Promise<void> {
+  const client = await target.connect(node, signal);
+  try {
+    for (const key of keys) {
+      const op = { f: 'delete', key, value: null };
+      const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
+      if (outcome.type !== 'ok') throw new Error(outcome.error);
+      keys.delete(key);
+    }
+  } finally {
+    await client.close();
+  }
 }
