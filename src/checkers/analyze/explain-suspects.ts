@@ -48,7 +48,10 @@ export async function explainSuspects(
   if (!hasHeader && findReadsWithArguments(keyedHistory).length > 0)
     decline('the argument of a read may select its result');
   const secondVerdict = checkHistory(history, { ...checkRequest, checkers: ['linearizable'] });
-  const annotatedVerdict = addPossibleStates(secondVerdict, history, checkRequest);
+  const isWhole = suspects.every(({ detail }) => detail?.['whole'] === true);
+  const annotatedVerdict = isWhole
+    ? addPossibleStates(secondVerdict, history, checkRequest)
+    : secondVerdict;
   const explanationsByKey = Map.groupBy(
     annotatedVerdict.valid === false ? annotatedVerdict.anomalies : [],
     ({ key }) => key,

@@ -73,7 +73,7 @@ describe('a counter', () => {
 test('detects a lock with two holders', async () => {
   const lock = (process: number): readonly Event[] => done(process, 'lock', 'nil');
   expect(await checkText(edn(...lock(0), ...lock(1)))).toMatch(
-    /^false\n.*Every linearization up to that point leaves the lock held\./,
+    /^false\n.*every linearization up to that point leaves the lock held\./,
   );
   expect(await checkText(edn(...lock(0), ...done(0, 'unlock', 'nil'), ...lock(1)))).toMatch(
     /^true/,

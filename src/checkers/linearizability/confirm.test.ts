@@ -153,7 +153,11 @@ const ACCESSES: readonly [string, (number | 'any' | undefined)?, (number | 'any'
   ['add 1: ok result=3', 2, 3],
   ['add 1', 'any', 'any'],
   ['add 1: info result=3', 'any', 'any'],
-  ['delete: ok result=0', 0, 0],
+  ['delete: ok result=0', 0],
+  ['cas [1,1]', 1],
+  ['cas [null,0]', 0, 0],
+  ['getset 2: ok result=2', 2],
+  ['add 0: ok result=2', 2],
   ['delete: ok result=1', 'any', 0],
   ['delete: info', undefined, 0],
 ];

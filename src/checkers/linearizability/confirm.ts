@@ -96,7 +96,7 @@ export function findUnsoundReduction(
   }
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
-    if (kept.has(row) || call.end?.type === 'fail') continue;
+    if (kept.has(row) || call.end?.type === 'fail' || keepsValue(call)) continue;
     const written = effect(call);
     if (written === undefined) continue;
     if (written === ANY_VALUE ? observed.size > 0 : observed.has(accessId(written)))
@@ -108,6 +108,14 @@ export function findUnsoundReduction(
 }
 
 const ANY_VALUE = '\u0000any';
+
+/** An update that leaves the value as it was can be removed from any linearization, like a read. */
+function keepsValue({ invoke: { f, value }, end }: Call): boolean {
+  const result = end?.type === 'ok' ? end.result : undefined;
+  if (f === 'cas') return valueId((value as Value[])[0]) === valueId((value as Value[])[1]);
+  if (f === 'getset') return valueId(result) === valueId(value);
+  return (f === 'delete' && result === 0) || (f === 'add' && value === 0);
+}
 
 /** The effect of an add with an unknown sum depends on its increment. */
 function describeEffect(call: Call): string {

@@ -5,6 +5,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
+import { changesNothing } from './weaken.ts';
 
 /** Two values, or chains of values, each of which must have been overwritten before the other was written. */
 export interface Interleaved {
@@ -151,11 +152,25 @@ export function conflictRows(conflict: Conflict): number[] {
 
 /** Returns the index of the operation that cannot be linearized, which the user should look at first. */
 export function findCulprit(calls: readonly Call[], conflict: Conflict): number {
-  if (conflict.kind === 'inverted' && isObservation(calls[conflict.before] as Call))
+  if (conflict.kind === 'inverted' && actsAsRead(calls[conflict.before] as Call))
     return conflict.before;
   if (conflict.kind === 'interleaved' && conflict.second.early === conflict.second.late)
     return conflict.first.late;
   return culpritRow(conflict);
+}
+
+/** Returns the operations that the explanation of a conflict blames. That of an exhausted search can blame any. */
+export function blamedRows(calls: readonly Call[], conflict: Conflict): readonly number[] {
+  if (conflict.kind === 'exhausted') return [];
+  const symmetricKinds = ['consumed-twice', 'same-answer', 'taken-twice', 'forked', 'cycle'];
+  return symmetricKinds.includes(conflict.kind)
+    ? conflictRows(conflict)
+    : [findCulprit(calls, conflict)];
+}
+
+/** Returns whether the operation is an observation, or an update that changed nothing. */
+export function actsAsRead(call: Call): boolean {
+  return isObservation(call) || changesNothing(call);
 }
 
 /** Guesses from the conflict alone which operation cannot be linearized. `findCulprit` is more accurate. */

@@ -15,7 +15,7 @@ import {
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { type KeyTask, MAX_RECHECK_OPERATIONS, checkKey } from './check-key.ts';
-import { explainConflict, explainWindow } from './explain-conflict.ts';
+import { explainWindow } from './explain-conflict.ts';
 
 /** The operation at fault is not recomputed for evidence with more operations than this limit. */
 const MAX_EVIDENCE_OPERATIONS = 60;
@@ -36,7 +36,7 @@ export function withCulprit(task: KeyTask, evidence: Evidence): Evidence {
 function restoreOutcomes(
   { calls }: KeyTask,
   evidence: Evidence,
-  { calls: shrunkCalls, rows, models, conflict, unweakened }: StandaloneEvidence,
+  { calls: shrunkCalls, rows, models, unweakened }: StandaloneEvidence,
   culprit: number,
 ): Evidence {
   let shownCalls = [...shrunkCalls];
@@ -58,22 +58,11 @@ function restoreOutcomes(
     ...evidence,
     strong: culpritLast(requiredRows, rows[culprit]),
     optional: evidence.optional.filter((row) => !requiredRows.includes(row)),
-    why:
-      conflict.kind === 'exhausted'
-        ? explainCulprit(recordedCalls, culprit, models.length > 1, calls)
-        : evidence.why,
+    ...(models.length > 1 && {
+      why: explainWindow(recordedCalls.filter(isDefinite), recordedCalls[culprit] as Call),
+      blamed: [rows[culprit] as number],
+    }),
   };
-}
-
-function explainCulprit(
-  recordedCalls: readonly Call[],
-  culprit: number,
-  fromAnyState: boolean,
-  calls: readonly Call[],
-): string {
-  return fromAnyState
-    ? explainWindow(recordedCalls.filter(isDefinite), recordedCalls[culprit] as Call)
-    : explainConflict(recordedCalls, { kind: 'exhausted', op: culprit }, calls);
 }
 
 /**

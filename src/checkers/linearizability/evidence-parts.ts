@@ -5,6 +5,7 @@ import type { Model } from '../checker.ts';
 import {
   type SearchResult,
   type Conflict,
+  blamedRows,
   findCulprit,
   notApplicable,
   conflictRows,
@@ -23,6 +24,8 @@ export interface Evidence {
   readonly strong: readonly number[];
   readonly optional: readonly number[];
   readonly why: string;
+  /** The operations that `why` blames. If there are none, the explanation is derived from the last of `strong`. */
+  readonly blamed: readonly number[];
   readonly confirmed: boolean;
   /**
    * The evidence as a history that is non-linearizable on its own. It is undefined if the violation also depends on
@@ -45,6 +48,7 @@ export function plainEvidence({ calls }: KeyTask, conflict: Conflict): Evidence 
     strong: culpritLast(sortByInvocation(conflictRows(conflict)), findCulprit(calls, conflict)),
     optional: [],
     why: explainConflict(calls, conflict),
+    blamed: blamedRows(calls, conflict),
     confirmed: false,
   };
 }
@@ -57,13 +61,16 @@ export function standaloneEvidence(
   alone: StandaloneEvidence,
   confirmed: boolean,
 ): Evidence {
-  const { calls: shrunkCalls, rows, conflict } = alone;
+  const { calls: shrunkCalls, rows, conflict, models } = alone;
   const recordedCalls = rows.map((row) => calls[row] as Call);
   const requiredRows = rows.filter((_, i) => isDefinite(shrunkCalls[i] as Call));
   return {
     strong: culpritLast(requiredRows, rows[findCulprit(shrunkCalls, conflict)]),
     optional: rows.filter((_, i) => !isDefinite(shrunkCalls[i] as Call)),
     why: explainConflict(recordedCalls, conflict, calls),
+    // With several initial states, the conflict holds for only one of them, which the key may never have had.
+    blamed:
+      models.length > 1 ? [] : blamedRows(shrunkCalls, conflict).map((i) => rows[i] as number),
     confirmed,
     alone,
   };

@@ -11,7 +11,7 @@ import type { Anomaly } from '../verdict.ts';
 import { findForm } from './anomaly-form.ts';
 import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid, confirmLockCounts } from './confirm.ts';
-import { type Conflict, findCulprit, conflictRows } from './conflict.ts';
+import { type Conflict, blamedRows, findCulprit, conflictRows } from './conflict.ts';
 import { evidenceFromAnyState, evidenceFromModel } from './evidence-by-model.ts';
 import {
   evidenceFromShrinking,
@@ -50,7 +50,7 @@ export function buildAnomaly(
     type: 'nonlinearizable',
     ...(form !== undefined && { form }),
     ...(key !== undefined && { key }),
-    why: evidence.why,
+    why: explainMarked(calls, evidence),
     operations: evidence.strong.map(invocationIndex),
     optional: evidence.optional.map(invocationIndex),
     detail: {
@@ -61,6 +61,14 @@ export function buildAnomaly(
       ...(keyResult.states !== undefined && { states: keyResult.states }),
     },
   };
+}
+
+/** A report marks the last operation of the evidence, so the explanation must begin with that one. */
+function explainMarked(calls: readonly Call[], { strong, blamed, why }: Evidence): string {
+  const marked = strong.at(-1);
+  if (marked === undefined || blamed.includes(marked)) return why;
+  const opening = explainConflict(calls, { kind: 'exhausted', op: marked });
+  return blamed.length === 0 ? opening : `${opening} In particular, ${why}`;
 }
 
 function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): Evidence {
@@ -112,6 +120,7 @@ function evidenceFromPart(task: KeyTask, failure: PartFailure): Evidence | undef
     strong: toKeyRows(candidateEvidence.strong),
     optional: toKeyRows(candidateEvidence.optional),
     why: explainConflict(task.calls, { kind: 'exhausted', op: failure.op }),
+    blamed: [],
     alone: alone && {
       ...translateRows(part.rows, alone),
       unweakened: selectCalls(part.calls, alone.rows),
@@ -211,6 +220,7 @@ function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Confl
     strong: culpritLast(strong.slice(-MAX_UNSHRUNK_OPERATIONS), culprit),
     optional: optional.slice(-MAX_UNSHRUNK_OPERATIONS),
     why: explainConflict(calls, conflict),
+    blamed: blamedRows(calls, conflict),
     confirmed: confirmWholeHistory(),
   };
 }

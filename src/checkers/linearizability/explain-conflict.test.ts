@@ -135,7 +135,7 @@ describe('registers', () => {
       1 ok read 2`;
     expect(reason(text)).toEqual([
       'exhausted',
-      'The history is linearizable until read by process 1 completes, but there is no order in which it returned 2.',
+      'read by process 1 returned 2, but there is no order in which this and all other responses are correct.',
     ]);
   });
 });

@@ -3,8 +3,8 @@ import { truncate } from '../../base/truncate.ts';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { quoteUnlessInteger } from '../../history/exact-numbers.ts';
-import { type Call, isPut, isIndeterminate } from '../calls.ts';
-import { type Conflict, type Interleaved, isObservation } from './conflict.ts';
+import { type Call, isPut, isIndeterminate, valueId } from '../calls.ts';
+import { type Conflict, type Interleaved, actsAsRead, isObservation } from './conflict.ts';
 import { ValueIndex } from '../value-index.ts';
 import { replacedValues } from './weaken.ts';
 import { joinList } from '../../base/format.ts';
@@ -33,7 +33,7 @@ export function explainConflict(
     case 'inverted':
       return explainInverted(op(conflict.before), op(conflict.after), conflict.links.map(op));
     case 'interleaved':
-      return explainInterleaved(conflict, op);
+      return explainInterleaved(conflict, op, recorded);
     case 'no-place': {
       const call = op(conflict.op);
       return `${describeCall(call)} ${describeOutcome(call)}, which no combination of the operations on this key can produce.`;
@@ -83,9 +83,15 @@ export function explainConflict(
       return `${describeCall(call)} ${describeOutcome(call)}. That result requires ${conflict.needed} earlier updates, but only ${conflict.called} had been invoked early enough to precede the operation.`;
     }
     case 'exhausted':
-      return `The history is linearizable until ${describeCall(op(conflict.op))} completes, but there is no order in which it ${describeOutcome(op(conflict.op))}.`;
+      return `${describeCall(op(conflict.op))} ${describeOutcome(op(conflict.op))}, ${NO_ORDER}`;
   }
 }
+
+/**
+ * The end of the explanation that fits every violation. It does not say that the history was linearizable before,
+ * because a search may look ahead, and reduced evidence may lack an earlier violation.
+ */
+export const NO_ORDER = 'but there is no order in which this and all other responses are correct.';
 
 /**
  * Explains why a window of the history is not linearizable from any initial state. `last` is the operation that cannot
@@ -104,39 +110,33 @@ export function explainWindow(calls: readonly Call[], last: Call): string {
 function explainPhantom(calls: readonly Call[], call: Call): string {
   const value = observedValue(call);
   const outcomeText =
-    call.end?.type === 'fail' || call.invoke.f === 'read'
+    isObservation(call) || replacedValues(call) === undefined
       ? describeOutcome(call)
       : `replaced the value ${formatValue(value)}`;
-  const valueText = formatValue(value);
-  const failedWrite = calls.find(
-    ({ invoke, end }) =>
-      end?.type === 'fail' &&
-      invoke.f !== 'read' &&
-      formatValue(newValue(invoke.value)) === valueText,
-  );
+  const failedWrite = calls.find((each) => each.end?.type === 'fail' && writes(each, value));
   if (failedWrite !== undefined)
     return `${describeCall(call)} ${outcomeText}, but ${describeCall(failedWrite)} failed, so it must not have taken effect.`;
   return `${describeCall(call)} ${outcomeText}, but that value was never written to this key.`;
 }
 
-function newValue(value: Value): Value {
-  return Array.isArray(value) && value.length === 2 ? (value[1] as Value) : value;
+/** Returns whether the operation stores the value if it takes effect. */
+function writes(call: Call, value: Value): boolean {
+  const isBlind = isPut(call) || ['write', 'getset', 'delete'].includes(call.invoke.f);
+  return valueId(isBlind ? call.invoke.value : replacedValues(call)?.[1]) === valueId(value);
 }
 
-/** Returns the value that a read, a failed cas or a read-modify-write observed. */
-function observedValue(call: Call): Value {
-  const { end, invoke } = call;
+/** Returns the value that a read, a failed cas, a read-modify-write or a dequeue observed. */
+export function observedValue(call: Call): Value {
+  const { end } = call;
   if (end?.type === 'fail') return end.observed ?? null;
-  if (invoke.f === 'read') return end?.value ?? null;
-  return replacedValues(call)?.[0] ?? null;
+  const values = replacedValues(call);
+  return (values === undefined ? end?.value : values[0]) ?? null;
 }
 
 function explainInverted(before: Call, after: Call, links: readonly Call[]): string {
-  if (isObservation(before)) {
-    const replacedObservedValue =
-      formatValue(replacedValues(after)?.[0] ?? null) === formatValue(observedValue(before));
+  if (actsAsRead(before)) {
     const laterClause =
-      replacedObservedValue && replacedValues(after) !== undefined
+      !actsAsRead(after) && valueId(replacedValues(after)?.[0]) === valueId(observedValue(before))
         ? 'which replaced that value'
         : `which ${describeOutcome(after)} and must therefore come later`;
     return `${describeCall(before)} ${describeOutcome(before)}. However, ${describeCall(after)}, ${laterClause}, completed ${formatGap(after, before)}before it began.`;
@@ -146,18 +146,16 @@ function explainInverted(before: Call, after: Call, links: readonly Call[]): str
     links.length === 0
       ? ''
       : ` (via ${joinList(links.slice(0, 3).map((link) => describeOperation(link)))})`;
-  const written = valueWritten(before);
-  if (written !== undefined && formatValue(written) === formatValue(observedValue(after)))
+  if (writes(before, observedValue(after)))
     return `${describeCall(after)} ${describeOutcome(after)}. However, ${describeCall(before)}, the only operation that produces that value, ${timingClause}.`;
   return `${describeCall(after)} ${describeOutcome(after)}. The values imply that ${describeCall(before)}${chain} came first, but that operation ${timingClause}.`;
 }
 
-function valueWritten(call: Call): Value | undefined {
-  if (call.invoke.f === 'write') return call.invoke.value;
-  return replacedValues(call)?.[1];
-}
-
-function explainInterleaved(conflict: Interleaved, op: (row: number) => Call): string {
+function explainInterleaved(
+  conflict: Interleaved,
+  op: (row: number) => Call,
+  recorded: readonly Call[],
+): string {
   for (const [stale, fresh] of [
     [conflict.first, conflict.second],
     [conflict.second, conflict.first],
@@ -176,9 +174,12 @@ function explainInterleaved(conflict: Interleaved, op: (row: number) => Call): s
       staleRead.invoke.f === 'read'
     )
       return `${opening}, so the key could no longer be absent.`;
+    const isDerived = recorded.some(
+      (call) => !actsAsRead(call) && writes(call, observedValue(staleRead)),
+    );
     const orderClause =
       stale.early === undefined
-        ? 'and the value read was the initial one'
+        ? `and the value read ${isDerived ? 'derives from' : 'was'} the initial one`
         : `and ${describeCall(op(stale.early))} completed before ${isRead ? 'that read' : describeOperation(interveningCall)} began`;
     return `${opening}, ${orderClause}, so the older value should no longer have been visible.`;
   }

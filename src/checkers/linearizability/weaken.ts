@@ -11,7 +11,7 @@
 import type { Value } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { minusOnes } from '../../base/int-list.ts';
-import { type Call, asIndeterminate, isDefinite, isIndeterminate } from '../calls.ts';
+import { type Call, asIndeterminate, isDefinite, isIndeterminate, valueId } from '../calls.ts';
 import { ValueIndex } from '../value-index.ts';
 
 /** A marker for an operation that requires or writes one of several values, or an unknown value. */
@@ -38,7 +38,18 @@ export interface Weakening {
   prune(calls: readonly Call[], levels: WeakeningLevel[]): void;
 }
 
-export const REGISTER_WEAKENING: Weakening = { weakest, prune: dropUnobserved };
+export const REGISTER_WEAKENING: Weakening = {
+  // As an optional writer, an update that changed nothing would appear to produce the value that it only found.
+  weakest: (call) => (changesNothing(call) ? 'out' : weakest(call)),
+  prune: dropUnobserved,
+};
+
+/** Returns whether an update stores the value that it finds, as `cas 1 → 1` does, which makes it a read. */
+export function changesNothing(call: Call): boolean {
+  if (call.invoke.f === 'delete') return call.end?.type === 'ok' && call.end.result === 0;
+  const values = replacedValues(call);
+  return values !== undefined && valueId(values[0]) === valueId(values[1]);
+}
 
 /**
  * Returns how far a register operation may be weakened: reads and failures may be dropped, and writers may be made
