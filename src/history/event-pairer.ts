@@ -137,5 +137,5 @@ function asEvent(json: Json): HistoryEvent {
 export function noOpenOperationMessage({ type, process }: Json): string {
   const processName =
     process === undefined ? 'an unnamed process' : `process ${describeValue(process)}`;
-  return `an "${String(type)}" for ${processName}, which has no open operation.`;
+  return `an "${String(type)}" for ${processName}, which has no open operation. The file lacks its invocation. Check the complete history, or add an "invoke" event where each operation began. Only a history of transactions may omit all invocations.`;
 }
