@@ -7,6 +7,8 @@ import { CHECKER_NAMES } from '../checkers/check-names.ts';
 import {
   MODEL_NAMES as CONSISTENCY_MODELS,
   explainUnsupportedModel,
+  isConsistencyModel,
+  isSingleObjectModel,
 } from '../checkers/elle/models.ts';
 import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
@@ -191,7 +193,7 @@ export function checkerNames(texts: readonly string[] | undefined): readonly str
 
 /**
  * Parses comma-separated consistency models, accepting SQL and Clojure spellings. Throws a `UserError` for an
- * unsupported one, with `choices` in its hint.
+ * unknown one, with `choices` in its hint. One such as `sequential` is rejected only once the history has been read.
  */
 export function consistencyModels(
   texts: readonly string[] = [],
@@ -202,7 +204,7 @@ export function consistencyModels(
     return CONSISTENCY_MODELS.find((name) => name.toLowerCase() === bare) ?? input;
   });
   if (names.length === 0) return undefined;
-  const unknownName = names.find((name) => explainUnsupportedModel(name) !== undefined);
+  const unknownName = names.find((name) => !isConsistencyModel(name) && !isSingleObjectModel(name));
   if (unknownName === undefined) return names;
   throw new UserError(
     explainUnsupportedModel(unknownName) ?? '',

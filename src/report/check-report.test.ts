@@ -284,7 +284,6 @@ describe('flags', () => {
       return undefined;
     };
     expect(hint('serialisable')).toMatch(/^Did you mean serializable\? Choose from/);
-    expect(hint('linearizable')).toContain('Choose from');
   });
 
   test('parses the key order assumptions', () => {

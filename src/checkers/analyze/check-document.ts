@@ -3,6 +3,9 @@
  * I/O.
  */
 import { UserError } from '../../base/user-error.ts';
+import { capitalize } from '../../base/format.ts';
+import { CHECKER_NAMES } from '../check-names.ts';
+import { explainUnsupportedModel } from '../elle/models.ts';
 import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { type VerdictDocument, verdictPart } from './verdict-document.ts';
@@ -20,9 +23,38 @@ export interface CheckDocument extends VerdictDocument {
 
 /** Throws a `UserError` if a flag does not apply to the history. `name` identifies the history in the message. */
 export function rejectInapplicableFlags(job: CheckJob, result: CheckResult, name: string): void {
+  rejectUnsupportedModel(job, result, name);
   rejectMismatchedModel(job, result, name);
   rejectUnusedTxnFlags(job, result, name);
   rejectUnusedPropertyFlags(job, result, name);
+}
+
+/** Throws for a consistency model such as `sequential`, whose alternative depends on what the history contains. */
+function rejectUnsupportedModel(
+  { request }: CheckJob,
+  { verdict }: CheckResult,
+  name: string,
+): void {
+  for (const model of request.consistencyModels ?? []) {
+    const why = explainUnsupportedModel(model);
+    if (why === undefined) continue;
+    // The checker of transactions gives this explanation itself if it was reached.
+    if (verdict.valid === 'unknown' && verdict.why.startsWith(capitalize(why)))
+      throw new UserError(why);
+    const checker = CHECKER_NAMES.find((each) => each === model.toLowerCase());
+    const message =
+      checker === undefined
+        ? `hermes has no checker for ${model} consistency of the operations in ${name}.`
+        : `"${model}" was given as a consistency model, but ${checker} is a checker.`;
+    throw new UserError(message, suggestExpect(verdict));
+  }
+}
+
+/** Proposes only the guarantee that was just checked, because the history may support no other. */
+function suggestExpect({ valid, onlyProperties, consistency }: Verdict): string {
+  return valid === 'unknown' || onlyProperties === true || consistency !== undefined
+    ? 'Omit the flag.'
+    : 'Omit the flag, or use --expect linearizable instead.';
 }
 
 /** Throws if the specified model does not support the history's operations. */
@@ -51,7 +83,7 @@ function rejectUnusedTxnFlags({ request }: CheckJob, { verdict }: CheckResult, n
   if (flag === undefined) return;
   throw new UserError(
     `${name} was not checked as a transactional history, so --${flag} does not apply.`,
-    'Omit the flag, or specify a transactional model: --model list-append or --model rw-register.',
+    suggestExpect(verdict),
   );
 }
 

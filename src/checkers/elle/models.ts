@@ -202,11 +202,15 @@ export function requestedModels({
 const SINGLE_OBJECT_MODELS: ReadonlyMap<string, string> = new Map([
   ['linearizable', 'use strict-serializable, or serializable with --linearizable-keys'],
   ['sequential', 'use strong-session-serializable'],
-  ['causal', 'use causal-cerone or causal-biswas, or --checker causal for single operations'],
+  ['causal', 'use causal-cerone or causal-biswas'],
   ...['PRAM', 'monotonic-reads', 'monotonic-writes', 'read-your-writes', 'writes-follow-reads'].map(
-    (name) => [name, `use --checker ${name.toLowerCase()} for single operations`] as const,
+    (name) => [name, 'use strong-session-snapshot-isolation, which implies it'] as const,
   ),
 ]);
+
+export function isSingleObjectModel(name: string): boolean {
+  return SINGLE_OBJECT_MODELS.has(name);
+}
 
 /** Explains why a model name is rejected, or returns undefined if it is accepted. */
 export function explainUnsupportedModel(name: string): string | undefined {
