@@ -138,6 +138,8 @@ const CHECK = {
   note: 'A remark that does not affect the verdict, such as an assumption about the input.',
   'read as':
     "How hermes interpreted another tool's file. Check this line before you trust the verdict.",
+  succeeded:
+    'How many operations of the history succeeded. A cas that found another value did not.',
 };
 
 /** The labels of batches, merged shards and replays. */

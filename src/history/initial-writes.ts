@@ -10,6 +10,9 @@ import type { History, HistoryEvent } from './event.ts';
 /** The initial value of each key. */
 export type Initials = Readonly<Record<string, Value>>;
 
+/** The process of the writes that stand for initial values. */
+export const INITIAL_PROCESS = 'init';
+
 /**
  * Prepends a write of each key's initial value to the history. `model` is the model that the user specified. Throws a
  * `UserError` for a key that does not occur in the history.
@@ -40,7 +43,9 @@ export function withInitialWrites(
   if (isTransactional && model !== 'multi-register' && !events.some(hasAppend)) return history;
   const initialEvents = writes
     .flat()
-    .map((event, index) => ({ ...event, process: 'init', index, time: 0 }) as HistoryEvent);
+    .map(
+      (event, index) => ({ ...event, process: INITIAL_PROCESS, index, time: 0 }) as HistoryEvent,
+    );
   const shiftedEvents = events.map((event) => ({
     ...event,
     index: event.index + initialEvents.length,

@@ -64,9 +64,14 @@ export function reportText(
   color: boolean,
   verbose = false,
 ): string {
-  const { verdict, shown } = checked;
+  const { verdict, shown, outcomes } = checked;
   const extraLines: Line[] = document.notes.map((note): Line => ['note', note]);
   if (document.reading !== undefined) extraLines.unshift(['read as', document.reading]);
+  if (outcomes !== undefined && outcomes.invoked > 0)
+    extraLines.unshift([
+      'succeeded',
+      `${count(outcomes.succeeded)} of ${plural(outcomes.invoked, 'operation')}`,
+    ]);
   if (verbose)
     extraLines.push([
       'fast path',

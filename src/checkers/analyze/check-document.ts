@@ -15,6 +15,8 @@ export interface CheckDocument extends VerdictDocument {
   readonly file: string;
   /** The number of threads that took part in the check. */
   readonly workers: number;
+  /** The number of operations that succeeded. It is absent if the check did not finish. */
+  readonly succeeded?: number;
   /** How a file from another tool was understood. */
   readonly reading?: string;
   readonly notes: readonly string[];
@@ -162,7 +164,7 @@ function mayInvolveInitialValue(verdict: Verdict, { events }: CheckResult['shown
  */
 export function buildDocument(
   file: string,
-  { verdict, notes, shown, reading }: CheckResult,
+  { verdict, notes, shown, reading, outcomes }: CheckResult,
   choices: readonly string[],
   files: CheckDocument['files'],
 ): CheckDocument {
@@ -170,6 +172,7 @@ export function buildDocument(
   return {
     file,
     ...verdictPart(verdict),
+    ...(outcomes !== undefined && { succeeded: outcomes.succeeded }),
     workers,
     checkMs: checkMs === undefined ? null : Math.round(checkMs * 100) / 100,
     evidence: shown.events,

@@ -5,8 +5,14 @@
 import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Verdict } from '../verdict.ts';
+import { INITIAL_PROCESS } from '../../history/initial-writes.ts';
 import type { History } from '../../history/event.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
+import { isInapplicable, registerColumns } from '../columns.ts';
+import { callsByKey } from '../pair-calls.ts';
+import type { CheckSettings } from '../walk-anomaly.ts';
+import { type RegisterKey, nameOtherKeys } from './other-keys.ts';
+import { OutcomeTally } from './outcome-tally.ts';
 import { addPossibleStates } from './possible-states.ts';
 import { prepareHistory } from './prepare-history.ts';
 import { type Reading, checkReadings } from './reading.ts';
@@ -75,12 +81,33 @@ async function checkReading(
     verdictOnly === true
       ? combinedVerdict
       : addPossibleStates(combinedVerdict, history, checkSettings);
-  return {
+  const result: CheckResult = {
     verdict: withoutOrder({ ...verdict, checkMs, ...(helpers && { workers: helpers.threads }) }),
     notes: [...notes, ...custom.flatMap(({ warnings }) => warnings)],
     reading: summary,
     shown: selectEvidence(history, verdict),
   };
+  const recorded = initials
+    ? history.events.filter(({ process }) => process !== INITIAL_PROCESS)
+    : history.events;
+  const explained = nameOtherKeys(result, () => listRegisters(history, checkSettings));
+  // The actions of a test file and the commands of a suite have their own rules for a weak pass.
+  return new OutcomeTally()
+    .addEvents(recorded, request.failedCas === 'observed')
+    .annotate(explained, history.observer === undefined);
+}
+
+/** Returns the keys that are registers. A custom model may give the same operations another meaning. */
+function listRegisters(
+  { header, events }: History,
+  { model, initial }: CheckSettings,
+): RegisterKey[] {
+  return (typeof model === 'object' ? [] : callsByKey(events)).flatMap(({ key, calls }) => {
+    const columns = registerColumns(calls, initial ?? header.initial ?? null);
+    return isInapplicable(columns)
+      ? []
+      : { key, columns, event: calls.map(({ invoke }) => invoke.index) };
+  });
 }
 
 /** Returns the part of the history that a report shows: the faults and the operations that the verdict refers to. */

@@ -15,6 +15,7 @@ import { type Txns, isTxnKind } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './parallel-keys.ts';
 import { describeReading, withoutOrder } from './interpretation-notes.ts';
+import { OutcomeTally } from './outcome-tally.ts';
 import { isPath } from './user-modules.ts';
 import { decline, Declined } from '../decline.ts';
 
@@ -113,7 +114,7 @@ async function checkTransactions(
   )
     decline('the transactions may be a long-fork test');
   const modelName = model ?? history.header.model;
-  return {
+  return new OutcomeTally().addTxns(txns).annotate({
     verdict: withoutOrder({ ...verdict, checkMs }),
     notes: [
       ...history.notes.map((note) => `${basename(path)}: ${note}`),
@@ -121,5 +122,5 @@ async function checkTransactions(
     ],
     reading: history.hasHeader ? undefined : describeReading(txns.kind, ['txn']),
     shown,
-  };
+  });
 }

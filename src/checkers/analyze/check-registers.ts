@@ -4,18 +4,13 @@
  */
 import { basename } from 'node:path';
 import { plural } from '../../base/format.ts';
-import { prepareColumnarCheck } from '../check-columnar.ts';
-import {
-  type KeySummary,
-  type VerdictContext,
-  emptySummary,
-  mergeSummaries,
-  buildVerdict,
-} from '../key-summary.ts';
+import { type ColumnarCheck, prepareColumnarCheck } from '../check-columnar.ts';
+import { type KeySummary, emptySummary, mergeSummaries, buildVerdict } from '../key-summary.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import { headerNilRead } from '../../history/history-parser.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import type { PartConsumer } from '../../history/read-columnar.ts';
+import { canonicalName } from '../../history/conventions/vocabulary.ts';
 import { canonicalize, numbersNote } from '../../history/conventions/canonical-text.ts';
 import {
   asRegisterNames,
@@ -30,7 +25,11 @@ import { selectExplainable } from './explainable.ts';
 import { type Helpers, checkKeysInParallel } from './parallel-keys.ts';
 import { describeReading, interpretationNotes } from './interpretation-notes.ts';
 import { mayStartAtZero, observesZero } from './initial-values.ts';
+import { OutcomeTally } from './outcome-tally.ts';
 import { decline } from '../decline.ts';
+
+/** The general checker reads the errors of failed operations only in a history with at most this many operations. */
+const MAX_REREAD_FOR_ERRORS = 1_000_000;
 
 export class RegisterCheck implements PartConsumer {
   readonly supports = isRegisterOperation;
@@ -39,6 +38,7 @@ export class RegisterCheck implements PartConsumer {
   readonly #helpers: Helpers | undefined;
   /** The combined summary of all groups of keys that have been checked so far. */
   #summary: KeySummary | undefined;
+  readonly #tally = new OutcomeTally();
   #elapsedMs = 0;
   #workers = 1;
   /** The number of keys skipped because there are already too many anomalies to explain. */
@@ -56,6 +56,7 @@ export class RegisterCheck implements PartConsumer {
 
   /** Checks one group of keys of a large history, unless too many anomalies have already been found. */
   async take(part: ColumnarHistory): Promise<void> {
+    this.#countOutcomes(part);
     const summary = this.#summary;
     if (
       summary === undefined ||
@@ -70,15 +71,21 @@ export class RegisterCheck implements PartConsumer {
 
   /** Checks the remaining keys, or all keys if the history was not split. */
   async finish(rest: ColumnarHistory): Promise<CheckResult> {
-    const baseVerdict = buildVerdict(...(await this.#checkPart(rest, this.#summary !== undefined)));
+    this.#countOutcomes(rest);
+    const [summary, check] = await this.#checkPart(rest, this.#summary !== undefined);
+    const baseVerdict = buildVerdict(summary, check.context);
+    const isWeakInDoubt = this.#tally.areMostKeysSilent && this.#tally.mayLackMismatches;
+    if (baseVerdict.valid === true && isWeakInDoubt && summary.operations <= MAX_REREAD_FOR_ERRORS)
+      decline('a failed cas may be the only response of a key');
     const verdict = { ...baseVerdict, checkMs: this.#elapsedMs, workers: this.#workers };
     const { header, hasHeader, nemesis, split } = rest;
     const model = this.#job.model ?? inferRegisterModel(rest);
     const reading = hasHeader
       ? undefined
       : describeReading(model, asRegisterNames(rest, this.#job.model));
-    const result = { verdict, reading, notes: this.#notes(rest) };
-    if (verdict.valid !== false) return { ...result, shown: { header, events: [], nemesis } };
+    const shown = { header, events: [], nemesis };
+    const result = this.#tally.annotate({ verdict, reading, notes: this.#notes(rest), shown });
+    if (verdict.valid !== false) return result;
     if (rest.mayBeMisread) decline('a more lenient reading may be valid');
     const { explainSuspects } = await import('./explain-suspects.ts');
     const historyInfo = {
@@ -95,7 +102,13 @@ export class RegisterCheck implements PartConsumer {
     const explanation = await explainSuspects(this.#job, historyInfo, verdict, checkRequest);
     if (mayStartAtZero(rest, checkRequest) && explanation.shown.events.some(observesZero))
       decline('0 may stand for an absent key');
-    return { ...result, ...explanation };
+    const { nameOtherKeys } = await import('./other-keys.ts');
+    return nameOtherKeys({ ...result, ...explanation }, () => check.keys);
+  }
+
+  #countOutcomes(part: ColumnarHistory): void {
+    const operationNames = part.operationNames.map(canonicalName);
+    this.#tally.addColumns({ ...part, operationNames }, this.#job.request.failedCas === 'observed');
   }
 
   #notes(history: ColumnarHistory): string[] {
@@ -119,11 +132,11 @@ export class RegisterCheck implements PartConsumer {
     ];
   }
 
-  /** Checks one group of keys, and returns the cumulative summary and the context from which the verdict is built. */
+  /** Checks one group of keys, and returns the cumulative summary and the completed check. */
   async #checkPart(
     history: ColumnarHistory,
     partial: boolean,
-  ): Promise<[KeySummary, VerdictContext]> {
+  ): Promise<[KeySummary, ColumnarCheck]> {
     if (history.resultsElsewhere) decline('the responses are in a separate field');
     const startTime = performance.now();
     const keysDone = this.#summary?.keys ?? 0;
@@ -140,7 +153,7 @@ export class RegisterCheck implements PartConsumer {
     this.#summary = this.#summary === undefined ? summary : mergeSummaries(this.#summary, summary);
     this.#elapsedMs += performance.now() - startTime;
     onProgress({ done: summary.keys, of: summary.keys });
-    return [this.#summary, check.context];
+    return [this.#summary, check];
   }
 
   #buildRequest(history: ColumnarHistory) {
