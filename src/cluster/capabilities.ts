@@ -87,6 +87,8 @@ export function computeCapabilities(
     controllers: hasControllers === true || NO_CONTROLLERS,
   };
   const kinds = fromKeys(FAULT_KINDS, (kind) => unable?.[kind] ?? support[KINDS[kind].needs]);
+  const noLeader =
+    target.leaderOnly === true ? `${name} does not define leader()` : `${name} has no leader`;
   const monotonic = `${name} does not declare that its monotonic clock may move`;
   return {
     ...kinds,
@@ -94,7 +96,7 @@ export function computeCapabilities(
     ...linkShapes,
     'disconnect:clients': NO_CLIENT_RESETS,
     ...(target.leader === undefined &&
-      fromKeys(listLeaderShapes(FAULT_KINDS), () => `${name} has no leader`)),
+      fromKeys(listLeaderShapes(FAULT_KINDS), () => noLeader)),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
       isThirdParty(target) && {

@@ -118,7 +118,8 @@ test('a stall ends only with a successful update, and names its fault', () => {
 });
 
 test('the workload decides which operations end a stall', () => {
-  const [fetch, store] = [{ f: 'fetch' }, { f: 'store' }];
+  const fetch = { f: 'fetch' };
+  const store = { f: 'store' };
   const events = history(
     [1, 2, 'no leader', store],
     [2, 3, undefined, fetch],
