@@ -168,7 +168,7 @@ function decideVerdict(
     (inner, each) => each.amendVerdict?.(inner, history) ?? inner,
     excuseDistortedWaits(promised, runRecord, context.subject.target),
   );
-  return explainVerdict(suggestLeaderOnly(amended, plan, context, runRecord), plan, context);
+  return explainVerdict(suggestLeaderOnly(amended, plan, runRecord), plan, context);
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
@@ -179,7 +179,7 @@ function isNotRecovered(verdict: Verdict): boolean {
 
 async function collectPanics(
   { plan, setup, directory }: StartedRun,
-  { faults }: RunRecord,
+  { faults, crashes }: RunRecord,
 ): Promise<Panic[]> {
   const patterns =
     plan.panicPatterns === undefined
@@ -188,7 +188,8 @@ async function collectPanics(
   const diskErrors = faults
     .filter(({ fault, startNs }) => startNs !== undefined && getShapeSpec(fault)?.mayCrash === true)
     .flatMap(({ nodes }) => nodes);
-  const panics = await findPanics(directory.nodes, patterns, diskErrors);
+  const crashed = crashes.map(({ node }) => node);
+  const panics = await findPanics(directory.nodes, patterns, diskErrors, crashed);
   return panics.filter(({ node }) => !damagedNodes(faults).includes(node));
 }
 

@@ -3,7 +3,6 @@
  * applied the earlier ones, so its copy of the data can be compared with the others.
  */
 import type { NodeName, Op, Value } from '../../base/operation.ts';
-import { backsOff, isSilence } from '../../base/outcomes.ts';
 import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
 import type { System } from '../../cluster/system.ts';
 
@@ -27,15 +26,8 @@ export interface FinalWrite {
   readonly failures: Readonly<Record<NodeName, string>>;
 }
 
-export interface WriteTemplate {
-  /** Builds the write for a fresh key. */
-  readonly build: (key: number) => Op;
-  /**
-   * Whether hermes knows what the operation means. Any other update may be invalid when it is repeated, and need not
-   * change the key that it names.
-   */
-  readonly isKnown: boolean;
-}
+/** Builds a write for a fresh key. */
+export type WriteTemplate = (key: number) => Op;
 
 /** The first key for final writes. The unused keys below it are reserved for the initial check. */
 const FIRST_KEY = FIRST_FRESH_KEY + 1_000_000;
@@ -45,8 +37,7 @@ const RETRY_NS = 100e6;
  */
 const REPLICATION_NS = 5e9;
 
-/** The operations of the built-in workloads that create their key, with any value that the workload has written. */
-const CREATORS: ReadonlySet<string> = new Set([
+const WRITES: ReadonlySet<string> = new Set([
   'write',
   'getset',
   'add',
@@ -57,53 +48,48 @@ const CREATORS: ReadonlySet<string> = new Set([
   'insert',
 ]);
 
-/** Derives the final write from an update of the workload, because the client is known to implement those. */
-export function writeTemplate({ f, value }: Omit<Op, 'key'>): WriteTemplate {
-  const repeat = (key: number): Op => ({ f, key, value });
-  if (CREATORS.has(f) || (f === 'put' && typeof value === 'number'))
-    return { build: repeat, isKnown: true };
-  const parts: readonly Value[] = Array.isArray(value) ? value : [];
-  if (f === 'cas' && parts.length > 0)
-    return { build: (key) => ({ f, key, value: [null, parts[1] ?? null] }), isKnown: true };
+/**
+ * Derives the final write from an operation of the workload, because the client is known to implement those. Returns
+ * undefined if the operation is not known to write.
+ */
+export function writeTemplate({ f, value }: Omit<Op, 'key'>): WriteTemplate | undefined {
+  if (WRITES.has(f) || (f === 'put' && typeof value === 'number'))
+    return (key) => ({ f, key, value });
+  if (!Array.isArray(value)) return undefined;
+  const parts = value as readonly Value[];
+  if (f === 'cas') return (key) => ({ f, key, value: [null, parts[1] ?? null] });
+  if (f !== 'txn') return undefined;
   const micro = parts.find((part) => Array.isArray(part) && ['w', 'append'].includes(part[0]));
   const [name, , writtenValue] = (micro ?? []) as readonly Value[];
-  if (f !== 'txn' || name === undefined) return { build: repeat, isKnown: false };
-  return {
-    build: (key) => ({ f, key, value: [[name, key, writtenValue ?? null]] }),
-    isKnown: true,
-  };
+  if (name === undefined) return undefined;
+  return (key) => ({ f, key, value: [[name, key, writtenValue ?? null]] });
 }
 
-/**
- * Tries the nodes in turn, each at least once, until one accepts the write or the timeout expires. Resolves with undefined
- * if the write itself may be the reason why none did.
- */
-export async function finalWrite(options: FinalWriteOptions): Promise<FinalWrite | undefined> {
-  const { system, nodes, write, isCancelled } = options;
-  let isSuspect = false;
+/** Tries the nodes in turn, each at least once, until one accepts the write or the timeout expires. */
+export async function finalWrite(options: FinalWriteOptions): Promise<FinalWrite> {
+  const { system, nodes, isCancelled } = options;
   const untilNs = system.nowNs() + options.timeoutNs;
   const rejections: Record<NodeName, string> = {};
   let accepted: FinalWrite | undefined;
   for (
     let attempt = 0;
-    !isCancelled() && (attempt < nodes.length || (!isSuspect && system.nowNs() < untilNs));
+    !isCancelled() && (attempt < nodes.length || system.nowNs() < untilNs);
     attempt++
   ) {
     const node = nodes[attempt % nodes.length] as NodeName;
-    const op = write.build(FIRST_KEY + attempt);
+    const op = options.write(FIRST_KEY + attempt);
     const outcome = await withSession(system, node, (send) => send(op));
     if (outcome.type !== 'ok') {
       rejections[node] = outcome.error;
-      isSuspect ||= !write.isKnown && !backsOff(outcome) && !isSilence(outcome.error);
       await sleep(system, RETRY_NS);
       continue;
     }
     // Acquiring a lock writes no value that could be read from a replica.
-    const shouldAwaitReplicas = options.awaitReplicas && write.isKnown && op.f !== 'acquire';
+    const shouldAwaitReplicas = options.awaitReplicas && op.f !== 'acquire';
     accepted = { node, failures: shouldAwaitReplicas ? await awaitReplicas(options, op.key) : {} };
     if (Object.keys(accepted.failures).length === 0 || system.nowNs() >= untilNs) break;
   }
-  return accepted ?? (isSuspect ? undefined : { node: null, failures: rejections });
+  return accepted ?? { node: null, failures: rejections };
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Points to `Target.leaderOnly` if the final reads failed as they do on the followers of such a system. */
 import { isSilence } from '../../base/outcomes.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -12,15 +11,14 @@ const REFUSE =
 
 export function suggestLeaderOnly(
   verdict: Verdict,
-  { nodes, leaderOnly }: Plan,
-  { subject }: PlanContext,
+  { nodes, leaderOnly, target, objects }: Plan,
   { notServed, tally }: RunRecord,
 ): Verdict {
   if (verdict.valid !== 'unknown' || verdict.reason !== 'not-served') return verdict;
   const failed = new Set(notServed.map(({ node }) => node));
+  const isOwnTarget = target !== undefined || objects?.includes('target') === true;
   const hasRejected = notServed.every(({ error }) => !isSilence(error));
-  if (subject.trustedClient === true || !hasRejected || failed.size === nodes.length)
-    return verdict;
+  if (!isOwnTarget || !hasRejected || failed.size === nodes.length) return verdict;
   // Faults move the leadership, so the followers at the end may have served earlier.
   const areFollowers =
     failed.size === nodes.length - 1 || [...failed].every((node) => tally.rejecting.has(node));

@@ -13,7 +13,6 @@ import {
 import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { KeyPool } from '../clients/key-pool.ts';
-import { type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
@@ -32,15 +31,11 @@ export interface LoadOptions extends Required<
   readonly onMistake: (error: Error) => void;
 }
 
-/** Some clients cannot create a key by compare-and-set, so any other known write is preferred. */
-const WRITE_RANKS = { unknown: 1, cas: 2, creator: 3 };
-
 export class Load {
   readonly tally = new Tally();
   /** The operations and clients of an extension, if they replace those of the workload. */
   readonly own: OwnLoad | undefined;
   readonly workload: Workload;
-  readonly classify: Classify;
   readonly state: unknown;
   readonly keys: KeyPool;
   /** The system as the workload's clients and the final reads use it. */
@@ -48,7 +43,7 @@ export class Load {
   readonly clients: ClientPool;
   readonly #options: LoadOptions;
   readonly #createAdapter: (() => Adapter) | undefined;
-  #write: { readonly rank: number; readonly template: WriteTemplate } | undefined;
+  #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
 
   constructor(options: LoadOptions) {
     const { plan, extensions } = options;
@@ -68,7 +63,6 @@ export class Load {
     this.own = extensions.find((each) => each.load)?.load;
     const workload = selectWorkload(options, this.own);
     this.workload = workload;
-    this.classify = createClassifier(workload);
     this.keys = new KeyPool(plan.workload);
     this.state = workload.init(settings);
     this.#createAdapter =
@@ -80,7 +74,6 @@ export class Load {
       ...plan.clients,
       system: this.system,
       workload,
-      leaderOnly: plan.leaderOnly,
       state: this.state,
       keys: this.keys,
       slots: keys,
@@ -116,25 +109,20 @@ export class Load {
   #take(event: HistoryEvent, invocation?: HistoryEvent): HistoryEvent {
     const { plan, onEvent } = this.#options;
     this.tally.take(event, invocation);
-    if (plan.final.writeMs !== undefined) this.#noteWrite(event, invocation ?? event);
+    if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
     onEvent(event, invocation);
     return event;
   }
 
-  /** Remembers the most suitable operation so far as the template for the final write. */
-  #noteWrite(event: HistoryEvent, { f, key, value, id }: HistoryEvent): void {
-    const rank = this.#write?.rank ?? 0;
-    if (rank === WRITE_RANKS.creator || this.classify(event) === 'read') return;
+  /**
+   * Remembers an invocation as the template for the final write. Some clients cannot create a key by compare-and-set,
+   * so any other write is preferred.
+   */
+  #noteWrite({ f, key, value }: HistoryEvent): void {
+    if (this.#write !== undefined && (this.#write.f !== 'cas' || f === 'cas')) return;
     const op = { f, key: key as number, value };
     const template = writeTemplate(this.#createAdapter?.().request(op) ?? op);
-    // An unknown operation must have proved to work, and must not depend on an extension, which the final write bypasses.
-    const isRepeatable = (): boolean =>
-      this.classify(event) === 'update' &&
-      id === undefined &&
-      !this.#options.extensions.some((each) => each.wrapSession);
-    if (!template.isKnown && !isRepeatable()) return;
-    const own = WRITE_RANKS[template.isKnown ? (f === 'cas' ? 'cas' : 'creator') : 'unknown'];
-    if (own > rank) this.#write = { rank: own, template };
+    if (template !== undefined) this.#write = { f, template };
   }
 }
 

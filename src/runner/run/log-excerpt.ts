@@ -12,7 +12,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
-import { DEFAULT_PANIC_PATTERNS, findPanic } from './panics.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
 import { nodeLogs, readLines } from './run-logs.ts';
 
 export interface LogExcerpt {
@@ -99,7 +99,8 @@ async function findFatalLine(
 ): Promise<number | undefined> {
   if (!anomalies.some(({ type, detail }) => type === 'crash' && detail?.['node'] === node))
     return undefined;
-  return (await findPanic(node, readLines(file), DEFAULT_PANIC_PATTERNS, false))?.line;
+  const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
+  return (await findPanic(node, readLines(file), patterns, false))?.line;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DEFAULT_PANIC_PATTERNS, findPanic } from './panics.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
 
 const find = (log: string, hadDiskError = false) =>
   findPanic('n1', log.split('\n'), DEFAULT_PANIC_PATTERNS, hadDiskError);
@@ -17,13 +17,6 @@ test.each([
   'Assertion failed: (index > 0), function append, file log.c, line 3.',
   'Assertion failed: index > 0 (log.c: append: 3)',
   '==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x602000000010',
-  'SIGSEGV: segmentation violation',
-  'free(): invalid pointer',
-  'double free or corruption (out)',
-  'Fatal Python error: Segmentation fault',
-  'Segmentation fault (core dumped)',
-  './start.sh: line 3:    81 Segmentation fault      ./store',
-  '260101  0:00:00 [ERROR] mysqld got signal 11 ;',
   'log.c:3:9: runtime error: signed integer overflow',
   '2026-01-01 00:00:00.000 UTC [7] LOG:  server process (PID 9) was terminated by signal 11: Segmentation fault',
 ])('%s is a panic', async (line) => {
@@ -39,8 +32,6 @@ test.each([
   'Exception in thread "sender" java.net.SocketException: Broken pipe',
   '{"level":"info","msg":"flags","panic-on-error":false}',
   '2026-01-01 00:00:00.000 UTC [7] FATAL:  the database system is starting up',
-  './start.sh: line 3:    81 Killed                  ./store',
-  'installed a handler for SIGSEGV (Segmentation fault)',
   'LOG:  server process (PID 9) was terminated by signal 9: Killed',
 ])('%s is not a panic', async (line) => {
   expect(await find(line)).toBeUndefined();
@@ -59,4 +50,18 @@ test('an injected disk error explains a panic that follows it closely', async ()
   expect(await find(cause + panic, true)).toBeUndefined();
   expect(await find(cause + panic)).toMatchObject({ line: 2 });
   expect(await find(cause + 'serving\n'.repeat(30) + panic, true)).toMatchObject({ line: 32 });
+});
+
+test.each([
+  'SIGSEGV: segmentation violation',
+  'free(): invalid pointer',
+  'double free or corruption (out)',
+  'Fatal Python error: Segmentation fault',
+  'Segmentation fault (core dumped)',
+  './start.sh: line 3:    81 Segmentation fault      ./store',
+  '260101  0:00:00 [ERROR] mysqld got signal 11 ;',
+])('%s explains a crash, but is no panic by itself', async (line) => {
+  const log = ['Segmentation fault handler installed', line];
+  expect(await findPanic('n1', log, FATAL_PATTERNS, false)).toMatchObject({ line: 2 });
+  expect(await find(line)).toBeUndefined();
 });

@@ -18,7 +18,6 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   /^(?:panic|fatal error): /,
   /http: panic serving /,
   /^WARNING: DATA RACE$/,
-  /^SIG(?:SEGV: segmentation violation|ILL: illegal instruction|ABRT: abort)$/,
   // This pattern matches Rust's panics and stack overflows.
   /thread '[^']*'(?: \(\d+\))? (?:panicked at|has overflowed its stack)/,
   // These patterns match JVM crashes and failed Java assertions.
@@ -29,10 +28,6 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   /^Assertion failed: .*(?:, line \d+\.|: \d+\))$/,
   /^\*\*\* (?:stack smashing|buffer overflow) detected \*\*\*/,
   /^terminate called (?:after throwing|without an active exception)/,
-  /^(?:(?:free|malloc|realloc|munmap_chunk)\(\): |double free or corruption|corrupted (?:size|double-linked))/,
-  // These patterns match a segmentation fault as a shell, Python and MySQL report it.
-  /^(?:\S+: line \d+: +\d+ |Fatal Python error: )?Segmentation fault\b/,
-  /\b(?:mysqld|mariadbd) got signal 11\b/,
   // These patterns match the reports of sanitizers.
   /(?:ERROR|WARNING): (?:Address|Leak|Memory|Thread|UndefinedBehavior)Sanitizer:/,
   /^\S+:\d+:\d+: runtime error: /,
@@ -40,6 +35,20 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   /^=== \w+ BUG REPORT START/,
   // PostgreSQL survives the crash of a backend, so only its log shows one.
   /^TRAP: |\bPANIC: {2}|\(PID \d+\) was terminated by signal (?:6|11)\b/,
+];
+
+/**
+ * These lines explain the crash of a node, but are no panic in the log of one that kept running, where they may come from
+ * a helper program.
+ */
+export const FATAL_PATTERNS: readonly RegExp[] = [
+  // These patterns match the fatal signals of Go and the heap errors of glibc.
+  /^SIG(?:SEGV: segmentation violation|ILL: illegal instruction|ABRT: abort)$/,
+  /^(?:(?:free|malloc|realloc|munmap_chunk)\(\): |double free or corruption|corrupted (?:size|double-linked))/,
+  // These patterns match a segmentation fault as dash, Python, Bash and MySQL report it.
+  /^(?:Fatal Python error: )?Segmentation fault(?: \(core dumped\))?$/,
+  /^\S+: line \d+: +\d+ Segmentation fault /,
+  /\b(?:mysqld|mariadbd) got signal 11\b/,
 ];
 
 const EXCERPT_LINES = 5;

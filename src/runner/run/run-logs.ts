@@ -6,7 +6,7 @@ import { MASK, redact, redactLog } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { lastLines } from '../../cluster/local/node-process.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
-import { findPanic, type Panic } from './panics.ts';
+import { FATAL_PATTERNS, findPanic, type Panic } from './panics.ts';
 
 export const NEWLINE = 0x0a;
 /** The output of the `--client` programs is stored beside the nodes' logs. */
@@ -20,6 +20,7 @@ export async function findPanics(
   directory: string,
   patterns: readonly RegExp[],
   diskErrors: readonly NodeName[],
+  crashed: readonly NodeName[] = [],
 ): Promise<Panic[]> {
   if (patterns.length === 0) return [];
   const panics = await Promise.all(
@@ -27,7 +28,7 @@ export async function findPanics(
       findPanic(
         node,
         redactedLines(file, (line) => line.replace(/\r$/, '')),
-        patterns,
+        crashed.includes(node) ? [...patterns, ...FATAL_PATTERNS] : patterns,
         diskErrors.includes(node),
       ),
     ),
