@@ -85,6 +85,6 @@ test('a login may take longer than a second', async () => {
 test('a run whose logins never finish ends with that error (nightly)', async () => {
   const flags = ['--nemesis', 'none', '--time-limit', '3600'];
   const { code, text } = await fuzz('connect: () => new Promise(() => {})', ...flags);
-  expect(text).toContain('No client could connect: the login timed out after 20 s');
+  expect(text).toContain('No client could connect: the login timed out after 10 s');
   expect(code).toBe(2);
 });

@@ -37,7 +37,7 @@ test.each([1, 3])(
 );
 
 test('the first login has a limit too', async () => {
-  expect(await login(new Logins(), 21_000)).toEqual(['the login timed out after 20 s']);
+  expect(await login(new Logins(), 21_000)).toEqual(['the login timed out after 10 s']);
 });
 
 test('a client that ignores the signal may exceed the limit', async () => {

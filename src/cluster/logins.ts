@@ -17,8 +17,8 @@ export interface LoginOptions {
 
 /** The delay between connection attempts. */
 export const RETRY_DELAY_MS = 100;
-/** The limit until a login to the node has succeeded. It exceeds the limits that test files and client programs have. */
-const FIRST_LIMIT_MS = 20_000;
+/** The limit until a login to the node has succeeded. A run allows time for a second attempt. */
+const FIRST_LIMIT_MS = 10_000;
 /** Later limits are short, so that a client soon gives up on a connection that a fault has left hanging. */
 const MIN_LIMIT_MS = 1_000;
 const LIMIT_FACTOR = 4;

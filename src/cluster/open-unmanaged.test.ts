@@ -41,7 +41,7 @@ test.each(['here', 'a:0', 'a:99999', ':80', 'a:80,'])('rejects the address %s', 
 test('serves clients, rejects faults and leaves the nodes running on stop', async () => {
   const target = mapTarget();
   const infos = parseAddresses('a:1,b:2', 'r', target);
-  const system = await openUnmanaged(infos, target, 1_000, new AbortController().signal);
+  const system = await openUnmanaged(infos, target, {}, new AbortController().signal);
   const send = (node: string, f: string, value: Value): Promise<Outcome> =>
     new Promise((resolve) => {
       const session = system.session(node);
@@ -57,5 +57,5 @@ test('names the node that does not respond', async () => {
   const target = { ...mapTarget(), ready: () => Promise.reject(new Error('refused')) };
   const infos = parseAddresses('a:1', 'r', target);
   const signal = AbortSignal.timeout(100);
-  await expect(openUnmanaged(infos, target, 1_000, signal)).rejects.toThrow(/timeout/);
+  await expect(openUnmanaged(infos, target, {}, signal)).rejects.toThrow(/timeout/);
 });

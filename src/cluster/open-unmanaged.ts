@@ -7,6 +7,7 @@ import { UserError } from '../base/user-error.ts';
 import { FAULT_KINDS } from '../nemesis/fault.ts';
 import type { Capabilities } from './system.ts';
 import type { NodeInfo } from './target/node-info.ts';
+import type { Timing } from './runtime.ts';
 import type { Target } from './target.ts';
 import { parseAddressList, parsePairs } from './target/address.ts';
 import { getSpec } from './target/target-spec.ts';
@@ -57,7 +58,7 @@ export function parseAddresses(
 export async function openUnmanaged(
   infos: readonly NodeInfo[],
   baseTarget: Target,
-  clientTimeoutMs: number,
+  timing: Timing,
   signal: AbortSignal,
   onPhase?: (phase: string, detail: string) => void,
 ): Promise<ClusterSystem> {
@@ -91,7 +92,7 @@ export async function openUnmanaged(
     target,
     infos,
     capabilities: UNMANAGED_CAPABILITIES,
-    clientTimeoutMs,
+    ...timing,
     teardown,
   });
 }

@@ -20,6 +20,11 @@ export function deployLibrary(): Deployment {
     capabilities: fromKeys(FAULT_KINDS, () => 'the test has no "processes" or other system'),
     nodes: [LIBRARY],
     open: (plan, target, { run, signal }) =>
-      openUnmanaged([{ ...node, run }], target, plan.clients.timeoutMs, signal),
+      openUnmanaged(
+        [{ ...node, run }],
+        target,
+        { clientTimeoutMs: plan.clients.timeoutMs },
+        signal,
+      ),
   };
 }

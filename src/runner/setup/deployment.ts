@@ -241,7 +241,7 @@ function externalCluster(addresses: string, target: Target): Deployment {
       openUnmanaged(
         parseAddresses(addresses, run, runTarget),
         runTarget,
-        plan.clients.timeoutMs,
+        getTiming(plan),
         signal,
         onPhase,
       ),
