@@ -137,6 +137,11 @@ export class HandoverLoad {
     this.#dispatch();
   }
 
+  /** If only the leader serves and no other node has replaced it, the load must return to it once its partition is healed. */
+  reconnect(handover: Handover): void {
+    if (this.#options.search !== undefined && handover === this.#handover) this.#cutOff = [];
+  }
+
   /** Receives an outcome once its client is free again. */
   take(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
     if (this.#cancelTick === undefined) return;

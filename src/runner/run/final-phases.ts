@@ -143,38 +143,30 @@ export class FinalPhases {
   }
 
   async #writeAndCompare(writeMs: number, done: () => void): Promise<void> {
-    const { write } = this.#run.load;
-    const deadline = (): number => this.#deadlineNs();
-    // An unknown update may change the keys that are compared, so it follows the comparison.
-    if (write?.isKnown === false)
-      return this.#compare(this.#alive(), deadline, () => void this.#write(writeMs).then(done));
-    await this.#write(writeMs);
-    const { node = null, failures = {} } = this.finalWrite ?? {};
-    const isCurrent = (name: NodeName): boolean =>
-      this.#run.independentKeys === true ||
-      write === undefined ||
-      (node !== null && !(name in failures));
-    this.#compare(this.#alive().filter(isCurrent), deadline, done);
-  }
-
-  async #write(writeMs: number): Promise<void> {
     const run = this.#run;
+    if (run.isDone()) return;
     const { system, load, monitor } = run;
     const { write } = load;
     const nodes = this.#alive();
-    const isCancelled = (): boolean => run.isDone() || monitor.crashes.length > 0;
+    const awaitReplicas = run.independentKeys !== true;
+    const hasCrash = (): boolean => monitor.crashes.length > 0;
     // If the run cannot pass anyway, it does not wait for a write that may never succeed.
-    const canPass = nodes.length > 0 && !isCancelled() && load.tally.unanswered.length === 0;
-    if (write === undefined || !canPass) return;
-    run.enter('writing');
-    this.finalWrite = await finalWrite({
-      system,
-      nodes,
-      write,
-      awaitReplicas: run.independentKeys !== true,
-      timeoutNs: writeMs * MS,
-      isCancelled,
-    });
+    const canPass = nodes.length > 0 && !hasCrash() && load.tally.unanswered.length === 0;
+    if (write !== undefined && canPass) {
+      run.enter('writing');
+      this.finalWrite = await finalWrite({
+        system,
+        nodes,
+        write,
+        awaitReplicas,
+        timeoutNs: writeMs * MS,
+        isCancelled: () => run.isDone() || hasCrash(),
+      });
+    }
+    const { node = null, failures = {} } = this.finalWrite ?? {};
+    const isCurrent = (name: NodeName): boolean =>
+      !awaitReplicas || write === undefined || (node !== null && !(name in failures));
+    this.#compare(this.#alive().filter(isCurrent), () => this.#deadlineNs(), done);
   }
 
   #compare(nodes: readonly NodeName[], deadline: () => number, done: () => void): void {

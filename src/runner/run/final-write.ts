@@ -37,7 +37,8 @@ const RETRY_NS = 100e6;
  */
 const REPLICATION_NS = 5e9;
 
-const WRITES: ReadonlySet<string> = new Set([
+/** The updates that hermes can repeat on a fresh key. Any other one may be invalid there, or even crash a correct system. */
+const CREATORS: ReadonlySet<string> = new Set([
   'write',
   'getset',
   'add',
@@ -49,11 +50,11 @@ const WRITES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Derives the final write from an operation of the workload, because the client is known to implement those. Returns
- * undefined if the operation is not known to write.
+ * Derives the final write from an update of the workload, because the client is known to implement those. Returns
+ * undefined if the update is not known to create its key.
  */
 export function writeTemplate({ f, value }: Omit<Op, 'key'>): WriteTemplate | undefined {
-  if (WRITES.has(f) || (f === 'put' && typeof value === 'number'))
+  if (CREATORS.has(f) || (f === 'put' && typeof value === 'number'))
     return (key) => ({ f, key, value });
   if (!Array.isArray(value)) return undefined;
   const parts = value as readonly Value[];

@@ -115,6 +115,16 @@ describe.each(LOADS)('with %s', (_, clients) => {
   });
 });
 
+test('the load returns to a leader that no node has replaced, once its partition is healed', async () => {
+  const system = new LeaderMap(1);
+  system.inject = (fault, done) =>
+    MapSystem.prototype.inject.call(system, { ...fault, links: [] }, done);
+  const { record, history } = await runPlan(plan(1, {}), system);
+  const healedNs = record.faults.find(({ nodes }) => nodes.includes('n4'))?.stopNs as number;
+  const next = history.events.find(({ type, time }) => type === 'ok' && time > healedNs);
+  expect(next?.time).toBeLessThan(healedNs + 200e6);
+});
+
 describe('the final reads', () => {
   /** Returns the nodes that fail them if the system is changed when the load has ended. */
   async function findFailing(change: (system: LeaderMap) => void): Promise<string[]> {

@@ -1,4 +1,5 @@
 /** The load of a run: the workload, its keys, and the clients that perform its operations. */
+import { backsOff, isSilence } from '../../base/outcomes.ts';
 import { random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -13,6 +14,7 @@ import {
 import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { KeyPool } from '../clients/key-pool.ts';
+import { type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
@@ -36,6 +38,7 @@ export class Load {
   /** The operations and clients of an extension, if they replace those of the workload. */
   readonly own: OwnLoad | undefined;
   readonly workload: Workload;
+  readonly classify: Classify;
   readonly state: unknown;
   readonly keys: KeyPool;
   /** The system as the workload's clients and the final reads use it. */
@@ -44,6 +47,7 @@ export class Load {
   readonly #options: LoadOptions;
   readonly #createAdapter: (() => Adapter) | undefined;
   #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
+  #failedUpdates = 0;
 
   constructor(options: LoadOptions) {
     const { plan, extensions } = options;
@@ -63,6 +67,7 @@ export class Load {
     this.own = extensions.find((each) => each.load)?.load;
     const workload = selectWorkload(options, this.own);
     this.workload = workload;
+    this.classify = createClassifier(workload);
     this.keys = new KeyPool(plan.workload);
     this.state = workload.init(settings);
     this.#createAdapter =
@@ -74,6 +79,7 @@ export class Load {
       ...plan.clients,
       system: this.system,
       workload,
+      leaderOnly: plan.leaderOnly,
       state: this.state,
       keys: this.keys,
       slots: keys,
@@ -101,6 +107,11 @@ export class Load {
     return this.#write?.template;
   }
 
+  /** The number of the latest updates that found the system unavailable, unless a final write will test it again. */
+  get failedUpdates(): number {
+    return this.#write === undefined ? this.#failedUpdates : 0;
+  }
+
   /** The first process id that the clients have not used. */
   get nextProcess(): number {
     return Math.max(0, ...this.clients.workers.map(({ process }) => process)) + this.clients.count;
@@ -109,9 +120,18 @@ export class Load {
   #take(event: HistoryEvent, invocation?: HistoryEvent): HistoryEvent {
     const { plan, onEvent } = this.#options;
     this.tally.take(event, invocation);
-    if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
+    if (plan.final.writeMs !== undefined && this.classify(event) !== 'read') {
+      this.#noteWrite(invocation ?? event);
+      // A test file has its own check of recovery.
+      if (invocation !== undefined && invocation.id === undefined) this.#countFailure(event);
+    }
     onEvent(event, invocation);
     return event;
+  }
+
+  #countFailure({ type, error = '' }: HistoryEvent): void {
+    const isUnavailable = isSilence(error) || (type === 'fail' && backsOff({ type, error }));
+    this.#failedUpdates = type === 'info' || isUnavailable ? this.#failedUpdates + 1 : 0;
   }
 
   /**

@@ -30,6 +30,7 @@ export interface Requirements {
 const MIN_UPDATES = 20;
 const MIN_SHARE = 0.05;
 const MIN_CONTENDED = 5;
+const MIN_FAILED_UPDATES = 20;
 
 export function listUnmet(run: RunEvents, requirements: Requirements): Obligation[] {
   const planned = run.faults.map(({ fault }) => fault);
@@ -40,7 +41,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
     checkDataFaulted(run.faults, requirements.services, run.interrupted),
   ];
   const exercise = [
-    checkVacuity(run, requirements) ?? checkUpdates(run, requirements),
+    checkVacuity(run, requirements) ?? checkUpdates(run, requirements) ?? checkLastUpdates(run),
     checkHandovers(run, requirements) ??
       checkFaultLength(run, requirements) ??
       checkFailover(run, requirements),
@@ -94,6 +95,15 @@ function checkUpdates(
   return describeShortfall(
     `only ${plural(contended, 'update')} overlapped with another on the same key`,
     'raise --concurrency, or pass --races',
+  );
+}
+
+/** hermes cannot repeat a custom update as the final write, so only the load shows whether the system has recovered. */
+function checkLastUpdates({ failedUpdates = 0 }: RunEvents): Obligation | undefined {
+  if (failedUpdates < MIN_FAILED_UPDATES) return undefined;
+  return describeShortfall(
+    `the last ${count(failedUpdates)} updates failed, so the system may not have recovered`,
+    "read the nodes' logs, or raise --ops and --time-limit",
   );
 }
 

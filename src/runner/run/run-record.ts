@@ -77,6 +77,8 @@ export interface RunRecord {
   readonly tally: Tally;
   /** It is absent if the guest that performed the run was lost, or if an extension performed the operations. */
   readonly updates?: UpdateCounts;
+  /** The number of consecutive updates that failed at the end of a run that has no final write. */
+  readonly failedUpdates?: number;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number | undefined;
   /** The nodes that did not serve again after all faults were healed. */

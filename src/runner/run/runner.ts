@@ -311,6 +311,7 @@ export class Runner {
       diskSteps: this.#nemesis.diskSteps,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
+      failedUpdates: this.#load.failedUpdates,
       notRecovered,
       notServed,
       finalWrite,
@@ -413,6 +414,8 @@ export class Runner {
     this.#load.clients.race();
     if (fault.handover !== undefined && phase === 'start')
       this.#load.clients.handovers?.handOver(nodes, fault.handover);
+    if (fault.handover !== undefined && phase === 'stop')
+      this.#load.clients.handovers?.reconnect(fault.handover);
     if (phase === 'stop' && error !== undefined && KINDS[kind].endsRunOnError) this.#stopWork();
   }
 

@@ -15,6 +15,7 @@ export type RunEvents = Pick<
   | 'gone'
   | 'violation'
   | 'updates'
+  | 'failedUpdates'
   | 'leaderChanges'
   | 'obligations'
   | 'evidence'

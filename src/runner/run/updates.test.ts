@@ -10,6 +10,7 @@ import type { Workload } from '../clients/workload.ts';
 import { WORKLOADS } from '../setup/user-modules.ts';
 import { findUpdateStall } from './long-outage.ts';
 import { planOf, runPlan } from './map-plan.case.ts';
+import { listUnmet } from './run-obligations.ts';
 
 const OUTAGE_NS = 3e9;
 const KILL: Fault = {
@@ -79,7 +80,6 @@ describe.each([renamed, ...builtIn].map((each) => [each.name, each] as const))(
       const { record } = await run(workload, () => undefined);
       expect(record.faults[0]).toMatchObject({ bitten: false, error: expect.any(String) });
       expect(record.updates?.succeeded).toBeGreaterThan(0);
-      expect(record.finalWrite).toEqual({ node: 'n1', failures: {} });
     });
 
     test('cached reads neither refute a kill nor end a stall', async () => {
@@ -92,22 +92,30 @@ describe.each([renamed, ...builtIn].map((each) => [each.name, each] as const))(
       const stall = findUpdateStall({ ops: 600, nodes: ['n1'] }, history.events, [], classify);
       expect(stall?.lengthMs).toBeGreaterThan(2500);
     });
-
-    test('a cluster that accepts no update at the end has not recovered', async () => {
-      const { record } = await run(workload, ({ key }) =>
-        key >= FIRST_FRESH_KEY ? UNAVAILABLE : undefined,
-      );
-      expect(record.finalWrite).toEqual({ node: null, failures: { n1: 'NOTSERVING' } });
-    });
   },
 );
 
-test.each<Outcome>([
-  { type: 'fail', error: 'duplicate' },
-  { type: 'info', error: 'HTTP 409' },
-])('an unknown update that cannot be repeated proves nothing: $error', async (outcome) => {
-  const { record } = await run(renamed, ({ key }) =>
-    key >= FIRST_FRESH_KEY ? outcome : undefined,
-  );
-  expect(record.finalWrite).toBeUndefined();
-});
+test.each(builtIn.map((each) => [each.name, each] as const))(
+  '%s ends with a final write',
+  async (_, workload) => {
+    const { record } = await run(workload, ({ key }) =>
+      key >= FIRST_FRESH_KEY ? UNAVAILABLE : undefined,
+    );
+    expect(record.finalWrite).toEqual({ node: null, failures: { n1: 'NOTSERVING' } });
+  },
+);
+
+test.each<[Outcome, string[]]>([
+  [UNAVAILABLE, [expect.stringMatching(/^the last \d+ updates failed/)]],
+  [{ type: 'fail', error: 'sold out' }, []],
+])(
+  'a custom update is never repeated, so the last ones must show the recovery: $error',
+  async (outcome, problems) => {
+    const { record } = await run(renamed, ({ f }, nowNs) =>
+      f === 'store' && nowNs > OUTAGE_NS ? outcome : undefined,
+    );
+    expect(record.finalWrite).toBeUndefined();
+    const unmet = listUnmet(record, { allowMissingFaults: true });
+    expect(unmet.map(({ problem }) => problem)).toEqual(problems);
+  },
+);
