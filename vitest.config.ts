@@ -74,7 +74,8 @@ const UNIT = {
   setupFiles: ['scripts/unit-setup.js'],
   sequence: { groupOrder: 0 },
   maxWorkers: '100%', // The default leaves one core idle.
-  testTimeout: 30_000,
+  // The slowest tests compute for 15 s, and share the cores with each other and with the check of the package.
+  testTimeout: 60_000,
 };
 const CLUSTER = {
   ...NATIVE,

@@ -99,6 +99,10 @@ test('check --expect takes consistency models and checkers, and its old name onl
     checkers: ['stats', 'pram'],
   });
   expect(request({ expect: ['serializable,bank'] })).toMatchObject({ checkers: ['bank', 'elle'] });
-  expect(() => request({ 'consistency-models': ['linearizable'] })).toThrow('cannot be checked');
+  // The check rejects this model once it knows what the history contains.
+  expect(request({ 'consistency-models': ['linearizable'] })).toMatchObject({
+    consistencyModels: ['linearizable'],
+    checkers: undefined,
+  });
   expect(() => request({ expect: ['linearisable'] })).toThrow('"linearisable"');
 });
