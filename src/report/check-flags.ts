@@ -85,7 +85,9 @@ function parseExpect(texts: readonly string[] = []): {
   readonly checkers: readonly string[];
   readonly models: readonly string[] | undefined;
 } {
-  const names = allNames(texts);
+  const names = allNames(texts).map(
+    (input) => CHECKER_NAMES.find((name) => name === input.toLowerCase()) ?? input,
+  );
   const checkers = names.filter((name) => CHECKER_NAMES.includes(name));
   const others = names.filter((name) => !checkers.includes(name));
   const models = consistencyModels(others, [...CHECKER_NAMES, ...CONSISTENCY_MODELS]);

@@ -23,8 +23,8 @@ const FILES = {
 };
 
 const REQUESTS: readonly Partial<CheckFlags>[] = [
-  ...['sequential', 'PRAM', 'serializable'].map((name) => ({ expect: [name] })),
-  ...['linearizable', 'causal', 'monotonic-reads'].map((name) => ({
+  ...['sequential', 'sequential,causal', 'serializable'].map((name) => ({ expect: [name] })),
+  ...['linearizable', 'PRAM', 'causal', 'monotonic-reads'].map((name) => ({
     'consistency-models': [name],
   })),
 ];
@@ -60,4 +60,9 @@ test.each(Object.entries(FILES))('every proposal works for a %s', async (_, text
     }
   }
   expect(proposals).toBeGreaterThan(0);
+});
+
+test('--expect PRAM selects the checker pram', async () => {
+  writeFileSync(path, FILES.register);
+  expect(await check({ expect: ['PRAM'] })).toBe(true);
 });

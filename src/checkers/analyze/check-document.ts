@@ -3,7 +3,6 @@
  * I/O.
  */
 import { UserError } from '../../base/user-error.ts';
-import { capitalize } from '../../base/format.ts';
 import { CHECKER_NAMES } from '../check-names.ts';
 import { explainUnsupportedModel } from '../elle/models.ts';
 import type { Verdict } from '../verdict.ts';
@@ -34,20 +33,17 @@ export function rejectInapplicableFlags(job: CheckJob, result: CheckResult, name
 /** Throws for a consistency model such as `sequential`, whose alternative depends on what the history contains. */
 function rejectUnsupportedModel(
   { request }: CheckJob,
-  { verdict }: CheckResult,
+  { verdict, hasTransactions }: CheckResult,
   name: string,
 ): void {
   for (const model of request.consistencyModels ?? []) {
     const why = explainUnsupportedModel(model);
     if (why === undefined) continue;
-    // The checker of transactions gives this explanation itself if it was reached.
-    if (verdict.valid === 'unknown' && verdict.why.startsWith(capitalize(why)))
-      throw new UserError(why);
-    const checker = CHECKER_NAMES.find((each) => each === model.toLowerCase());
-    const message =
-      checker === undefined
-        ? `hermes has no checker for ${model} consistency of the operations in ${name}.`
-        : `"${model}" was given as a consistency model, but ${checker} is a checker.`;
+    // A verdict shows that another checker handles these transactions, so no other consistency model applies either.
+    if (hasTransactions === true && verdict.valid === 'unknown') throw new UserError(why);
+    const message = CHECKER_NAMES.includes(model.toLowerCase())
+      ? `${name} was not checked as a transactional history, so --consistency-models does not apply.`
+      : `hermes has no checker for ${model} consistency of the operations in ${name}.`;
     throw new UserError(message, suggestExpect(verdict));
   }
 }

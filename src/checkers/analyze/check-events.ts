@@ -92,9 +92,7 @@ async function checkReading(
     : history.events;
   const explained = nameOtherKeys(result, () => listRegisters(history, checkSettings));
   // The actions of a test file and the commands of a suite have their own rules for a weak pass.
-  return new OutcomeTally()
-    .addEvents(recorded, request.failedCas === 'observed')
-    .annotate(explained, history.observer === undefined);
+  return new OutcomeTally().addEvents(recorded).annotate(explained, history.observer === undefined);
 }
 
 /** Returns the keys that are registers. A custom model may give the same operations another meaning. */
@@ -104,9 +102,10 @@ function listRegisters(
 ): RegisterKey[] {
   return (typeof model === 'object' ? [] : callsByKey(events)).flatMap(({ key, calls }) => {
     const columns = registerColumns(calls, initial ?? header.initial ?? null);
-    return isInapplicable(columns)
-      ? []
-      : { key, columns, event: calls.map(({ invoke }) => invoke.index) };
+    const event = calls.map(({ invoke }) =>
+      invoke.process === INITIAL_PROCESS ? -1 : invoke.index,
+    );
+    return isInapplicable(columns) ? [] : { key, columns, event };
   });
 }
 

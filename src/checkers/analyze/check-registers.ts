@@ -28,9 +28,6 @@ import { mayStartAtZero, observesZero } from './initial-values.ts';
 import { OutcomeTally } from './outcome-tally.ts';
 import { decline } from '../decline.ts';
 
-/** The general checker reads the errors of failed operations only in a history with at most this many operations. */
-const MAX_REREAD_FOR_ERRORS = 1_000_000;
-
 export class RegisterCheck implements PartConsumer {
   readonly supports = isRegisterOperation;
   readonly #job: CheckJob;
@@ -73,11 +70,11 @@ export class RegisterCheck implements PartConsumer {
   async finish(rest: ColumnarHistory): Promise<CheckResult> {
     this.#countOutcomes(rest);
     const [summary, check] = await this.#checkPart(rest, this.#summary !== undefined);
-    const baseVerdict = buildVerdict(summary, check.context);
-    const isWeakInDoubt = this.#tally.areMostKeysSilent && this.#tally.mayLackMismatches;
-    if (baseVerdict.valid === true && isWeakInDoubt && summary.operations <= MAX_REREAD_FOR_ERRORS)
-      decline('a failed cas may be the only response of a key');
-    const verdict = { ...baseVerdict, checkMs: this.#elapsedMs, workers: this.#workers };
+    const verdict = {
+      ...buildVerdict(summary, check.context),
+      checkMs: this.#elapsedMs,
+      workers: this.#workers,
+    };
     const { header, hasHeader, nemesis, split } = rest;
     const model = this.#job.model ?? inferRegisterModel(rest);
     const reading = hasHeader
@@ -108,7 +105,7 @@ export class RegisterCheck implements PartConsumer {
 
   #countOutcomes(part: ColumnarHistory): void {
     const operationNames = part.operationNames.map(canonicalName);
-    this.#tally.addColumns({ ...part, operationNames }, this.#job.request.failedCas === 'observed');
+    this.#tally.addColumns({ ...part, operationNames });
   }
 
   #notes(history: ColumnarHistory): string[] {

@@ -52,6 +52,7 @@ export interface CheckResult {
   readonly verdict: Verdict;
   /** The counts for the whole history. They are absent if the check was terminated. */
   readonly outcomes?: Readonly<OutcomeCounts>;
+  readonly hasTransactions?: boolean;
   /** Notes on how the file was read and how the model was chosen. */
   readonly notes: readonly string[];
   /** A summary of how a file from another tool was understood. It is absent if the file has a hermes header. */

@@ -276,6 +276,33 @@ function withNoOps(family: histories.Family): histories.Family {
   };
 }
 
+/** Adds updates that store nil, 0 or the initial value to a counter, on which nil is equivalent to 0. */
+function withResets(initial: Value): histories.Family {
+  const counter = histories.counterFamily(1, initial);
+  const register = histories.registerFamily(0, initial);
+  const draw = (r: Random): Value => r.pick([null, 0, initial]);
+  return {
+    name: `${counter.name}, with resets`,
+    initial,
+    op(r, n) {
+      const resets = [
+        { f: 'getset', key: 1, value: draw(r) },
+        { f: 'cas', key: 1, value: [draw(r), draw(r)] },
+        { f: 'write', key: 1, value: draw(r) },
+      ];
+      if (n === 1) return { f: 'add', key: 1, value: 1 };
+      return r.chance(1, 2) ? r.pick(resets) : counter.op(r, n);
+    },
+    apply: (state, op) => (op.f === 'add' ? counter : register).apply(state, op),
+    randomOutcome(r, op, n) {
+      if (op.f === 'getset') return { type: 'ok', value: op.value, result: draw(r) };
+      return ['add', 'read'].includes(op.f)
+        ? counter.randomOutcome(r, op, n)
+        : { type: 'ok', value: op.value };
+    },
+  };
+}
+
 const FAMILIES = [
   ['cas-register', histories.registerFamily(0)],
   ['cas-register', histories.registerFamily(0, 0)],
@@ -283,6 +310,7 @@ const FAMILIES = [
   ['cas-register', histories.registerFamily(5, 1)],
   ['cas-register', withNoOps(histories.registerFamily(0))],
   ['cas-register', histories.mixedFamily(null)],
+  ...[null, 0, 1].map((initial) => ['cas-register', withResets(initial)] as const),
   ['counter', histories.counterFamily(1, null, 7)],
   ['append-list', histories.listFamily(5)],
   ['queue', histories.queueFamily(true, 0, true)],

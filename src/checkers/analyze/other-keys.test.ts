@@ -35,3 +35,11 @@ describe.each([false, true])('with verify: %s', (verify) => {
     expect(explanation).not.toContain('another key');
   });
 });
+
+test('an initial value was not written to another key', async () => {
+  const explanation = await checkText(edn('0 write [1 10]', '0 write [2 11]', READ), {
+    initials: { 1: 5, 2: 20 },
+  });
+  expect(explanation).toMatch(/^false/);
+  expect(explanation).not.toContain('another key');
+});

@@ -10,7 +10,7 @@ import type { CheckResult } from './check-types.ts';
 export interface RegisterKey {
   readonly key: KeyName;
   readonly columns: Columns;
-  /** The event index of the invocation of each row. */
+  /** The event index of the invocation of each row, or -1 if the row stands for an initial value. */
   readonly event: ArrayLike<number>;
 }
 
@@ -45,7 +45,7 @@ export function nameOtherKeys(
     const value = observedValue(read);
     const [write, ...others] = writers.get(valueId(value)) ?? [];
     if (write === undefined || others.length > 0 || write.key === anomaly.key) return anomaly;
-    if (write.event > (read.end?.index as number)) return anomaly;
+    if (write.event === -1 || write.event > (read.end?.index as number)) return anomaly;
     const why = `${anomaly.why} The value ${formatValue(value)} was ${write.isCertain ? 'written' : 'sent'} to another key: key ${write.key}, at event ${write.event}.`;
     return { ...anomaly, why };
   });

@@ -11,12 +11,8 @@ import type { CheckJob } from './check-types.ts';
 const dir = testDirectory();
 const path = join(dir, 'history.jsonl');
 
-/** Each operation is `TYPE F KEY VALUE [FIELD…]`. Every cas that fails has the given error. */
-async function check(
-  operations: readonly string[],
-  job: Partial<CheckJob> = {},
-  error = 'refused',
-) {
+/** Each operation is `TYPE F KEY VALUE [FIELD…]`. */
+async function check(operations: readonly string[], job: Partial<CheckJob> = {}) {
   const lines = operations.flatMap((operation, process) => {
     const [type, f, key, value, ...rest] = operation.split(' ');
     const keyField = f === 'txn' ? '' : `key=${key}`;
@@ -28,7 +24,7 @@ async function check(
   const events = parseEvents(lines.join('\n')).map(({ key, ...event }) => ({
     ...event,
     ...(event.f !== 'txn' && { key }),
-    ...(event.type === 'fail' && { error }),
+    ...(event.type === 'fail' && { error: 'refused' }),
   }));
   writeFileSync(
     path,
@@ -59,15 +55,15 @@ test('counts the successes of valid and invalid histories', async () => {
 
 test('a pass is weak if updates were tried and none succeeded', async () => {
   const failed = ['info write 1 1', 'fail cas 1 [3,4] observed=null', 'ok read 1 null'];
-  const weakReason = expect.stringContaining('no cas or write succeeded in 2 attempts');
+  const weakReason = expect.stringContaining('no cas or write was acknowledged in 2 attempts');
   expect(await check(failed)).toMatchObject({ valid: true, weakReason, declined: undefined });
-  expect((await check(['ok read 1 null'])).weakReason ?? '').not.toContain('succeeded');
+  expect((await check(['ok read 1 null'])).weakReason ?? '').not.toContain('acknowledged');
 });
 
 test('the initial values of --init are not successful updates', async () => {
   expect(await check(['fail write 1 2', 'ok read 1 5'], { initials: { 1: 5 } })).toMatchObject({
     succeeded: 1,
-    weakReason: expect.stringContaining('no write succeeded in 1 attempt'),
+    weakReason: expect.stringContaining('no write was acknowledged in 1 attempt'),
   });
 });
 
@@ -80,14 +76,14 @@ test('a pass is weak if more than half of the keys never responded', async () =>
   expect((await check([...SERVED, 'info write 2 2'])).weakReason).toBeUndefined();
 });
 
-test('a mismatch is a response, but another failure of a cas is not', async () => {
-  const failed = ['fail cas 2 [1,2]', 'fail cas 3 [1,2]'];
-  const observed = failed.map((operation) => `${operation} observed=null`);
-  expect((await check([...SERVED, ...failed])).weakReason).toBe('2 of 3 keys never responded');
-  expect((await check([...SERVED, ...failed], {}, 'mismatch')).weakReason).toBeUndefined();
-  expect((await check([...SERVED, ...observed])).weakReason).toBeUndefined();
-  const request = { failedCas: 'observed' } as const;
-  expect((await check([...SERVED, ...failed], { request })).weakReason).toBeUndefined();
+test('a failed cas is a response, and the file is read only once', async () => {
+  const failed = await check([...SERVED, 'fail cas 2 [1,2]', 'fail cas 3 [1,2]']);
+  expect(failed).toMatchObject({ valid: true, weakReason: undefined, declined: undefined });
+});
+
+test('does not deny that an indeterminate write took effect', async () => {
+  const { weakReason } = await check(['info write 1 1', 'ok read 1 1']);
+  expect(weakReason).toContain('no write was acknowledged in 1 attempt');
 });
 
 test('a transaction is an update if it writes', async () => {
@@ -96,7 +92,7 @@ test('a transaction is an update if it writes', async () => {
   expect(await check(['info txn - [["append",1,1]]', read], { model })).toMatchObject({
     valid: true,
     succeeded: 1,
-    weakReason: expect.stringContaining('no update succeeded in 1 attempt'),
+    weakReason: expect.stringContaining('no update was acknowledged in 1 attempt'),
     declined: undefined,
   });
 });
@@ -108,6 +104,6 @@ test('an unfamiliar operation that succeeds does not vouch for one that never do
     "export default { name: 'anything', init: 0, step: (s) => s, key: () => 0 };",
   );
   const { weakReason } = await check(['info store 1 1', 'ok fetch 1 null'], { model });
-  expect(weakReason).toBe('no store succeeded in 1 attempt');
+  expect(weakReason).toBe('no store was acknowledged in 1 attempt');
   expect((await check(['ok store 1 1', 'ok fetch 1 1'], { model })).weakReason).toBeUndefined();
 });

@@ -18,25 +18,25 @@ const UPDATES: ReadonlySet<string> = new Set(
 );
 
 export class OutcomeTally {
-  /** Whether a key may lack a response only because the columnar form omits the error of a failed cas. */
-  mayLackMismatches = false;
+  #hasTransactions = false;
   readonly #byName = new Map<string, OutcomeCounts>();
   #keys = 0;
   #silentKeys = 0;
 
-  /** With `isCasObserved`, every failed cas is a mismatch. */
-  addEvents(events: readonly HistoryEvent[], isCasObserved: boolean): this {
+  /** Every failed cas counts as a response, as it must in the columnar form, which omits errors. */
+  addEvents(events: readonly HistoryEvent[]): this {
     const responded = new Map<HistoryEvent['key'], boolean>();
     const open = new Map<HistoryEvent['process'], OutcomeCounts>();
     for (const event of events) {
       const { type, f, key, process } = event;
       if (type === 'invoke') {
         const counts = this.#counts(f === 'txn' ? classifyTxn(event.value) : f);
+        this.#hasTransactions ||= f === 'txn';
         counts.invoked++;
         open.set(process, counts);
       } else if (type === 'ok') (open.get(process) ?? this.#counts(f)).succeeded++;
       if (responded.get(key) === true) continue;
-      const isMismatch = type === 'fail' && (event.mismatch ?? (isCasObserved && f === 'cas'));
+      const isMismatch = type === 'fail' && (f === 'cas' || event.mismatch === true);
       responded.set(key, isMismatch || isResponse(f, event));
     }
     for (const isResponsive of responded.values()) this.#addKey(isResponsive);
@@ -44,10 +44,7 @@ export class OutcomeTally {
   }
 
   /** The parts of a history must have different keys. */
-  addColumns(
-    { operations, operationNames, perKey }: ColumnarHistory,
-    isCasObserved: boolean,
-  ): void {
+  addColumns({ operations, operationNames, perKey }: ColumnarHistory): void {
     const byKind = new Int32Array(4 * operationNames.length);
     const responded = new Uint8Array(perKey.length);
     const isCas = operationNames.map((f) => f === 'cas');
@@ -56,20 +53,18 @@ export class OutcomeTally {
         const kind = ops[at + KIND] as number;
         const key = (ops[at + KEY] as number) + 1;
         (byKind[kind] as number)++;
-        if ((kind & 3) === OK || ((kind & 3) === FAIL && ops[at + RESULT] !== NONE))
-          responded[key] = 1;
-        else if ((kind & 3) === FAIL && isCas[kind >> 2] === true && responded[key] !== 1)
-          responded[key] = isCasObserved ? 1 : 2;
+        const isMismatch = isCas[kind >> 2] === true || ops[at + RESULT] !== NONE;
+        if ((kind & 3) === OK || ((kind & 3) === FAIL && isMismatch)) responded[key] = 1;
       }
     byKind.forEach((n, kind) =>
       this.#add(operationNames[kind >> 2] as string, n, (kind & 3) === OK),
     );
     perKey.forEach((n, key) => n > 0 && this.#addKey(responded[key] === 1));
-    this.mayLackMismatches ||= responded.includes(2);
   }
 
   /** The keys of transactions are not counted, because an abort may or may not be a response. */
   addTxns({ n, type, first, end, f }: Txns): this {
+    this.#hasTransactions = true;
     for (let t = 0; t < n; t++) {
       let m = first[t] as number;
       while (m < (end[t] as number) && f[m] !== WRITE) m++;
@@ -78,23 +73,15 @@ export class OutcomeTally {
     return this;
   }
 
-  get areMostKeysSilent(): boolean {
-    return this.#keys > 1 && 2 * this.#silentKeys > this.#keys;
-  }
-
   /** Adds the counts to a result. Unless `mayWeaken` is false, they can also make a pass weak. */
   annotate(result: CheckResult, mayWeaken = true): CheckResult {
     const { verdict } = result;
     const outcomes = sumCounts([...this.#byName.values()]);
+    const counted = { ...result, outcomes, hasTransactions: this.#hasTransactions };
     const reasons = this.#listWeaknesses();
-    if (verdict.valid !== true || !mayWeaken || reasons.length === 0)
-      return { ...result, outcomes };
+    if (verdict.valid !== true || !mayWeaken || reasons.length === 0) return counted;
     if (verdict.weak === true) reasons.push(explainWeakness(verdict));
-    return {
-      ...result,
-      outcomes,
-      verdict: { ...verdict, weak: true, weakReason: reasons.join('; ') },
-    };
+    return { ...counted, verdict: { ...verdict, weak: true, weakReason: reasons.join('; ') } };
   }
 
   /** Any unfamiliar operation may be the only update, so each must succeed unless a familiar update did. */
@@ -104,8 +91,10 @@ export class OutcomeTally {
     const attempts = plural(sumCounts([...failed.values()]).invoked, 'attempt');
     const reasons: string[] = [];
     if (failed.size > 0 && tried.every(([f]) => failed.has(f) || !UPDATES.has(f)))
-      reasons.push(`no ${[...failed.keys()].toSorted().join(' or ')} succeeded in ${attempts}`);
-    if (this.areMostKeysSilent)
+      reasons.push(
+        `no ${[...failed.keys()].toSorted().join(' or ')} was acknowledged in ${attempts}`,
+      );
+    if (this.#keys > 1 && 2 * this.#silentKeys > this.#keys)
       reasons.push(`${count(this.#silentKeys)} of ${plural(this.#keys, 'key')} never responded`);
     return reasons;
   }

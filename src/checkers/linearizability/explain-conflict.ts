@@ -146,7 +146,10 @@ function explainInverted(before: Call, after: Call, links: readonly Call[]): str
     links.length === 0
       ? ''
       : ` (via ${joinList(links.slice(0, 3).map((link) => describeOperation(link)))})`;
-  if (writes(before, observedValue(after)))
+  // On a counter, nil is equivalent to 0, so an update from one to the other produces no value.
+  const [from, to] = replacedValues(before) ?? [];
+  const isZeroKept = [from, to].every((value) => value === null || value === 0);
+  if (!isZeroKept && writes(before, observedValue(after)))
     return `${describeCall(after)} ${describeOutcome(after)}. However, ${describeCall(before)}, the only operation that produces that value, ${timingClause}.`;
   return `${describeCall(after)} ${describeOutcome(after)}. The values imply that ${describeCall(before)}${chain} came first, but that operation ${timingClause}.`;
 }

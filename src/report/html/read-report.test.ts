@@ -38,6 +38,7 @@ test('check writes a page only for an invalid history', async () => {
   const { page, document } = await writeReportFiles(bad);
   expect(page).toBe(join(dir, 'read-while-invalid.check.html'));
   expect(await readFile(page as string, 'utf8')).toMatch(/class="op strong[^"]* marked/);
+  expect(await readFile(page as string, 'utf8')).toMatch(/succeeded<\/dt>\s*<dd>\d+ operations/);
   expect(document.files).toMatchObject({ page });
   expect(await writeCheckPage(await check('valid.jsonl'))).toBeUndefined();
   await rm(page as string);

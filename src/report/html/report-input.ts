@@ -16,7 +16,7 @@ export interface ReportInput {
   readonly evidenceOnly?: boolean;
   /** The lines of `events.jsonl`, excluding state samples. It is empty for a standalone history. */
   readonly samples: readonly Sample[];
-  readonly verdict: VerdictDocument;
+  readonly verdict: VerdictDocument & { readonly succeeded?: number };
   /** The checker settings, if they differ from the history's header. */
   readonly checkSettings?: CheckSettings | undefined;
   /** The files that exist in the run directory (`there`), and the file of the page being rendered (`here`). */

@@ -153,9 +153,10 @@ function explainVerdict(verdict: VerdictDocument): string {
 }
 
 function summaryLines({ name, verdict, plan, results, history: { header } }: ReportInput): Line[] {
-  const { checkMs, power, consistency } = verdict;
+  const { checkMs, power, consistency, succeeded } = verdict;
   return withText([
     ['run', formatRunDate(name) && name],
+    ['succeeded', succeeded === undefined ? undefined : plural(succeeded, 'operation')],
     ['check time', checkMs === null ? undefined : duration(checkMs)],
     ...modelLines(consistency),
     [
