@@ -2,7 +2,7 @@
  * Sizes the streams in an account that requires `max_bytes`, and keeps them from filling up. A full stream of NATS 2.9
  * drops its oldest messages even under the discard policy `new`, which would look like lost writes.
  */
-import { Definite } from '../../src/cluster/target-api.ts';
+import { Definite, type Op } from '../../src/cluster/target-api.ts';
 
 interface Account {
   readonly storage: number;
@@ -31,6 +31,10 @@ const MAX_STREAM_BYTES = 64 * 2 ** 20;
 const STREAM_SHARE = 1 / 12;
 /** This exceeds what the server stores with a message besides its subject and its value. */
 const OVERHEAD_BYTES = 128;
+/** A workload may fill only this share of a stream, because the final write must succeed on a healthy cluster. */
+const WORKLOAD_SHARE = 0.75;
+/** Only the initial check and the final write use keys from this one on. */
+const FIRST_FRESH_KEY = 1_000_000_000;
 
 /** The capacity of each stream that has a size, by its name. All clients of a stream are in this process. */
 export const capacities = new Map<string, Capacity>();
@@ -45,14 +49,21 @@ export function chooseMaxBytes(info: AccountInfo, replicas: number): number | un
   return Math.max(1, Math.floor(bytes));
 }
 
-/** Counts a message before it is sent. Throws `Definite` if the stream might not have space for it. */
-export function reserveSpace(stream: string, subject: string, value: unknown): void {
+/**
+ * Counts a message before it is sent. Throws `Definite` if the stream might not have space for it. A dequeue releases
+ * no space, because even a confirmed acknowledgement does not show that every replica has removed the message.
+ */
+export function reserveSpace(stream: string, subject: string, { key, value }: Op): void {
   const capacity = capacities.get(stream);
   if (capacity === undefined) return;
   const bytes = Buffer.byteLength(subject + JSON.stringify(value)) + OVERHEAD_BYTES;
   const growth = bytes - (capacity.sizes?.get(subject) ?? 0);
   if (growth <= 0) return;
-  if (capacity.usedBytes + growth > capacity.maxBytes) throw new Definite('the stream is full');
+  if (
+    capacity.usedBytes + growth >
+    capacity.maxBytes * (key < FIRST_FRESH_KEY ? WORKLOAD_SHARE : 1)
+  )
+    throw new Definite("not sent: hermes' own write limit, derived from the account, is reached");
   capacity.usedBytes += growth;
   capacity.sizes?.set(subject, bytes);
 }

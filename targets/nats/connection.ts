@@ -15,7 +15,6 @@ const LOGIN_REJECTED = /authorization violation|permissions violation/i;
 export const ERROR_CODES = {
   unavailable: 10_008,
   noMessage: 10_037,
-  noStorage: 10_047,
   noStream: 10_059,
   wrongLastSequence: 10_071,
   /** NATS 2.11 and later reject a conditional write with this code while another write to its key is in flight. */
@@ -41,8 +40,15 @@ export function hasCode(error: unknown, code: keyof typeof ERROR_CODES): boolean
   return error instanceof JetStreamError && error.code === ERROR_CODES[code];
 }
 
+/** A cluster reports this with the code for "no suitable peers", so only the description identifies it. */
+export function lacksStorage(error: unknown): boolean {
+  return error instanceof JetStreamError && error.message.includes('insufficient storage');
+}
+
 export function isRejection(error: unknown): boolean {
-  return error instanceof JetStreamError && !FORMING_CODES.includes(error.code);
+  return (
+    error instanceof JetStreamError && (!FORMING_CODES.includes(error.code) || lacksStorage(error))
+  );
 }
 
 /**

@@ -49,12 +49,13 @@ export async function invoke(context: Context, op: Op, signal: AbortSignal): Pro
 async function publish(
   { connection }: Context,
   { name, prefix }: Stream,
-  { key, value }: Op,
+  op: Op,
   headers?: MsgHdrs,
 ): Promise<number> {
-  reserveSpace(name, `${prefix}.${key}`, value);
+  const subject = `${prefix}.${op.key}`;
+  reserveSpace(name, subject, op);
   const options = { timeout: PUBLISH_TIMEOUT_MS, ...(headers && { headers }) };
-  return (await requestJson<{ seq: number }>(connection, `${prefix}.${key}`, value, options)).seq;
+  return (await requestJson<{ seq: number }>(connection, subject, op.value, options)).seq;
 }
 
 /** Reads the key, and writes it on condition that its revision has not changed. */

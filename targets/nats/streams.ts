@@ -3,7 +3,7 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import type { NodeInfo } from '../../src/cluster/target-api.ts';
 import { isExternal, runNamespace } from '../shared/run-namespace.ts';
 import { capacities } from './capacity.ts';
-import { hasCode, requestJson } from './connection.ts';
+import { hasCode, lacksStorage, requestJson } from './connection.ts';
 
 export interface Stream {
   readonly name: string;
@@ -79,7 +79,7 @@ export async function createStreams(
       await requestJson(connection, subject, { ...config, ...settings, ...limit }, ADMIN);
     } catch (error) {
       // A client cannot read the server's own limit, nor always what other streams have reserved.
-      if (bytes !== undefined && bytes > MIN_STREAM_BYTES && hasCode(error, 'noStorage'))
+      if (bytes !== undefined && bytes > MIN_STREAM_BYTES && lacksStorage(error))
         capacities.set(name, { maxBytes: Math.floor(bytes / SHRINK_FACTOR), usedBytes: 0, sizes });
       throw error;
     }

@@ -10,6 +10,8 @@ import { freePorts } from '../../src/cluster/ports.ts';
 import { findProgram } from '../../src/cluster/target/find-program.ts';
 import { untilReady } from '../../src/cluster/until-ready.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
+import { FIRST_FRESH_KEY } from '../../src/runner/clients/send.ts';
+import { isRejection, JetStreamError, lacksStorage } from '../nats/connection.ts';
 import { loadUrl, PASSWORD } from './url-client.case.ts';
 
 const program = findProgram({ program: 'nats-server', package: 'nats-server' });
@@ -65,7 +67,7 @@ describe.runIf(program)('nats', () => {
     },
   );
 
-  test('a full stream rejects messages, and keeps those that it has acknowledged', async () => {
+  test('a stream at its limit keeps its messages, and accepts only the final write', async () => {
     const { target, nodes } = await loadUrl({ address: url('tiny') });
     await target.setup?.(nodes, signal);
     const client = await target.connect(nodes[0], signal);
@@ -74,7 +76,10 @@ describe.runIf(program)('nats', () => {
     const fill = async (f: string): Promise<void> => {
       for (let key = 0; key < 200; key++) await client.invoke({ f, key, value: 7 }, signal);
     };
-    for (const f of ['write', 'send']) await expect(fill(f)).rejects.toThrow('the stream is full');
+    for (const f of ['write', 'send', 'enqueue']) {
+      await expect(fill(f)).rejects.toThrow("hermes' own write limit");
+      await client.invoke({ f, key: FIRST_FRESH_KEY, value: 7 }, signal);
+    }
     expect(await client.invoke({ f: 'read', key: 0, value: null }, signal)).toBe(7);
     expect(await client.invoke({ f: 'poll', key: 0, value: 0 }, signal)).toEqual([[1, 7]]);
     // An overwrite needs no further space.
@@ -86,6 +91,15 @@ describe.runIf(program)('nats', () => {
     expect(code).toBe(254);
     expect(stderr).toMatch(/keeps rejecting the set-up: maximum number of\s+streams/);
   });
+});
+
+test.each([
+  [10_047, 'insufficient storage resources available', true],
+  [10_005, 'no suitable peers for placement, insufficient storage', true],
+  [10_005, 'no suitable peers for placement, peer offline', false],
+])('recognizes whether error %d (%s) reports a lack of storage', (code, description, expected) => {
+  const error = new JetStreamError(description, code);
+  expect([lacksStorage(error), isRejection(error)]).toEqual([expected, expected]);
 });
 
 test('the signal ends a login to a server that never responds', async () => {
