@@ -64,6 +64,12 @@ test.each([
   ['${WORD:-made-up}', ['first', 'second', 'made-up']],
   ['${MISSING-${WORD:+made-up}}', ['made-up']],
   ['${INDIRECT}', ['inherited!']],
+  ['${INHERITED:?is required}', ['inherited']],
+  ['${MISSING:?is required}', ['']],
+  ['order-$9fKq', ['']],
+  ['long-made-up$9fKq', ['long-made-up']],
+  ['redis://app:order-$9fKq@host', ['redis://app:@host']],
+  ['redis://app:$INHERITED@$MISSING', ['redis://app:inherited@']],
 ])('expands %s as any loader may', (value, expected) => {
   const files = [
     { path: '.env', variables: { KEY: value, WORD: 'first', INDIRECT: '$INHERITED!' } },

@@ -12,11 +12,16 @@ const MAX_FILE_BYTES = 1e6;
  */
 const DEFINITION =
   /^(?:export )?(\w+)(?: ?= ?|: )(?:"(.*?)"|'(.*?)'|([^\s"'#]\S*(?: +[^\s#]\S*)*))/gm;
-/** An innermost `$NAME`, `${NAME}`, `${NAME:-default}` or `${NAME:+alternative}`. The colon is optional. */
-const REFERENCE = /(?<!\\)\$(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
+/** An innermost `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:+alternative}` or `${NAME:?message}`. The colon is optional. */
+const REFERENCE = /(?<!\\)\$(?:(\w+)|\{(\w+)(?::?([-+?])([^{}]*))?\})/g;
 /** These limits end the expansion of variables that refer to each other. */
 const MAX_DEPTH = 8;
 const MAX_EXPANDED_LENGTH = 8192;
+/** Marks the position of an undefined reference. No variable can contain this character. */
+const UNDEFINED = '\0';
+/** A shorter remainder, such as `order-` of `order-$9fKq`, may occur in ordinary data, which masking would corrupt. */
+const MIN_TRUNCATED_LENGTH = 12;
+const URL_PASSWORD = /(?<=:)[^:@]+(?=@)/g;
 
 type Variables = Record<string, string>;
 
@@ -72,10 +77,18 @@ function expand(
 ): string {
   let text = value;
   for (let depth = 0; depth < MAX_DEPTH && text.length <= MAX_EXPANDED_LENGTH; depth++)
-    text = text.replaceAll(REFERENCE, (_, bare?: string, name = bare, sign = '', word = '') =>
-      sign === '+' ? (lookUp(name, '') ? word : '') : lookUp(name, word) || word,
-    );
-  return text.replaceAll(String.raw`\$`, '$');
+    text = text.replaceAll(REFERENCE, (_, bare?: string, name = bare, sign = '', word = '') => {
+      if (sign === '+') return lookUp(name, '') ? word : '';
+      return sign === '-' ? lookUp(name, word) || word : (lookUp(name, '') ?? UNDEFINED);
+    });
+  return dropIfTruncated(
+    text.replaceAll(String.raw`\$`, '$').replaceAll(URL_PASSWORD, dropIfTruncated),
+  );
+}
+
+function dropIfTruncated(text: string): string {
+  const remainder = text.replaceAll(UNDEFINED, '');
+  return remainder === text || remainder.length >= MIN_TRUNCATED_LENGTH ? remainder : '';
 }
 
 function listAncestors(directory: string): string[] {
