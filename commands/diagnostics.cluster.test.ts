@@ -22,7 +22,7 @@ function writeTarget(name: string, members: string): string[] {
   return ['--target', file, '--runtime', 'process'];
 }
 
-test('a hunt ends after the first round if setup cannot be repeated, and names isolatesRuns', async () => {
+test('a hunt ends after two rounds if setup cannot be repeated, and names isolatesRuns', async () => {
   const target = writeTarget(
     'shared',
     `isolatesRuns: true,
@@ -31,7 +31,7 @@ test('a hunt ends after the first round if setup cannot be repeated, and names i
   const flags = ['--for', '1h', '--jobs', '1', '--seed', '1', '--store', join(dir, 'hunt')];
   const { code, stdout } = await start(['hunt', ...target, ...flags, '--json'], env).ended;
   const { runs, why, notes } = JSON.parse(stdout) as HuntResult;
-  expect([code, runs.wasted]).toEqual([2, 1]);
+  expect([code, runs.wasted]).toEqual([2, 2]);
   expect(why).toMatch(/isolatesRuns.*already initialized/);
   expect(notes.join()).toContain('node.sharedWith');
 });

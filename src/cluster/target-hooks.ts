@@ -19,7 +19,8 @@ export class SharedSetupError extends UserError {
       'setup() is called again for each run that shares the cluster. Skip its one-time steps if node.sharedWith is set, or remove isolatesRuns.';
     super(
       `with isolatesRuns, a repeated setup() failed: ${message}`,
-      hint === undefined ? fix : `${fix}\n${hint}`,
+      // A stack trace would include the frames of hermes' own bundle.
+      hint === undefined || hint.startsWith('at ') ? fix : `${fix}\n${hint}`,
     );
   }
 }

@@ -1,11 +1,13 @@
 /** Tests how the loop spends its budget, in virtual time. `commands/hunt.cluster.test.ts` uses real workers. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { UserError } from '../../base/user-error.ts';
+import { SharedSetupError } from '../../cluster/target-hooks.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import { JobLimit } from '../trials/job-limit.ts';
 import { createCut } from '../diagnosis/recipe.case.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
-import type { RunTask, ShrinkTask, TrialTask } from './hunt-task.ts';
+import { createWastedRound, type RunTask, type ShrinkTask, type TrialTask } from './hunt-task.ts';
 import { conclude } from './hunt-verdict.ts';
 
 type Task = RunTask | ShrinkTask | TrialTask;
@@ -59,6 +61,7 @@ async function runLoop(
     if (task.kind === 'shrink') return shrinks?.shift();
     if (task.kind === 'trial') return { outcome: 'passed' };
     const run = runs[started.length - 1] ?? PASSED;
+    if (run instanceof SharedSetupError) return { ...createWastedRound(run), canShare: false };
     if (run instanceof Error) throw run;
     const isKept = run === FAILED && task.saturated.length === 0;
     const recorded = {
@@ -162,6 +165,14 @@ test('the hunt gives up after ten successive errors, and cannot pass', async () 
     valid: 'unknown',
     why: expect.stringMatching(/ended early.*docker does not respond/),
   });
+});
+
+test('the hunt gives up only if a repeated setup fails in two successive rounds', async () => {
+  const error = new SharedSetupError(new UserError('no leader', 'at setUp (chunk.js:1:1)'));
+  expect(error.hint).not.toContain('chunk.js');
+  const { tally } = await runLoop([new Error('the port is in use'), error, PASSED, error]);
+  expect(tally.runs).toMatchObject({ wasted: 3, passed: 26 });
+  expect((await runLoop([error, error])).started).toHaveLength(2);
 });
 
 test('a failure on a shared cluster is repeated on a new one until that succeeds', async () => {

@@ -64,6 +64,8 @@ const MAX_SHRINK_SHARE = 0.3;
 const MAX_WASTED_AT_START = 6;
 /** The hunt also gives up after this many successive rounds that end with an error, as they do if Docker hangs. */
 const MAX_SUCCESSIVE_ERRORS = 10;
+/** It gives up sooner if a repeated `setup` has never succeeded, because nearly every round would then fail. */
+const MAX_SETUP_ERRORS = 2;
 /** A hunt of a test gives up sooner if it starts with such rounds, because each one starts the whole application. */
 const MAX_TEST_ERRORS = 2;
 /** The hunt ends at this many groups, which bounds its use of the disk. */
@@ -106,7 +108,7 @@ export class HuntLoop {
   #finishedRounds = 0;
   #hasFinalWaste = false;
   #hasShared = false;
-  #errors = { count: 0, endMs: 0 };
+  #errors = { count: 0, inSetup: 0, endMs: 0 };
   #shortestRunMs = 0;
   #reactionMs = 0;
   readonly #powerLosses: boolean[] = [];
@@ -228,12 +230,13 @@ export class HuntLoop {
   #countErrors({ error, canShare }: RoundOutcome, startMs: number, endMs: number): void {
     this.#hasShared ||= canShare === true;
     if (error === undefined) {
-      this.#errors.count = 0;
+      this.#errors.count = this.#errors.inSetup = 0;
       return;
     }
-    if (startMs >= this.#errors.endMs) this.#errors = { count: this.#errors.count + 1, endMs };
-    // A `setup` that has never succeeded for a run would fail in nearly every round.
-    if (this.#errors.count >= MAX_SUCCESSIVE_ERRORS || (canShare === false && !this.#hasShared))
+    const inSetup = canShare === false && !this.#hasShared ? this.#errors.inSetup + 1 : 0;
+    if (startMs >= this.#errors.endMs)
+      this.#errors = { count: this.#errors.count + 1, inSetup, endMs };
+    if (this.#errors.count >= MAX_SUCCESSIVE_ERRORS || this.#errors.inSetup >= MAX_SETUP_ERRORS)
       this.tally = { ...this.tally, coverage: { ...this.tally.coverage, gaveUp: error } };
   }
 
