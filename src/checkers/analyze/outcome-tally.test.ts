@@ -81,6 +81,13 @@ test('a failed cas is a response, and the file is read only once', async () => {
   expect(failed).toMatchObject({ valid: true, weakReason: undefined, declined: undefined });
 });
 
+test('a failed cas is no response if the other operations on its key failed too', async () => {
+  const refused = [2, 3].flatMap((key) => [`fail cas ${key} [1,2]`, `fail write ${key} 1`]);
+  expect((await check([...SERVED, ...refused])).weakReason).toContain(
+    '2 of 3 keys never responded',
+  );
+});
+
 test('does not deny that an indeterminate write took effect', async () => {
   const { weakReason } = await check(['info write 1 1', 'ok read 1 1']);
   expect(weakReason).toContain('no write was acknowledged in 1 attempt');

@@ -17,15 +17,19 @@ const UPDATES: ReadonlySet<string> = new Set(
   'update write put cas getset add append enqueue push acquire transfer send'.split(' '),
 );
 
+/** The outcomes that a key has had, as bits. */
+const RESPONSE = 1;
+const FAILED_CAS = 2;
+const NO_RESPONSE = 4;
+
 export class OutcomeTally {
   #hasTransactions = false;
   readonly #byName = new Map<string, OutcomeCounts>();
   #keys = 0;
   #silentKeys = 0;
 
-  /** Every failed cas counts as a response, as it must in the columnar form, which omits errors. */
   addEvents(events: readonly HistoryEvent[]): this {
-    const responded = new Map<HistoryEvent['key'], boolean>();
+    const byKey = new Map<HistoryEvent['key'], number>();
     const open = new Map<HistoryEvent['process'], OutcomeCounts>();
     for (const event of events) {
       const { type, f, key, process } = event;
@@ -35,31 +39,31 @@ export class OutcomeTally {
         counts.invoked++;
         open.set(process, counts);
       } else if (type === 'ok') (open.get(process) ?? this.#counts(f)).succeeded++;
-      if (responded.get(key) === true) continue;
-      const isMismatch = type === 'fail' && (f === 'cas' || event.mismatch === true);
-      responded.set(key, isMismatch || isResponse(f, event));
+      byKey.set(key, (byKey.get(key) ?? 0) | classifyOutcome(event));
     }
-    for (const isResponsive of responded.values()) this.#addKey(isResponsive);
+    for (const outcomes of byKey.values()) this.#addKey(outcomes);
     return this;
   }
 
   /** The parts of a history must have different keys. */
   addColumns({ operations, operationNames, perKey }: ColumnarHistory): void {
     const byKind = new Int32Array(4 * operationNames.length);
-    const responded = new Uint8Array(perKey.length);
+    const byKey = new Uint8Array(perKey.length);
     const isCas = operationNames.map((f) => f === 'cas');
     for (const [ops] of operations.chunks())
       for (let at = 0; at < ops.length; at += STRIDE) {
         const kind = ops[at + KIND] as number;
         const key = (ops[at + KEY] as number) + 1;
         (byKind[kind] as number)++;
-        const isMismatch = isCas[kind >> 2] === true || ops[at + RESULT] !== NONE;
-        if ((kind & 3) === OK || ((kind & 3) === FAIL && isMismatch)) responded[key] = 1;
+        const hasFailed = (kind & 3) === FAIL;
+        const failure = hasFailed && isCas[kind >> 2] === true ? FAILED_CAS : NO_RESPONSE;
+        const hasResponse = (kind & 3) === OK || (hasFailed && ops[at + RESULT] !== NONE);
+        (byKey[key] as number) |= hasResponse ? RESPONSE : failure;
       }
     byKind.forEach((n, kind) =>
       this.#add(operationNames[kind >> 2] as string, n, (kind & 3) === OK),
     );
-    perKey.forEach((n, key) => n > 0 && this.#addKey(responded[key] === 1));
+    perKey.forEach((n, key) => n > 0 && this.#addKey(byKey[key] as number));
   }
 
   /** The keys of transactions are not counted, because an abort may or may not be a response. */
@@ -109,10 +113,18 @@ export class OutcomeTally {
     if (isOk) counts.succeeded += n;
   }
 
-  #addKey(isResponsive: boolean): void {
+  /** The columnar form omits errors, so a failed cas is taken for a mismatch unless the key's other operations failed too. */
+  #addKey(outcomes: number): void {
     this.#keys++;
-    if (!isResponsive) this.#silentKeys++;
+    if ((outcomes & RESPONSE) === 0 && outcomes !== FAILED_CAS) this.#silentKeys++;
   }
+}
+
+function classifyOutcome(event: HistoryEvent): number {
+  const { type, f, observed, mismatch } = event;
+  if (type === 'invoke') return 0;
+  if (type === 'fail' && f === 'cas' && observed === undefined) return FAILED_CAS;
+  return (type === 'fail' && mismatch === true) || isResponse(f, event) ? RESPONSE : NO_RESPONSE;
 }
 
 /** Returns the name under which a transaction is counted. It remains `txn` if its micro-operations are unfamiliar. */
