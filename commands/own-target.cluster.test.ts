@@ -94,5 +94,6 @@ test('a repeated request does not apply a fault after it has been healed', async
     const ended = await hermes(`cluster ${line}`, env);
     expect(ended.code, ended.stdout + ended.stderr).toBe(0);
   }
-  await expect.poll(read, POLL).toMatch(/^(send apply )+undo $/);
+  // The first request has timed out, so the undo is repeated.
+  await expect.poll(read, POLL).toMatch(/^(send apply )+undo undo $/);
 });
