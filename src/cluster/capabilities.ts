@@ -95,8 +95,7 @@ export function computeCapabilities(
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
     'disconnect:clients': NO_CLIENT_RESETS,
-    ...(target.leader === undefined &&
-      fromKeys(listLeaderShapes(FAULT_KINDS), () => noLeader)),
+    ...(target.leader === undefined && fromKeys(listLeaderShapes(FAULT_KINDS), () => noLeader)),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
       isThirdParty(target) && {

@@ -126,6 +126,15 @@ test('panics are found under any node name, but not in the log of the clients', 
   ]);
 });
 
+test('a fatal line counts only for a crashed node whose log has no panic', async () => {
+  for (const name of ['n1', 'n2']) write(name, 'Segmentation fault\n');
+  write('n3', 'Segmentation fault\npanic: later\n');
+  expect(await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, [], ['n2', 'n3'])).toEqual([
+    { node: 'n2', line: 1, excerpt: ['Segmentation fault'], isFatalLine: true },
+    { node: 'n3', line: 2, excerpt: ['panic: later'] },
+  ]);
+});
+
 test('the excerpt of each crashed node has its fatal line, however long the stack trace is', async () => {
   watcher.begin();
   const fatal = { db1: 'Fatal Python error: Segmentation fault', db2: 'panic: nil map' };

@@ -2,6 +2,8 @@
 import type { NodeName } from '../../base/operation.ts';
 
 export interface Panic {
+  /** Whether the line only explains a crash, whose signature remains its exit status. */
+  readonly isFatalLine?: boolean;
   readonly node: NodeName;
   /** The 1-based number of the first log line that matches a panic pattern. */
   readonly line: number;

@@ -15,7 +15,10 @@ const TAIL_LINES = 5;
 const SCANNED_LINES = 200;
 const MAX_LINE_LENGTH = 300;
 
-/** Returns the first panic of each node. `diskErrors` lists the nodes into which a disk error was injected. */
+/**
+ * Returns the first panic of each node, or else the fatal line of one that has `crashed`. `diskErrors` lists the nodes
+ * into which a disk error was injected.
+ */
 export async function findPanics(
   directory: string,
   patterns: readonly RegExp[],
@@ -24,14 +27,19 @@ export async function findPanics(
 ): Promise<Panic[]> {
   if (patterns.length === 0) return [];
   const panics = await Promise.all(
-    nodeLogs(directory).map(([node, file]) =>
-      findPanic(
-        node,
-        redactedLines(file, (line) => line.replace(/\r$/, '')),
-        crashed.includes(node) ? [...patterns, ...FATAL_PATTERNS] : patterns,
-        diskErrors.includes(node),
-      ),
-    ),
+    nodeLogs(directory).map(async ([node, file]) => {
+      const search = (wanted: readonly RegExp[]): Promise<Panic | undefined> =>
+        findPanic(
+          node,
+          redactedLines(file, (line) => line.replace(/\r$/, '')),
+          wanted,
+          diskErrors.includes(node),
+        );
+      const panic = await search(patterns);
+      if (panic !== undefined || !crashed.includes(node)) return panic;
+      const fatal = await search(FATAL_PATTERNS);
+      return fatal && { ...fatal, isFatalLine: true };
+    }),
   );
   return panics.filter((panic) => panic !== undefined);
 }

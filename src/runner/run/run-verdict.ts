@@ -165,7 +165,10 @@ function crashAnomaly(
   const evidence = panic === undefined ? quoteLog(log) : ` ${panicText(panic)}`;
   return {
     type: 'crash',
-    form: panic === undefined ? form : maskNumbers(panic.excerpt[0] ?? ''),
+    form:
+      panic === undefined || panic.isFatalLine === true
+        ? form
+        : maskNumbers(panic.excerpt[0] ?? ''),
     why: `${node} ${event}${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
