@@ -229,7 +229,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
   });
 });
 
-test('a trap finds a crash on a path that only the load takes, and a replay repeats it alone', async () => {
+test('a trap finds a crash on a path that only the load takes, and a replay repeats it alone (nightly)', async () => {
   const directory = save(
     'busy',
     `${PAIRED}, always: ${IS_PAIRED}, faults: ['kill'], concurrency: 1, keys: 2`,
