@@ -63,6 +63,7 @@ function play({
 
 test.each<[string, Scenario]>([
   ['a write during a pause', {}],
+  ['a denied lock during a pause', { op: { f: 'acquire', error: 'held' }, type: 'fail' }],
   ['a write during a kill', { faults: [{ kind: 'kill' }] }],
   ['an append in a transaction during a pause', { op: { f: 'txn', value: [['append', 1, 2]] } }],
 ])('%s of all nodes makes the fault ineffective', (_, scenario) => {
@@ -73,6 +74,7 @@ test.each<[string, Scenario]>([
 test.each<[string, Scenario]>([
   ['an operation that began before the injection was confirmed', { invokedNs: 105 }],
   ['an operation that completed during the healing', { completedNs: 205 }],
+  ['a lock that failed to connect', { op: { f: 'acquire', error: 'refused' }, type: 'fail' }],
   ['an indeterminate operation', { type: 'info' }],
   ['a read, which a cache may serve', { op: { f: 'read' } }],
   ['a dequeue, which a client may have prefetched', { op: { f: 'dequeue' } }],

@@ -2,6 +2,7 @@
  * Notices a kill or a pause that has not stopped the system, as happens if a node's command only controls a server that
  * runs elsewhere. It requires an operation that nothing else can explain.
  */
+import { isResponse } from '../../base/outcomes.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
@@ -25,9 +26,11 @@ export function createMissDetector(
   return (event, access) => {
     // The response to an earlier invocation may have been in flight, and the action of a test file may use any service.
     if (event.type === 'invoke' && event.id === undefined) invokers.add(event.process);
-    // A client may serve a read from its cache, but it cannot acknowledge an update by itself.
-    if (access !== 'update' || mayBePrefetched(event) || !invokers.has(event.process))
-      return undefined;
+    // A client may serve a read from its cache, but it cannot decide an update by itself. A denial counts too, because
+    // a lock may be held throughout the fault.
+    const isDenied = access === 'attempt' && event.type === 'fail' && isResponse(event.f, event);
+    const isDecided = access === 'update' || isDenied;
+    if (!isDecided || mayBePrefetched(event) || !invokers.has(event.process)) return undefined;
     const state = fault.kind === 'kill' ? 'down' : 'paused';
     return `a client of ${event.node} completed an update (${event.f}) while all nodes were ${state}, so the server must be running elsewhere, such as in a container`;
   };
