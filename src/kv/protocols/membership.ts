@@ -23,6 +23,8 @@ export interface View {
   readonly gen: Readonly<Record<NodeId, number>>;
   /** The highest incarnation of each id that has ever been in a view. */
   readonly maxInc: Readonly<Record<NodeId, number>>;
+  /** The ids outside the view that were running and had not left, and so still count as replicas (V-3). It is never empty. */
+  readonly evicted?: readonly NodeId[];
 }
 
 /** The notifications that the membership service sends to the data path. */
@@ -94,6 +96,7 @@ export interface MembershipStatus {
   readonly acceptors?: readonly NodeId[];
   /** The node's voting status. `lost` means that it was an acceptor but lost its disk, so it must not vote. */
   readonly vote?: 'yes' | 'none' | 'lost';
+  readonly counters?: Readonly<Record<string, number>>;
 }
 
 export interface Boot<R> {
@@ -127,6 +130,11 @@ export function isSweep({ epoch, full, gen }: View): boolean {
 /** Reports whether the incarnation is in the view, as either a full member or a shadow. */
 export function isMember({ full, shadow }: View, ref: NodeRef): boolean {
   return includesRef(full, ref) || includesRef(shadow, ref);
+}
+
+/** Lists the ids of the full members and the shadows. */
+export function listMemberIds({ full, shadow }: Pick<View, 'full' | 'shadow'>): NodeId[] {
+  return [...full, ...shadow].map(({ id }) => id);
 }
 
 export function includesRef(refs: readonly NodeRef[], { id, inc }: NodeRef): boolean {

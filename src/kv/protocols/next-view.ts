@@ -1,14 +1,15 @@
 import type { NodeId, NodeRef } from '../../base/operation.ts';
-import type { View } from './membership.ts';
+import { type View, listMemberIds } from './membership.ts';
 
 /**
  * Builds the successor of `before` with these members. Existing members keep their generation, and new ones get the new
- * epoch.
+ * epoch. The `replicas` that are not among them are recorded as evicted.
  */
 export function nextView(
   before: View,
   full: readonly NodeRef[],
   shadow: readonly NodeRef[] = [],
+  replicas: readonly NodeId[] = before.evicted ?? [],
 ): View {
   const epoch = before.epoch + 1;
   const previousIncarnations = new Map(
@@ -20,7 +21,9 @@ export function nextView(
     gen[id] = previousIncarnations.get(id) === inc ? (before.gen[id] ?? epoch) : epoch;
     maxInc[id] = Math.max(maxInc[id] ?? 0, inc);
   }
-  return { epoch, full, shadow, gen, maxInc };
+  const members = listMemberIds({ full, shadow });
+  const evicted = replicas.filter((id) => !members.includes(id));
+  return { epoch, full, shadow, gen, maxInc, ...(evicted.length > 0 && { evicted }) };
 }
 
 /** Builds the view of a sweep, in which the members of a view without shadows all start a new generation. */

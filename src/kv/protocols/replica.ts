@@ -253,5 +253,6 @@ function buildStatus<C extends DataPath>(
     leaseLeftUs: leaseUntilUs === Infinity ? null : Math.max(0, leaseUntilUs - nowUs),
     ...standing,
     ...dataStatus,
+    counters: { ...dataStatus.counters, ...standing.counters },
   };
 }

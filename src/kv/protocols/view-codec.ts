@@ -30,11 +30,28 @@ const TABLE: Codec<Readonly<Record<NodeId, number>>> = {
   read: (r) => Object.fromEntries(readList(r, () => [r.uint(), r.uint()] as const, MAX_NODES)),
 };
 
-/** Encodes a view. Reading fails if it lists more nodes than a cluster can have. */
-export const VIEW = struct<View>({
+const VIEW_FIELDS = struct<Omit<View, 'evicted'>>({
   epoch: UINT,
   full: list(REF, MAX_NODES),
   shadow: list(REF, MAX_NODES),
   gen: TABLE,
   maxInc: TABLE,
 });
+
+/**
+ * Encodes a view. Reading fails if it lists more nodes than a cluster can have. Older builds reject unknown fields, but
+ * ignore the generation of a non-member, so an evicted id is encoded as one with generation 0.
+ */
+export const VIEW: Codec<View> = {
+  write(w, view) {
+    const marks = Object.fromEntries((view.evicted ?? []).map((id) => [id, 0]));
+    VIEW_FIELDS.write(w, { ...view, gen: { ...view.gen, ...marks } });
+  },
+  read(r) {
+    const view = VIEW_FIELDS.read(r);
+    const entries = Object.entries(view.gen);
+    const evicted = entries.filter(([, gen]) => gen === 0).map(([id]) => Number(id));
+    if (evicted.length === 0) return view;
+    return { ...view, gen: Object.fromEntries(entries.filter(([, gen]) => gen > 0)), evicted };
+  },
+};

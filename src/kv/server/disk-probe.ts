@@ -2,21 +2,23 @@
  * Tests a replica's disk before the state machine starts an optional write to its log. A failed write to the log stops the
  * replica, and replicas that share a full disk would stop together and lose their data.
  */
-import { rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type DiskFault, FaultyDisk } from './faulty-disk.ts';
+import { openLogFile } from './file-log.ts';
 import type { Log } from './log.ts';
 
 /** This is more than the log grows between two compactions. */
 const PROBE_BYTES = 64 * 1024;
-const MAX_SYNC_MS = 250;
+export const MAX_SYNC_MS = 250;
 const RETRY_MS = 1000;
 
 export interface DiskProbeOptions {
   readonly dataDir: string;
   readonly timeScale: number;
   readonly log: Log;
-  readonly hasInjectedFault: () => boolean;
+  readonly getInjectedFault: () => DiskFault | undefined;
   readonly onHealthy: () => void;
 }
 
@@ -44,7 +46,10 @@ export class DiskProbe {
     } catch (error) {
       const fields = { error: (error as Error).message };
       if (!this.#hasFailed)
-        log.warn('deleted keys cannot be freed until the disk recovers', fields);
+        log.warn(
+          'the disk is too full or too slow: deleted keys are freed only while a majority has healthy disks',
+          fields,
+        );
       this.#hasFailed = true;
       await sleep(RETRY_MS, undefined, { ref: false });
     }
@@ -52,12 +57,19 @@ export class DiskProbe {
   }
 
   async #write(): Promise<void> {
-    const { dataDir, timeScale, hasInjectedFault } = this.#options;
-    if (hasInjectedFault()) throw new Error('a disk fault is injected');
+    const { dataDir, timeScale, getInjectedFault } = this.#options;
+    // An injected fault also affects the probe, but its counters and its crashes are those of the log.
+    const disk = new FaultyDisk(openLogFile, () => Promise.reject(new Error('the write was lost')));
+    const fault = getInjectedFault();
+    if (fault !== undefined) disk.begin(fault);
     const path = join(dataDir, 'probe');
     const startMs = performance.now();
     try {
-      await writeFile(path, Buffer.alloc(PROBE_BYTES, 1), { flush: true });
+      const file = await disk.open(path, true);
+      await file
+        .write(Buffer.alloc(PROBE_BYTES, 1), 0)
+        .then(() => file.sync())
+        .finally(() => file.close());
     } finally {
       await rm(path, { force: true });
     }

@@ -99,7 +99,7 @@ export class ReplicaHost implements Replica {
     });
     const diskProbe = new DiskProbe({
       ...options,
-      hasInjectedFault: () => this.#faults?.disk.fault !== undefined,
+      getInjectedFault: () => this.#faults?.disk.fault,
       onHealthy: () => void this.#submit(protocol.healthyDiskCommand),
     });
     this.#effects = new HostEffects({

@@ -68,7 +68,19 @@ test('full disks suspend sweeps instead of stopping all replicas (nightly)', asy
   }
   await using client = await Connection.open(n1.port);
   for (const line of ['SET a 1', 'SET b 1', 'DEL a']) await client.command(line);
-  await eventually(async () => n1.stderr().includes('cannot be freed until the disk recovers'));
+  await eventually(async () => n1.stderr().includes('ENOSPC'));
   expect(await client.command('INCR b')).toBe(':2');
   expect(await status(n1)).toMatchObject({ epoch: 1 });
+}, 120_000);
+
+test('one slow disk does not suspend sweeps (nightly)', async () => {
+  const flags = [...SLOW_TIMERS, '--option', 'sweepBytes=1', '--fault-points'];
+  await using cluster = await startReplicas(3, flags);
+  const [n1, , n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
+  await using admin = await Connection.open(n3.port);
+  await admin.command('HERMES FAULT DISK SLOW 1200');
+  await using client = await Connection.open(n1.port);
+  for (const line of ['SET a 1', 'DEL a']) await client.command(line);
+  await eventually(async () => n3.stderr().includes('a synced write took'));
+  await eventually(async () => (await status(n3)).counters['freedRecords'] === 1);
 }, 120_000);

@@ -1,12 +1,15 @@
 /** Runs a simulated cluster under a steady load and a list of timed faults, and measures how it serves. */
-import { nodeName } from '../../base/node-name.ts';
-import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import { nodeId, nodeName } from '../../base/node-name.ts';
+import type { NodeId, NodeName, Op, Outcome } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Protocol } from '../protocols/protocol.ts';
+import type { MachineStatus } from '../protocols/status.ts';
 import { drawConditions } from './conditions.ts';
+import { type Layout, type MemberChange, applyChanges } from './member-changes.case.ts';
+import { acceptProbes, answerProbes } from './probed-disks.case.ts';
 import { SimSystem } from './sim-system.ts';
 
 /** The clients keep updating this many keys. Each of the higher keys is written only once. */
@@ -14,6 +17,11 @@ const HOT_KEYS = 3;
 const CLIENT_TIMEOUT_MS = 1500;
 /** The interval at which the trial looks for evictions, and at which a client tries again. */
 const POLL_MS = 20;
+const PROBE_CLIENTS = 40;
+/** The time for which a changed cluster runs before the faults begin. */
+const SETTLE_MS = 2000;
+/** The time after which a supervisor restarts a node in a crash loop. */
+const RESTART_MS = 100;
 
 /** A fault whose times count from the moment when all nodes serve. Without `untilMs`, it never heals. */
 export interface TimedFault extends Pick<Fault, 'kind' | 'shape'> {
@@ -22,6 +30,8 @@ export interface TimedFault extends Pick<Fault, 'kind' | 'shape'> {
   readonly params?: Fault['params'];
   readonly fromMs: number;
   readonly untilMs?: number;
+  /** Turns a kill into a crash loop: the node restarts at once, and dies this long after it has entered a view. */
+  readonly upMs?: number;
 }
 
 export interface TrialOptions {
@@ -36,9 +46,19 @@ export interface TrialOptions {
   readonly thinkMs?: number;
   /** Whether further clients keep writing and deleting keys that the history omits. */
   readonly churns?: boolean;
+  /** The membership changes before the load starts. */
+  readonly changes?: readonly MemberChange[];
+}
+
+/** Further writes at a fixed rate, whose successes show how much of the time the cluster is available. */
+export interface Probe {
+  readonly nodes: readonly NodeName[];
+  readonly fromMs: number;
 }
 
 export class FaultTrial {
+  readonly layout: Layout;
+  /** The members after the changes. */
   readonly nodes: readonly NodeName[];
   /** The nodes that discarded their data and started a new incarnation without a crash. */
   readonly evicted = new Set<NodeName>();
@@ -47,7 +67,9 @@ export class FaultTrial {
   readonly #system: SimSystem;
   readonly #options: TrialOptions;
   readonly #events: HistoryEvent[] = [];
-  readonly #startUs: number;
+  /** The times at which the writes of `probe` succeeded. */
+  readonly #probedMs: number[] = [];
+  #startUs: number;
   #faults = 0;
   #clients = 0;
   #values = HOT_KEYS;
@@ -56,16 +78,18 @@ export class FaultTrial {
   constructor(options: TrialOptions) {
     const { protocol, size, seed, bugs = [], invariants = 0 } = options;
     this.#options = options;
-    this.nodes = Array.from({ length: size }, (_, id) => nodeName(id));
+    this.layout = applyChanges(size, options.changes ?? []);
+    this.nodes = this.layout.members;
     const drawn = drawConditions(random(seed), size);
     this.#system = new SimSystem({
-      protocol,
-      nodes: this.nodes,
+      protocol: acceptProbes(protocol),
+      nodes: this.layout.initial,
       seed,
       // The slowest links that a run may draw stall for longer than the suspicion timeout, so they are not healthy.
       conditions: { ...drawn, link: { ...drawn.link, slowFactor: 2 } },
       options: {
         ...('batchBytes' in protocol.options && { batchBytes: 2048 }),
+        ...(protocol.healthyDiskCommand !== undefined && { probesDisk: true }),
         ...options.options,
       },
       bugs,
@@ -80,10 +104,6 @@ export class FaultTrial {
     });
     if (!this.#system.ready()) this.failure = 'the cluster did not start';
     this.#startUs = this.#system.world.atUs;
-    for (const node of this.nodes)
-      for (let key = 0; key < HOT_KEYS; key++) this.#startClient(node, key);
-    if (options.churns) this.nodes.forEach((node, id) => this.#churn(node, 1_000_000 + id));
-    this.#watchIncarnations();
   }
 
   get nowMs(): number {
@@ -92,7 +112,7 @@ export class FaultTrial {
 
   /** The logs of all nodes, in the order of time. */
   get log(): string {
-    return this.nodes
+    return this.#system.allNodes
       .flatMap((node) => this.#system.getLog(node).map((line) => line.replace(' ', ` ${node} `)))
       .toSorted((a, b) => Number.parseFloat(a) - Number.parseFloat(b))
       .join('\n');
@@ -100,19 +120,46 @@ export class FaultTrial {
 
   /** Returns the node that n1 takes for the leader, or n1 itself if the protocol has none. */
   findLeader(): NodeName {
+    return nodeName(this.readStatus('n1')?.leader ?? 0);
+  }
+
+  /** Returns undefined for a node that is down. */
+  readStatus(node: NodeName): MachineStatus | undefined {
     const { world } = this.#system;
-    const { leader } = world.protocol.machine.status(world.hosts[0]?.state, world.nowUs(0));
-    return nodeName(leader ?? 0);
+    const host = world.hosts[nodeId(node) as NodeId];
+    return host?.up ? world.protocol.machine.status(host.state, world.nowUs(host.id)) : undefined;
   }
 
   /** Runs until `endMs`, and then reads every key that has an acknowledged write. The faults stay in force. */
-  async run(faults: readonly TimedFault[], endMs: number): Promise<void> {
-    for (const fault of faults) this.#schedule(fault);
-    this.#at(endMs, () => {
-      this.#isLoaded = false;
-      this.#readBack(this.#findLastServer());
+  async run(faults: readonly TimedFault[], endMs: number, probe?: Probe): Promise<void> {
+    this.#change(this.#options.changes ?? [], () => {
+      this.#startUs = this.#system.world.atUs;
+      this.#startLoad();
+      if (probe !== undefined) this.#probe(probe);
+      answerProbes(this.#system, (node) => findDiskDelayMs(faults, node, this.nowMs));
+      for (const fault of faults)
+        if (fault.upMs === undefined) this.#schedule(fault);
+        else this.#at(fault.fromMs, () => this.#loopCrashes(fault));
+      this.#at(endMs, () => {
+        this.#isLoaded = false;
+        this.#readBack(this.#findLastServer());
+      });
     });
     await this.#system.run();
+  }
+
+  /** Returns the share of the intervals of `stepMs` between two times in which a write of the probe succeeded. */
+  measureAvailability(fromMs: number, untilMs: number, stepMs: number): number {
+    const times = this.#probedMs.filter((ms) => ms >= fromMs && ms < untilMs);
+    const steps = new Set(times.map((ms) => Math.floor((ms - fromMs) / stepMs)));
+    return (steps.size * stepMs) / (untilMs - fromMs);
+  }
+
+  /** Counts the sweeps since a time, as far as the logs reach back. */
+  countSweeps(fromMs: number): number {
+    const lines = [...this.log.matchAll(/^(\S+) \S+ view (\d+) .*freed the deleted keys$/gm)];
+    const recent = lines.filter(([, s]) => 1e6 * Number(s) >= this.#startUs + 1000 * fromMs);
+    return new Set(recent.map(([, , epoch]) => epoch)).size;
   }
 
   /**
@@ -155,6 +202,56 @@ export class FaultTrial {
 
   #at(ms: number, callback: () => void): void {
     this.#system.at((this.#startUs + ms * 1000) * 1000, callback);
+  }
+
+  #change([change, ...rest]: readonly MemberChange[], done: () => void): void {
+    if (change === undefined) return done();
+    const { shape } = change;
+    const nodes = shape === 'join' ? [] : [change.node];
+    const fault = { id: ++this.#faults, nodes, links: [], params: {}, atNs: 0, forNs: 0 };
+    this.#system.inject({ ...fault, kind: 'member', shape }, ({ counters = {} }) => {
+      if (!['joined', 'left', 'replaced'].some((name) => counters[name] === 1))
+        this.failure ??= `member:${shape} did not take effect`;
+      if (shape === 'leave' && change.stops) this.#system.crash(change.node);
+      this.#at(this.nowMs + SETTLE_MS, () => this.#change(rest, done));
+    });
+  }
+
+  #startLoad(): void {
+    for (const node of this.nodes)
+      for (let key = 0; key < HOT_KEYS; key++) this.#startClient(node, key);
+    if (this.#options.churns) this.nodes.forEach((node, id) => this.#churn(node, 1_000_000 + id));
+    this.#watchIncarnations();
+  }
+
+  /** Each client has its own key, and its turn comes after its timeout, so that no write waits for an earlier one. */
+  #probe({ nodes, fromMs }: Probe): void {
+    const periodMs = CLIENT_TIMEOUT_MS + 100;
+    for (let i = 0; i < PROBE_CLIENTS; i++) {
+      const session = this.#system.session(nodes[i % nodes.length] as NodeName);
+      const write = (): void => {
+        if (!this.#isLoaded) return;
+        session.submit({ f: 'write', key: 2_000_000 + i, value: 1 }, ({ type }) => {
+          if (type === 'ok') this.#probedMs.push(this.nowMs);
+        });
+        this.#at(this.nowMs + periodMs, write);
+      };
+      this.#at(fromMs + (i * periodMs) / PROBE_CLIENTS, write);
+    }
+  }
+
+  #loopCrashes(fault: TimedFault, killedIncarnation?: number): void {
+    const { upMs = 0, untilMs = Infinity, nodes: [node] = [] } = fault;
+    const killMs = this.nowMs + upMs;
+    if (killMs >= untilMs) return;
+    const status = this.readStatus(node as NodeName);
+    const isInView =
+      status?.incarnation !== killedIncarnation &&
+      (status?.state === 'serving' || status?.state === 'joining');
+    if (!isInView)
+      return this.#at(this.nowMs + 5, () => this.#loopCrashes(fault, killedIncarnation));
+    this.#schedule({ ...fault, fromMs: killMs, untilMs: killMs + RESTART_MS });
+    this.#at(killMs + RESTART_MS, () => this.#loopCrashes(fault, status.incarnation));
   }
 
   #schedule({ fromMs, untilMs, nodes = [], links = [], params, ...rest }: TimedFault): void {
@@ -264,6 +361,14 @@ export class FaultTrial {
       if (pending.size === 0) this.#system.finish();
     });
   }
+}
+
+function findDiskDelayMs(faults: readonly TimedFault[], node: NodeName, nowMs: number): number {
+  const fault = faults.find(
+    ({ kind, nodes, fromMs, untilMs = Infinity }) =>
+      kind === 'disk' && nodes?.includes(node) && fromMs <= nowMs && nowMs < untilMs,
+  );
+  return Number(fault?.params?.['delayMs'] ?? 0);
 }
 
 function isUpdate({ type, f }: HistoryEvent): boolean {

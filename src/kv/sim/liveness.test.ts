@@ -5,7 +5,7 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { FaultTrial } from './fault-trial.case.ts';
 import { checkLiveness } from './liveness.case.ts';
-import { SIMPLE_FAULTS, flap } from './minority-faults.case.ts';
+import { SIMPLE_FAULTS, crashLoop, flap } from './minority-faults.case.ts';
 import { measureOutage } from './outages.case.ts';
 
 const load = (name: string) => loadProtocol(name) as Protocol;
@@ -32,23 +32,6 @@ test.each(REPLICATED)(
   },
 );
 
-test('hermes keeps its data and serves while it sweeps and a minority fails', TIMEOUT, async () => {
-  const seeds = IS_THOROUGH ? SEEDS : 4;
-  let swept = 0;
-  for (let seed = 1; seed <= seeds; seed++) {
-    const { trial, violation } = await checkLiveness({
-      protocol: load('hermes'),
-      size: seed % 2 === 0 ? 5 : 3,
-      seed,
-      churns: true,
-      options: { sweepBytes: 16 },
-    });
-    expect(violation, `seed ${seed}`).toBeUndefined();
-    if (trial.log.includes('freed the deleted keys')) swept++;
-  }
-  expect(swept).toBeGreaterThan(0.9 * seeds);
-});
-
 test.each([
   ['evict-last-copies', 109, /^stall/],
   ['ignore-slow-member', 41, /^stall/],
@@ -56,6 +39,22 @@ test.each([
 ])('the liveness test detects the bug %s', async (bug, seed, violation) => {
   expect(await findViolation('hermes', seed, [bug])).toMatch(violation);
   expect(await findViolation('hermes', seed)).toBeUndefined();
+});
+
+test('hermes sweeps although a member has almost the longest round trip', async () => {
+  const options = { sweepBytes: 16 };
+  const trial = new FaultTrial({
+    protocol: load('hermes'),
+    size: 3,
+    seed: 1,
+    churns: true,
+    options,
+  });
+  const params = { delayMs: 180, jitterMs: 0 };
+  await trial.run([{ ...slow('n3', ['n1', 'n2'], random(1)), params, fromMs: 0 }], 20_000);
+  expect([...trial.evicted]).toEqual([]);
+  expect(trial.countSweeps(0)).toBeGreaterThan(1);
+  expect(trial.log).not.toMatch(/sweep failed|cannot be freed/);
 });
 
 describe.each(['hermes', 'craq'])('%s', (name) => {
@@ -102,6 +101,25 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
     for (const seed of [1, 2, 3]) expect(await run(seed)).toBeUndefined();
     const broken = await Promise.all([1, 2, 3].map((seed) => run(seed, ['evict-last-copies'])));
     expect(broken.join()).toMatch(/could not be read/);
+  });
+
+  test.each(selectVariants(['n1', 'n3']))(
+    'keeps serving while %s is in a crash loop',
+    async (node) => {
+      const trial = new FaultTrial({ protocol, size: 3, seed: 1 });
+      const probe = { nodes: ['n2'], fromMs: 0 };
+      await trial.run([{ ...crashLoop(node, 80), fromMs: 0 }], 15_000, probe);
+      expect(trial.log.match(/ started, incarnation/g)?.length).toBeGreaterThan(3);
+      expect(trial.measureAvailability(0, 15_000, 100)).toBeGreaterThan(0.8);
+    },
+  );
+
+  test('logs and counts an eviction that would leave too few copies', async () => {
+    const changes = [{ shape: 'leave', node: 'n3', stops: false }] as const;
+    const trial = new FaultTrial({ protocol, size: 3, seed: 1, changes });
+    await trial.run([{ ...deaf('n2', ['n1', 'n3']), fromMs: 0 }], 3000);
+    expect(trial.log.match(/\S+ writes wait for \w+/g)).toEqual(['n1 writes wait for n2']);
+    expect(trial.readStatus('n1')?.counters).toMatchObject({ withheldEvictions: 1 });
   });
 
   test('readmits a flapping node ever less often (nightly)', async () => {

@@ -67,7 +67,7 @@ const searched = MEMBERSHIP_BUGS.filter(({ id }) => id in SEARCHES);
 /** This bug is in the host's clock handling, so only real processes expose it (`kv/server/leases.cluster.test.ts`). */
 const HOST_BUG = 'M34';
 /** These bugs violate no invariant, and `liveness.test.ts` detects them. */
-const LIVENESS_BUGS = ['M42', 'M43', 'M44'];
+const LIVENESS_BUGS = ['M42', 'M43', 'M44', 'M47'];
 const scripted = MEMBERSHIP_BUGS.filter(
   ({ id }) => !(id in SEARCHES) && id !== HOST_BUG && !LIVENESS_BUGS.includes(id),
 );

@@ -20,6 +20,9 @@ export function cut(links: readonly Link[]): Untimed {
   return { kind: 'partition', shape: 'links', links };
 }
 
+/** A member may have a round trip of 400 ms, so these one-way delays lie on both sides of its limit. */
+const DELAYS_MS = [50, 100, 150, 170, 185, 200, 250, 400, 600, 2000];
+
 /** The faults that affect a node as a whole, and so can never justify the eviction of another. */
 export const SIMPLE_FAULTS = {
   dead: (node) => ({ kind: 'kill', shape: 'one', nodes: [node] }),
@@ -31,9 +34,19 @@ export const SIMPLE_FAULTS = {
     kind: 'link',
     shape: 'delay',
     links: between(node, peers),
-    params: { delayMs: random.pick([150, 200, 250, 400, 600, 2000]), jitterMs: random.below(30) },
+    params: { delayMs: random.pick(DELAYS_MS), jitterMs: random.below(30) },
+  }),
+  slowDisk: (node, _, random) => ({
+    kind: 'disk',
+    shape: 'slow',
+    nodes: [node],
+    params: { delayMs: random.pick([100, 300, 2000]) },
   }),
 } satisfies Record<string, NodeFault>;
+
+export function crashLoop(node: NodeName, upMs: number): Untimed {
+  return { ...SIMPLE_FAULTS.dead(node), upMs };
+}
 
 export const lossy: NodeFault = (node, peers, random) => ({
   kind: 'loss',
@@ -99,6 +112,26 @@ export function drawMinorityFaults(minority: Minority, random: Random): TimedFau
   });
 }
 
+/**
+ * Draws faults that the minority suffers together, as nodes in one rack do: it loses its links to the other nodes in one or two
+ * steps, and then restarts. Independent faults rarely leave all copies of the data in the minority.
+ */
+export function drawCommonFaults({ nodes, faulty }: Minority, random: Random): TimedFault[] {
+  const others = random.shuffle(nodes.filter((node) => !faulty.includes(node)));
+  const faults: TimedFault[] = [];
+  let ms = random.below(1000);
+  const hold = (fault: Untimed, forMs: number): void => {
+    faults.push({ ...fault, fromMs: ms, untilMs: ms + forMs });
+    ms += forMs;
+  };
+  const first = random.between(1, others.length);
+  for (const peers of [others.slice(0, first), others.slice(first)])
+    hold(cut(faulty.flatMap((node) => between(node, peers))), random.between(1000, 1600));
+  ms += random.pick([0, 300]);
+  hold({ kind: 'kill', shape: 'one', nodes: faulty }, 500);
+  return faults;
+}
+
 function drawPhase(
   { nodes, isSimple }: Minority,
   node: NodeName,
@@ -110,6 +143,8 @@ function drawPhase(
     !isSimple && random.chance(1, 4)
       ? flap(fault, [fromMs, untilMs], random.pick(FLAPPING), random)
       : [{ ...fault, fromMs, untilMs }];
+  if (random.chance(1, 8))
+    return [{ ...crashLoop(node, random.pick([0, 80, 400, 1000, 2200, 3200])), fromMs, untilMs }];
   const kind = isSimple ? 'node' : random.pick(['node', 'node', 'cut', 'cut', 'loss', 'links']);
   if (kind === 'node') return hold(random.pick(Object.values(SIMPLE_FAULTS))(node, peers, random));
   if (kind === 'loss') return hold(random.pick([lossy, losesMessages])(node, peers, random));

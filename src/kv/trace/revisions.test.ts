@@ -23,9 +23,10 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '3491547858756277',
     '1105eeb00ac2e3c5',
     '1105eeb00ac2e3c5',
+    '0c3f026ca1060dec',
   ],
   abd: ['c87bc7594cc5c079'],
-  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be'],
+  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be', '60cce41cf26fd2be'],
   raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
   paxos: [
     'f627fe021880c61f',

@@ -77,7 +77,7 @@ export const craq: Protocol<
   ...COMMON,
   ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
-  revision: 3,
+  revision: 4,
   about:
     'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
   machine: composeReplica(CRAQ_DATA, reliableMembership),

@@ -47,7 +47,7 @@ export const hermes: Protocol<
   ...COMMON,
   ...withMembership(hermesCodec, formatMessage),
   name: 'hermes',
-  revision: 7,
+  revision: 8,
   about: 'any replica serves reads and writes; data is kept in memory (ASPLOS 2020)',
   machine: composeReplica(HERMES_DATA, reliableMembership),
   bugs: [...HERMES_BUGS, ...MEMBERSHIP_BUGS],

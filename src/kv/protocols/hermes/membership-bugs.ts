@@ -257,4 +257,14 @@ export const MEMBERSHIP_BUGS = [
     explore: '2-w10-d10-swp1',
     ...FREQUENT_SWEEPS,
   },
+  {
+    name: 'majority-of-acceptors',
+    id: 'M47',
+    breaks: 'evictions count the acceptors instead of the replicas',
+    anomaly:
+      'a minority of a cluster that has grown evicts all others, and its crash then loses the data',
+    smallest: '3 nodes, 2 joins, 1 partition, 2 restarts',
+    explore: MEMBERSHIP_NOT_EXPLORED,
+    run: AVAILABILITY_ONLY,
+  },
 ] as const satisfies readonly BugInfo[];

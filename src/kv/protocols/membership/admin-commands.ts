@@ -12,7 +12,7 @@ import { isAlive } from './detector.ts';
 import { sendHeartbeats } from './heartbeat.ts';
 import { holdUs } from './lease.ts';
 import type { MembershipCommand, PendingCommand, MembershipStep } from './state.ts';
-import { joinSweep } from './sweep.ts';
+import { onHealthyDisk } from './sweep.ts';
 
 /** The timeout of an admin command, as a multiple of the suspicion timeout. */
 const TIMEOUT_FACTOR = 60;
@@ -21,7 +21,7 @@ export function onAdminCommand(step: MembershipStep, id: number, { f }: Membersh
   const { s, nowUs, out } = step;
   if (f === 'mend') return restoreVote(step, id);
   if (f === 'disk-is-healthy') {
-    if (s.sweep !== undefined) joinSweep(step, s.sweep);
+    onHealthyDisk(step);
     return out.reply(id, DONE, 0);
   }
   const error = f === 'leave' ? checkCanLeave(step) : undefined;
@@ -75,7 +75,8 @@ function describeBlocker({ s, nowUs }: MembershipStep, f: PendingCommand['f']): 
   const liveIds = s.acceptors.filter(isReachable);
   if (liveIds.length < s.quorum)
     return `a majority of ${formatNodes(s.acceptors)} has to agree, and of them ${formatNodes(liveIds)} can be reached`;
-  if (f === 'leave') return 'no view without it has been agreed on yet';
+  if (f === 'leave')
+    return 'no view without it has been agreed on yet, which needs copies on a majority of the other replicas';
   if (includesRef(s.chosen.shadow, s.self))
     return 'it is still copying the data (HERMES STATUS says how far it is)';
   return isMember(s.chosen, s.self)

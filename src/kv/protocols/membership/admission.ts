@@ -1,6 +1,6 @@
 /** Decides which nodes join the view as shadows (rules V-3 and V-5). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import type { View } from '../membership.ts';
+import { type View, isMember, listMemberIds } from '../membership.ts';
 import {
   type Observer,
   findHeartbeat,
@@ -11,7 +11,7 @@ import {
 import type { Detector, Peer } from './detector.ts';
 
 /** A node that is removed sooner after its admission has its probation doubled. This is a multiple of `stableUs`. */
-const SHORT_TENURE = 2;
+const SHORT_TENURE = 3;
 /** The longest probation, as a multiple of `stableUs`. */
 const MAX_PROBATION = 8;
 
@@ -49,10 +49,12 @@ function mayConnect(o: Observer, { ref, sinceUs }: Peer, other: NodeId): boolean
     : isConnected(o, ref.id, other);
 }
 
-/** V-5: a removed node must stay connected for some time. A member that restarts is replaced at once. */
+/** V-5: a removed node must stay connected for some time. A member that restarts after a long tenure is replaced at once. */
 function isOnProbation({ self, chosen, detector, nowUs, timing }: Observer, id: NodeId): boolean {
-  if (chosen.maxInc[id] === undefined || listIds(chosen).includes(id)) return false;
+  if (chosen.maxInc[id] === undefined) return false;
   // A new incarnation does not remember how often it was removed, so it leaves its admission to the others.
+  if (listMemberIds(chosen).includes(id))
+    return id === self || isShortTenure(detector, id, nowUs, timing.stableUs);
   const probationUs =
     id === self
       ? MAX_PROBATION * timing.stableUs
@@ -63,7 +65,7 @@ function isOnProbation({ self, chosen, detector, nowUs, timing }: Observer, id: 
 /** Records since when each other node has been connected to all live members. It must be called on every heartbeat. */
 export function trackNonMembers(o: Observer): void {
   const { connectedSinceUs, peers } = o.detector;
-  const members = listIds(o.chosen);
+  const members = listMemberIds(o.chosen);
   for (const id of peers.keys()) {
     const isLinked =
       !members.includes(id) &&
@@ -74,24 +76,27 @@ export function trackNonMembers(o: Observer): void {
   }
 }
 
-/** Sets the probation of the nodes that a new view removes, because each failed admission stalls the writes. */
+/** Sets the probation of the nodes that a new view removes or replaces, because each failed admission stalls the writes. */
 export function trackViewChange(
-  { admittedUs, probationUs }: Detector,
+  detector: Detector,
   { before, after }: Record<'before' | 'after', View>,
   nowUs: number,
   stableUs: number,
 ): void {
-  const oldIds = listIds(before);
-  const newIds = listIds(after);
-  for (const id of newIds)
-    if (!oldIds.includes(id) && probationUs.has(id)) admittedUs.set(id, nowUs);
-  for (const id of oldIds.filter((other) => !newIds.includes(other))) {
-    const isRepeated = nowUs - (admittedUs.get(id) ?? -Infinity) < SHORT_TENURE * stableUs;
+  const { admittedUs, probationUs } = detector;
+  for (const id of listIdsOnlyIn(before, after)) {
+    const isRepeated = isShortTenure(detector, id, nowUs, stableUs);
     const nextUs = isRepeated ? 2 * (probationUs.get(id) as number) : stableUs;
     probationUs.set(id, Math.min(nextUs, MAX_PROBATION * stableUs));
   }
+  for (const id of listIdsOnlyIn(after, before)) if (probationUs.has(id)) admittedUs.set(id, nowUs);
 }
 
-function listIds({ full, shadow }: View): NodeId[] {
-  return [...full, ...shadow].map(({ id }) => id);
+function isShortTenure(d: Detector, id: NodeId, nowUs: number, stableUs: number): boolean {
+  return nowUs - (d.admittedUs.get(id) ?? -Infinity) < SHORT_TENURE * stableUs;
+}
+
+/** Lists the ids of the members of `view` whose incarnation is not in `other`. */
+function listIdsOnlyIn(view: View, other: View): NodeId[] {
+  return [...view.full, ...view.shadow].filter((ref) => !isMember(other, ref)).map(({ id }) => id);
 }

@@ -55,6 +55,7 @@ export function learnView(step: MembershipStep, view: View): void {
   const { s, nowUs, out, port } = step;
   if (view.epoch <= s.chosen.epoch) return;
   trackViewChange(s.detector, { before: s.chosen, after: view }, nowUs, s.config.timing.stableUs);
+  if (s.sweep !== undefined) resetSweep(step, s.sweep, view);
   s.chosen = view;
   if (s.acceptor !== null) openSlot(s.acceptor, view.epoch + 1);
   s.waiting = null;
@@ -68,7 +69,6 @@ export function learnView(step: MembershipStep, view: View): void {
   // Sweeps never stop adding views, so their log cannot wait for the next boot to be compacted.
   if (s.sweep === undefined || view.epoch % MAX_RECORDS !== 0) persist(step);
   else s.recordLsn = out.checkpoint([buildRecord(s)]);
-  if (s.sweep !== undefined) resetSweep(step, s.sweep, view);
   if (out.quiet !== true) out.event({ type: 'chosen', detail: view });
   const isRemoved = !isMember(view, s.self) && (view.maxInc[s.self.id] ?? 0) >= s.self.inc;
   if (isRemoved) retire(step);

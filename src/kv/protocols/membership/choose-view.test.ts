@@ -1,82 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, firstView, includesRef, printView } from '../membership.ts';
+import { type View, firstView, includesRef } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import { trackNonMembers, trackViewChange } from './admission.ts';
 import { chooseView } from './choose-view.ts';
-import type { Observer } from './connectivity.ts';
-import { recordHeartbeat, newDetector } from './detector.ts';
+import { newDetector } from './detector.ts';
+import { assessMembers } from './eviction.ts';
 import { ref } from './isolated-node.case.ts';
-import type { Heartbeat } from './messages.ts';
+import { NOW_US, TIMING, buildInput, chosen } from './situation.case.ts';
 import { validateView } from './validate-view.ts';
-
-interface Situation {
-  readonly chosen: View;
-  /** The incarnations that send heartbeats. */
-  readonly alive: readonly NodeRef[];
-  /** The broken links. `[a, b]` means that b does not receive from a. */
-  readonly cut?: readonly (readonly [NodeId, NodeId])[];
-  readonly says?: Readonly<Record<NodeId, Partial<Heartbeat>>>;
-  readonly acceptors?: readonly NodeId[];
-  readonly promoteEarly?: boolean;
-  /** Whether the first heartbeat of every node has only just arrived. */
-  readonly newborn?: boolean;
-  /** The ids whose first heartbeat has only just arrived. */
-  readonly reborn?: readonly NodeId[];
-  /** The non-members that have been stably connected for a long time. */
-  readonly steady?: readonly NodeId[];
-  /** The nodes whose link to n1 was disturbed a moment ago. */
-  readonly unsteady?: readonly NodeId[];
-}
-
-const NOW_US = 1_000_000;
-const TIMING = { heartbeatUs: 50, leaseUs: 400, suspectUs: 500, stepUs: 100, stableUs: 1000 };
-
-/** Builds the input that n1 would have in this situation. */
-function buildInput(situation: Situation): Observer {
-  const { chosen, alive, cut = [], says = {} } = situation;
-  const ids = alive.map(({ id }) => id);
-  const hears = (b: NodeId): NodeId[] =>
-    ids.filter((a) => !cut.some(([x, y]) => x === a && y === b));
-  const detector = newDetector();
-  for (const one of alive) {
-    if (!hears(0).includes(one.id)) continue;
-    const message: Heartbeat = {
-      kind: 'HB',
-      seq: situation.reborn?.includes(one.id) === true ? 1 : 100,
-      epoch: chosen.epoch,
-      hears: hears(one.id),
-      impaired: [],
-      join: false,
-      caughtUp: false,
-      leaving: false,
-      ...says[one.id],
-    };
-    if (situation.newborn !== true && situation.reborn?.includes(one.id) !== true)
-      recordHeartbeat(detector, one, message, 0, 500);
-    const peer = recordHeartbeat(detector, one, message, NOW_US, 500)!;
-    if (situation.unsteady?.includes(one.id) === true) peer.disturbedUs = NOW_US;
-  }
-  for (const id of situation.steady ?? []) detector.connectedSinceUs.set(id, 0);
-  const acceptors =
-    situation.acceptors ?? [0, 1, 2, 3, 4].slice(0, Math.max(3, chosen.full.length));
-  return {
-    self: 0,
-    chosen,
-    acceptors,
-    quorum: Math.floor(acceptors.length / 2) + 1,
-    detector,
-    nowUs: NOW_US,
-    timing: TIMING,
-    bugs: new Set(situation.promoteEarly === true ? ['promote-early'] : []),
-  };
-}
-
-function chosen(situation: Situation): string | undefined {
-  const view = chooseView(buildInput(situation));
-  return view && printView(view);
-}
 
 const three = firstView([0, 1, 2]);
 const five = firstView([0, 1, 2, 3, 4]);
@@ -218,7 +151,7 @@ test('doubles the probation of a node that is removed soon after its admission (
     trackViewChange(detector, { before: three, after: without }, (nowUs += tenureUs), 1000);
     return detector.probationUs.get(2);
   };
-  const tenures = [1, 1999, 1, 1, 1, 2000];
+  const tenures = [1, 2999, 1, 1, 1, 3000];
   expect(tenures.map(removeAfter)).toEqual([1000, 2000, 4000, 8000, 8000, 1000]);
 });
 
@@ -265,6 +198,20 @@ describe('admitting members', () => {
     expect(chosen({ chosen: three, alive, says: { 2: join } })).toBe(
       'view 2 {n1 n2 | shadow n3.7}',
     );
+  });
+
+  test('does not replace a member that restarts soon after its admission (V-5)', () => {
+    const view = nextView(three, refs(0, 1), [ref(2, 5)]);
+    const alive = [ref(0), ref(1), ref(2, 7)];
+    const input = buildInput({ chosen: view, alive, says: { 2: join } });
+    trackViewChange(input.detector, { before: three, after: view }, NOW_US - 2999, TIMING.stableUs);
+    expect(chooseView(input)?.shadow).toEqual([]);
+    expect(chooseView({ ...input, nowUs: NOW_US + 1 })?.shadow).toEqual([ref(2, 7)]);
+  });
+
+  test('leaves its own replacement to the others, which know its tenure', () => {
+    const alive = [ref(0, 7), ref(1), ref(2)];
+    expect(chosen({ chosen: three, alive, says: { 0: join } })).toBe('view 2 {n2 n3}');
   });
 
   test('admits a node that has just booted although it has not reported its peers yet', () => {
@@ -318,7 +265,7 @@ describe('promotion', () => {
   test('promotes a shadow only when it reports that it has caught up', () => {
     expect(chosen({ chosen: view, alive })).toBeUndefined();
     expect(chosen({ chosen: view, alive, says: caughtUp })).toBe('view 3 {n1 n2 n3.2}');
-    expect(chosen({ chosen: view, alive, promoteEarly: true })).toBe('view 3 {n1 n2 n3.2}');
+    expect(chosen({ chosen: view, alive, bugs: ['promote-early'] })).toBe('view 3 {n1 n2 n3.2}');
   });
 
   test('replaces a shadow instead of promoting it when another incarnation reports', () => {
@@ -365,7 +312,7 @@ describe('leaving members', () => {
   test('removes the last member once another node has caught up', () => {
     const view = nextView(nextView(three, refs(0)), refs(0), [ref(1, 2)]);
     const alive = [ref(0), ref(1, 2), ref(2)];
-    const heartbeats = { 0: leaving, 1: { caughtUp: true } };
+    const heartbeats = { 0: leaving, 1: { caughtUp: true }, 2: leaving };
     expect(chosen({ chosen: view, alive, says: heartbeats })).toBe('view 4 {n1 n2.2}');
     const next = nextView(view, [ref(0), ref(1, 2)]);
     expect(chosen({ chosen: next, alive, says: heartbeats })).toBe('view 5 {n2.2}');
@@ -432,7 +379,7 @@ test('terminates with a clique when there are many members and broken links', ()
   const ids = Array.from({ length: 64 }, (_, id) => id);
   const cut = ids.flatMap((a) => ids.filter((b) => (a + b) % 3 === 1).map((b) => [a, b] as const));
   const input = buildInput({ chosen: firstView(ids), alive: refs(...ids), cut, acceptors: [0] });
-  const view = chooseView(input);
-  expect(view?.full.length).toBeGreaterThan(1);
-  expect(view?.full.length).toBeLessThan(64);
+  const { clique } = assessMembers(input);
+  expect(clique.length).toBeGreaterThan(1);
+  expect(clique.length).toBeLessThan(64);
 });

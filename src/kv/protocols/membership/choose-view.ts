@@ -9,6 +9,7 @@ import { admitNodes, admitReplacements } from './admission.ts';
 import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
 import { type Assessment, assessMembers, hasCopy, retainMembers } from './eviction.ts';
+import { isLeaving } from './replicas.ts';
 import type { MembershipStep } from './state.ts';
 
 export function createObserver({ s, nowUs }: MembershipStep): Observer {
@@ -31,7 +32,8 @@ export function chooseView(
   const admitted = (assessment.lacksCopies ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);
-  return isUnchanged ? undefined : nextView(chosen, full, shadow);
+  const staying = assessment.replicas.filter((id) => !isLeaving(o, id));
+  return isUnchanged ? undefined : nextView(chosen, full, shadow, staying);
 }
 
 /** Chooses the first view, which requires all initial members to be fully connected and to know of no earlier view. */

@@ -15,13 +15,20 @@ const n = fc.nat(2 ** 31);
 const id = fc.nat(63);
 const ref = fc.record({ id, inc: n });
 const refs = fc.array(ref, { maxLength: 5 });
-const table = fc.dictionary(id.map(String), n, { maxKeys: 5 }) as fc.Arbitrary<
-  Record<number, number>
->;
-const view: fc.Arbitrary<View> = fc.record(
-  { epoch: n, full: refs, shadow: refs, gen: table, maxInc: table },
-  { noNullPrototype: true },
-);
+const table = (values: fc.Arbitrary<number>) =>
+  fc.dictionary(id.map(String), values, { maxKeys: 5 }) as fc.Arbitrary<Record<number, number>>;
+const view: fc.Arbitrary<View> = fc
+  .tuple(
+    fc.record(
+      { epoch: n, full: refs, shadow: refs, gen: table(n.map((x) => x + 1)), maxInc: table(n) },
+      { noNullPrototype: true },
+    ),
+    fc.subarray([0, 1, 5, 63]),
+  )
+  .map(([fields, ids]) => {
+    const evicted = ids.filter((one) => !(one in fields.gen));
+    return evicted.length === 0 ? fields : { ...fields, evicted };
+  });
 const ballot = fc.record({ round: n, id, inc: n });
 const accepted = fc.option(fc.record({ ballot, value: view }));
 const slot = n;

@@ -53,14 +53,3 @@ export function isConnected(o: Observer, a: NodeId, b: NodeId): boolean {
 export function reachesQuorum(o: Observer, id: NodeId): boolean {
   return o.acceptors.filter((a) => isHeard(o, a) && isConnected(o, id, a)).length >= o.quorum;
 }
-
-/**
- * Reports whether this node hears a majority of acceptors that have had time to hear the others. One of them then belongs
- * to any healthy majority, and so vouches for all its nodes.
- */
-export function isInformed(o: Observer): boolean {
-  const { heartbeatUs, suspectUs } = o.timing;
-  const isWitness = (id: NodeId): boolean =>
-    (findHeartbeat(o, id)?.seq ?? 0) * heartbeatUs >= suspectUs && isConnected(o, o.self, id);
-  return o.acceptors.filter(isWitness).length >= o.quorum;
-}

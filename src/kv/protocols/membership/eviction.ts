@@ -3,18 +3,19 @@
  * is still running is evicted only if enough copies remain, and only in favour of members with steady links.
  */
 import { MAX_NODES } from '../../../base/node-name.ts';
-import type { NodeRef } from '../../../base/operation.ts';
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { majority } from '../paxos/proposer.ts';
 import { findHeaviestClique } from './clique.ts';
 import {
   type Observer,
   findHeartbeat,
   isConnected,
   isHeard,
-  isInformed,
   reachesQuorum,
   reportsFlag,
 } from './connectivity.ts';
 import { isSteady } from './link-quality.ts';
+import { takeCensus } from './replicas.ts';
 
 /** How long a node without steady links waits for another to propose an eviction, as a multiple of `stableUs`. */
 const UNSTEADY_WAIT = 3;
@@ -22,11 +23,12 @@ const UNSTEADY_WAIT = 3;
 const RANK = MAX_NODES + 1;
 
 export interface Assessment {
+  readonly replicas: readonly NodeId[];
   /** The members that may still hold their data. */
   readonly running: readonly NodeRef[];
   /** The best set of running members that could replicate among themselves. */
   readonly clique: readonly NodeRef[];
-  /** Whether the clique has fewer copies of the data than a majority of the acceptors. */
+  /** Whether the clique has fewer copies of the data than a majority of the replicas. */
   readonly lacksCopies: boolean;
   /** The running members outside the clique whose eviction would not endanger the data. */
   readonly dispensable: readonly NodeRef[];
@@ -34,10 +36,11 @@ export interface Assessment {
 
 export function assessMembers(o: Observer): Assessment {
   const { full, shadow } = o.chosen;
-  const running = [...full, ...shadow].filter((ref) => isRunning(o, ref));
+  const { replicas, isInformed } = takeCensus(o);
+  const running = [...full, ...shadow].filter((ref) => isRunning(o, ref, isInformed));
   const clique = findClique(o, running);
   const lacksCopies =
-    clique.filter((ref) => hasCopy(o, ref)).length < o.quorum && !o.bugs.has('evict-last-copies');
+    countCopies(o, clique) < majority(replicas.length) && !o.bugs.has('evict-last-copies');
   const isOrHasSource = ({ id }: NodeRef): boolean =>
     running.some((source) => full.includes(source) && isConnected(o, id, source.id));
   // The links of a node that this one does not hear are only assumed to work.
@@ -45,7 +48,7 @@ export function assessMembers(o: Observer): Assessment {
   const dispensable = running.filter(
     (ref) => isKnown && !clique.includes(ref) && !(lacksCopies && isOrHasSource(ref)),
   );
-  return { running, clique, lacksCopies, dispensable };
+  return { replicas, running, clique, lacksCopies, dispensable };
 }
 
 /** Records since when some member has been dispensable. It must be called on every heartbeat. */
@@ -53,16 +56,36 @@ export function trackEviction({ detector, nowUs }: Observer, { dispensable }: As
   detector.evictSinceUs = dispensable.length === 0 ? null : (detector.evictSinceUs ?? nowUs);
 }
 
+/** Lists the running members that writes wait for, although V-3 does not allow their eviction. */
+export function listWithheld({ running, clique, lacksCopies, dispensable }: Assessment): NodeRef[] {
+  if (!lacksCopies || clique.length === 0) return [];
+  return running.filter((ref) => !clique.includes(ref) && !dispensable.includes(ref));
+}
+
 /** Returns the members of the next view, apart from those that join. */
 export function retainMembers(o: Observer, assessment: Assessment): NodeRef[] {
-  const { running, clique, dispensable } = assessment;
+  const { replicas, running, clique, dispensable } = assessment;
   const evicted = mayEvict(o, clique) ? dispensable : [];
   // If all full members want to leave, one stays so that a joining node can still copy from it.
   const sources = clique.filter((ref) => o.chosen.full.includes(ref));
   const source = sources.find((ref) => !reportsFlag(o, ref, 'leaving')) ?? sources[0];
   const leaves = (ref: NodeRef): boolean =>
     source !== undefined && ref !== source && reportsFlag(o, ref, 'leaving');
-  return running.filter((ref) => !evicted.includes(ref) && !leaves(ref));
+  let members = running.filter((ref) => !evicted.includes(ref));
+  let remaining = replicas.length - evicted.filter(leaves).length;
+  // V-3: the last healthy copy may be that of a member that asks to leave.
+  for (const leaver of members.filter(leaves)) {
+    const others = members.filter((ref) => ref !== leaver);
+    const isNeeded = hasCopy(o, leaver) && countCopies(o, others) < majority(remaining - 1);
+    if (isNeeded && !o.bugs.has('majority-of-acceptors')) continue;
+    members = others;
+    remaining--;
+  }
+  return members;
+}
+
+function countCopies(o: Observer, members: readonly NodeRef[]): number {
+  return members.filter((ref) => hasCopy(o, ref)).length;
 }
 
 /** Reports whether the member is a full one, or a shadow that may be promoted. */
@@ -72,10 +95,10 @@ export function hasCopy(o: Observer, ref: NodeRef): boolean {
   );
 }
 
-/** V-1: a member is running until a later incarnation replaces it, or a majority of acceptors no longer hears it. */
-function isRunning(o: Observer, { id, inc }: NodeRef): boolean {
+/** V-1: a member is running until a later incarnation replaces it, or it is known that no healthy node hears it. */
+function isRunning(o: Observer, { id, inc }: NodeRef, isInformed: boolean): boolean {
   const hasRestarted = (o.detector.peers.get(id)?.ref.inc ?? 0) > inc;
-  return !hasRestarted && (isHeard(o, id) || !isInformed(o));
+  return !hasRestarted && (isHeard(o, id) || !isInformed);
 }
 
 /** V-2: prefers more copies, then more members, then more steady ones, and then full members with lower ids. */

@@ -1,13 +1,13 @@
 /** Heartbeats signal liveness, request a lease from every acceptor, and trigger the decision to propose a view. */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember } from '../membership.ts';
+import { type View, includesRef, isMember, listMemberIds } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './admission.ts';
 import { chooseView, createObserver } from './choose-view.ts';
 import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
-import { assessMembers, trackEviction } from './eviction.ts';
+import { type Assessment, assessMembers, listWithheld, trackEviction } from './eviction.ts';
 import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
@@ -41,7 +41,19 @@ export function sendHeartbeats(step: MembershipStep): void {
   checkLeaseExpiry(step);
   checkDataLoss(step);
   if (s.sweep !== undefined) driveSweep(step, s.sweep);
-  if (s.acceptor !== null) considerProposal(step, s.acceptor);
+  const assessment = assessMembers(createObserver(step));
+  checkWithheld(step, assessment);
+  if (s.acceptor !== null) considerProposal(step, s.acceptor, assessment);
+}
+
+/** Reports an eviction that V-3 has withheld for `stableUs`, because the writes wait although this node serves reads. */
+function checkWithheld({ s, out }: MembershipStep, assessment: Assessment): void {
+  const { heartbeatUs, stableUs } = s.config.timing;
+  const nodes = s.serves ? listWithheld(assessment).map(({ id }) => id) : [];
+  s.withheldBeats = nodes.length === 0 ? 0 : s.withheldBeats + 1;
+  if (s.withheldBeats !== Math.ceil(stableUs / heartbeatUs)) return;
+  s.counters.withheldEvictions++;
+  out.event({ type: 'eviction-withheld', detail: { nodes, replicas: assessment.replicas } });
 }
 
 export function onHeartbeat(step: MembershipStep, from: NodeRef, m: Heartbeat): void {
@@ -127,10 +139,13 @@ function checkDataLoss({ s, out, port }: MembershipStep): void {
 }
 
 /** Proposes a new view if one is needed and the acceptors with lower ids have had time to propose first. */
-export function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
+export function considerProposal(
+  step: MembershipStep,
+  acceptor: Acceptor<View>,
+  assessment: Assessment = assessMembers(createObserver(step)),
+): void {
   const { s, nowUs } = step;
   const observer = createObserver(step);
-  const assessment = assessMembers(observer);
   trackEviction(observer, assessment);
   trackNonMembers(observer);
   if (s.proposal !== null && shouldAbandon(step, s.proposal)) {
@@ -156,7 +171,11 @@ export function considerProposal(step: MembershipStep, acceptor: Acceptor<View>)
 function mayProposeNow({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const { suspectUs, stepUs } = s.config.timing;
   const isNodeAlive = (id: NodeId): boolean => isAlive(s.detector, id, nowUs, suspectUs);
-  const earlierProposerCount = s.acceptors.filter((id) => id < s.self.id && isNodeAlive(id)).length;
+  // A member that has restarted goes last, because only the others know whether to replace it at once (V-5).
+  const goesLast = !isMember(s.chosen, s.self) && listMemberIds(s.chosen).includes(s.self.id);
+  const earlierProposerCount = goesLast
+    ? s.acceptors.length
+    : s.acceptors.filter((id) => id < s.self.id && isNodeAlive(id)).length;
   const isDelayingOtherProposal =
     s.waiting !== null && s.waiting.from !== s.self.id && isNodeAlive(s.waiting.from);
   return (

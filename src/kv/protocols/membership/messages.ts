@@ -79,8 +79,11 @@ export interface Decide {
   readonly view: View;
 }
 
-/** In turn, a node supports a sweep, holds back new updates, and has completed the others (D-2, D-3). */
-export const SWEEP_PHASES = ['ready', 'held', 'drained'] as const;
+/**
+ * In turn, a node has `joined` a sweep, is `ready` while its disk is healthy, has `held` back new updates, and has `drained`
+ * the others (D-2, D-3). The index is the code in a message, and older builds ignore the last one.
+ */
+export const SWEEP_PHASES = ['ready', 'held', 'drained', 'joined'] as const;
 export type SweepPhase = (typeof SWEEP_PHASES)[number];
 
 /** A request for the latest view, if it is newer than `epoch`. */

@@ -15,6 +15,7 @@ interface Detail {
   readonly promoted: boolean;
   readonly agoUs: number;
   readonly nodes: readonly NodeId[];
+  readonly replicas: readonly NodeId[];
 }
 
 const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
@@ -24,12 +25,20 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
     return `${printView(view)}${isShadow ? ': copying data' : promoted ? ': promoted to full member' : ''}`;
   },
   leave: ({ view }) => `${printView(view)}: removed from the view, discarded all data`,
+  'eviction-withheld': ({ nodes, replicas }) =>
+    `writes wait for ${formatNodes(nodes)}, because an eviction would leave the data on no majority of ${formatNodes(replicas)}: repair the links, or restart or add a replica`,
+  'sweep-failed': ({ nodes, agoUs }) =>
+    `a sweep failed after it had held back writes for ${Math.round(agoUs / 1000)} ms${nodes.length === 0 ? '' : `: ${formatNodes(nodes)} had not drained`}`,
   'sweep-blocked': ({ nodes }) =>
-    `deleted keys cannot be freed without ${nodes.map(nodeName).join(', ')}: check for an older build, sweepBytes=0, a failing disk or a broken link`,
+    `deleted keys cannot be freed without ${formatNodes(nodes)}: check for an older build, sweepBytes=0, a failing disk or a broken link`,
   'sweep-rejected': ({ nodes }) =>
-    `${nodes.map(nodeName).join(', ')} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
+    `${formatNodes(nodes)} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
   serves: () => 'lease acquired: serving requests',
   lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
   lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,
   found: ({ view }) => `data is not lost: a peer knows a view later than ${view.epoch}`,
 };
+
+function formatNodes(ids: readonly NodeId[]): string {
+  return ids.map(nodeName).join(', ');
+}

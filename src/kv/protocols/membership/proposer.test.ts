@@ -130,7 +130,9 @@ describe('proposer', () => {
     const n = new IsolatedNode({}, 2, [record({ promised: ballot(3), accepted })]);
     expect(n.last('PREPARE')).toBeUndefined();
     for (const id of [1, 2]) n.hear(ref(id));
-    n.beat(stepUs);
+    // A member that has restarted lets all others propose first.
+    expect(receivers(n.beat(stepUs), 'PREPARE')).toEqual([]);
+    n.beat(3 * stepUs);
     expect(n.last('PREPARE')?.ballot).toEqual(ballot(4, 0, 2));
   });
 

@@ -99,6 +99,7 @@ export const reliableMembership: Membership<
     leader: findLeader(s, nowUs),
     acceptors: s.acceptors,
     vote: s.acceptors.includes(s.self.id) ? (s.acceptor === null ? 'lost' : 'yes') : 'none',
+    counters: s.counters,
   }),
 
   save: saveMembership,
@@ -148,6 +149,9 @@ function recoverState(
     mail: [],
     durableLsn: 0,
     sweep: undefined,
+    diskHealthyUntilUs: 0,
+    withheldBeats: 0,
+    counters: { withheldEvictions: 0, failedSweeps: 0 },
   };
 }
 

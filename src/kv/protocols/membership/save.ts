@@ -27,6 +27,7 @@ import type { Detector, Peer } from './detector.ts';
 import type { Grants, Lease } from './lease.ts';
 import { type Heartbeat, SWEEP_PHASES } from './messages.ts';
 import type { MembershipState, PendingCommand, HeldProposal, Sweep } from './state.ts';
+import { newSweep } from './sweep.ts';
 import type { MembershipTiming } from './timing.ts';
 
 const TIMES = map(UINT, UINT);
@@ -51,7 +52,9 @@ const PEERS: Codec<Map<NodeId, Peer>> = {
   read: (r) => new Map(PEER_LIST.read(r).map((peer) => [peer.ref.id, peer])),
 };
 
-const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep'>>({
+type Additions = Pick<MembershipState, 'diskHealthyUntilUs' | 'withheldBeats' | 'counters'>;
+
+const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep' | keyof Additions>>({
   acceptors: IDS,
   self: REF,
   random: optional(RANDOM),
@@ -108,14 +111,28 @@ const SWEEP = struct<Sweep>({
   heldSinceUs: nullable(UINT),
 });
 
-/** Older traces contain saved states, so the sweep is optional and comes last. */
+const ADDITIONS = struct<Additions & { readonly sweeps: boolean }>({
+  sweeps: BOOL,
+  diskHealthyUntilUs: UINT,
+  withheldBeats: UINT,
+  counters: struct<Additions['counters']>({ withheldEvictions: UINT, failedSweeps: UINT }),
+});
+
+/** The saved states in older traces end before the sweep or before the additions. */
 export function saveMembership(s: MembershipState, w: Writer): void {
   STATE.write(w, s);
-  if (s.sweep !== undefined) SWEEP.write(w, s.sweep);
+  SWEEP.write(w, s.sweep ?? newSweep(0));
+  ADDITIONS.write(w, { ...s, sweeps: s.sweep !== undefined });
 }
 
 export function loadMembership(r: Reader, config: Config<MembershipTiming>): MembershipState {
   const s = STATE.read(r);
   const sweep = r.at < r.end ? SWEEP.read(r) : undefined;
-  return { ...s, sweep, config, quorum: majority(s.acceptors.length) };
+  const counters = { withheldEvictions: 0, failedSweeps: 0 };
+  const { sweeps, ...additions } =
+    r.at < r.end
+      ? ADDITIONS.read(r)
+      : { sweeps: true, diskHealthyUntilUs: 0, withheldBeats: 0, counters };
+  const quorum = majority(s.acceptors.length);
+  return { ...s, ...additions, sweep: sweeps ? sweep : undefined, config, quorum };
 }

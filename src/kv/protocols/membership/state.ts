@@ -37,7 +37,7 @@ export interface PendingCommand {
 
 /** The progress of a sweep in the current epoch. */
 export interface Sweep {
-  /** The time from which deleted keys age. It lies in the future after a sweep has failed. */
+  /** The time from which deleted keys age. It lies in the future after a sweep has held back updates. */
   readonly sinceUs: number;
   /** The phase of each node that has joined, including this one. */
   readonly phases: Map<NodeId, SweepPhase>;
@@ -97,6 +97,11 @@ export interface MembershipState {
   durableLsn: number;
   /** Undefined if the data path does not sweep. */
   sweep: Sweep | undefined;
+  /** The time at which the last successful probe of the disk expires. */
+  diskHealthyUntilUs: number;
+  /** The number of consecutive heartbeats at which an eviction was withheld. */
+  withheldBeats: number;
+  readonly counters: { withheldEvictions: number; failedSweeps: number };
 }
 
 /** The context shared by the handlers of one step. */

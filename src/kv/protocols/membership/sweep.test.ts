@@ -37,6 +37,40 @@ test('D-2: an acceptor that cannot receive does not prevent a sweep', () => {
   expect(getPhase(n)).toBe('held');
 });
 
+test('D-2: a member with an unhealthy disk takes part if a majority is ready', () => {
+  const n = sweeper();
+  tell(n, 1, 'joined');
+  tell(n, 2, 'joined');
+  expect(getPhase(n)).toBe('ready');
+  tell(n, 1, 'ready');
+  expect(getPhase(n)).toBe('held');
+});
+
+test('D-2: a probe expires, and its node is then no longer ready', () => {
+  const n = sweeper();
+  Object.assign(n.state.config.options, { probesDisk: true });
+  tell(n, 1, 'ready');
+  expect(getPhase(n)).toBe('joined');
+  n.order('disk-is-healthy');
+  expect(getPhase(n)).toBe('ready');
+  n.beat(TIMING.stableUs);
+  tell(n, 2, 'joined');
+  expect(getPhase(n)).toBe('joined');
+  n.order('disk-is-healthy');
+  expect(getPhase(n)).toBe('held');
+});
+
+test('D-6: a sweep that fails is logged and counted, and the pause is proportional to its duration', () => {
+  const n = sweeper();
+  for (const id of [0, 1]) tell(n, id, 'drained');
+  n.nowUs += TIMING.leaseUs;
+  n.get(ref(1), { kind: 'DECIDE', view: nextView(one, one.full) });
+  const detail = { nodes: [2], agoUs: TIMING.leaseUs };
+  expect(n.events).toContainEqual({ type: 'sweep-failed', detail });
+  expect(n.state.counters.failedSweeps).toBe(1);
+  expect(n.state.sweep?.sinceUs).toBe(n.nowUs + 8 * TIMING.leaseUs);
+});
+
 test('ignores the phase of another epoch or incarnation, and a delayed earlier phase', () => {
   const n = sweeper();
   n.get(ref(1), { kind: 'DECIDE', view: nextView(one, one.full) });

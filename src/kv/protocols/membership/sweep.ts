@@ -3,15 +3,18 @@
  * Each node announces its phase to all others, and a view ends the sweep, whether or not it has succeeded.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isSweep } from '../membership.ts';
+import { type View, includesRef, isSweep, listMemberIds } from '../membership.ts';
 import { nextView, sweepView } from '../next-view.ts';
+import { majority } from '../paxos/proposer.ts';
 import { createObserver } from './choose-view.ts';
 import { isConnected } from './connectivity.ts';
-import { SWEEP_PHASES, type SweepPhase } from './messages.ts';
+import type { SweepPhase } from './messages.ts';
 import type { MembershipState, MembershipStep, Sweep } from './state.ts';
 
-/** The pause after a sweep that has held back updates in vain, as a multiple of `stableUs`. */
-const RETRY_DELAY = 4;
+/** The time for draining, as a multiple of `leaseUs`. It takes two and a half round trips, each of which may last a lease. */
+const DRAIN_LEASES = 3;
+/** The pause after a sweep, as a multiple of the time for which it held back updates. */
+const PAUSE_FACTOR = 8;
 
 export function newSweep(sinceUs: number): Sweep {
   return { sinceUs, phases: new Map(), reportUs: null, heldSinceUs: null };
@@ -22,16 +25,15 @@ export function driveSweep(step: MembershipStep, sweep: Sweep): void {
   const { s, nowUs, port } = step;
   const phase = sweep.phases.get(s.self.id);
   if (phase === undefined) {
-    const isDue = s.chosen.shadow.length === 0 && port.sweeps?.isDue(nowUs - sweep.sinceUs);
-    if (isDue === true) requestJoin(step, sweep);
+    if (port.sweeps?.isDue(nowUs - sweep.sinceUs) === true) joinSweep(step, sweep);
     return;
   }
   if (phase === 'held') port.sweeps?.hold();
-  announce(step, sweep, phase);
+  announce(step, sweep, isHolding(phase) ? phase : checkDisk(step));
   holdIfSupported(step, sweep);
   if (sweep.heldSinceUs !== null || sweep.reportUs === null || nowUs < sweep.reportUs) return;
   sweep.reportUs = null;
-  const nodes = listMissing(step, sweep);
+  const nodes = listRequired(step).filter((id) => sweep.phases.get(id) !== 'ready');
   if (nodes.length > 0) step.out.event({ type: 'sweep-blocked', detail: { nodes } });
 }
 
@@ -39,49 +41,72 @@ export function driveSweep(step: MembershipStep, sweep: Sweep): void {
 export function onSweepPhase(step: MembershipStep, from: NodeRef, phase: SweepPhase): void {
   const { s, nowUs } = step;
   const { sweep, chosen } = s;
-  if (sweep === undefined || (phase === 'ready' && nowUs < sweep.sinceUs)) return;
+  if (sweep === undefined) return;
   // A member that has restarted must not speak for its previous incarnation.
   if (chosen.full.some(({ id, inc }) => id === from.id && inc !== from.inc)) return;
-  const previous = sweep.phases.get(from.id) ?? phase;
-  if (SWEEP_PHASES.indexOf(phase) >= SWEEP_PHASES.indexOf(previous))
+  if (phase === 'drained' || !isHolding(sweep.phases.get(from.id)))
     sweep.phases.set(from.id, phase);
-  if (phase !== 'ready') sweep.heldSinceUs ??= nowUs;
+  if (isHolding(phase)) sweep.heldSinceUs ??= nowUs;
   if (sweep.phases.has(s.self.id)) holdIfSupported(step, sweep);
-  else requestJoin(step, sweep);
-}
-
-/** D-2: announces that this node is ready. A real host first tests its disk, because a sweep writes to every log. */
-function requestJoin(step: MembershipStep, sweep: Sweep): void {
-  if (step.s.config.options['probesDisk'] === true) step.out.probeDisk?.();
   else joinSweep(step, sweep);
 }
 
-export function joinSweep(step: MembershipStep, sweep: Sweep): void {
+function isHolding(phase: SweepPhase | undefined): boolean {
+  return phase === 'held' || phase === 'drained';
+}
+
+function joinSweep(step: MembershipStep, sweep: Sweep): void {
   const { s, nowUs } = step;
-  if (sweep.phases.has(s.self.id) || s.chosen.shadow.length > 0 || nowUs < sweep.sinceUs) return;
+  if (s.chosen.shadow.length > 0) return;
   sweep.reportUs = nowUs + s.config.timing.stableUs;
-  announce(step, sweep, 'ready');
+  announce(step, sweep, checkDisk(step));
   holdIfSupported(step, sweep);
 }
 
-/** D-2: a member holds back updates once all nodes are known to be ready. */
+/** D-2: a sweep writes to every log, so a real host is ready only after a recent probe. It repeats that before it expires. */
+function checkDisk({ s, nowUs, out }: MembershipStep): SweepPhase {
+  if (s.config.options['probesDisk'] !== true) return 'ready';
+  const leftUs = s.diskHealthyUntilUs - nowUs;
+  if (leftUs < s.config.timing.stableUs / 2) out.probeDisk?.();
+  return leftUs > 0 ? 'ready' : 'joined';
+}
+
+export function onHealthyDisk(step: MembershipStep): void {
+  const { s, nowUs } = step;
+  s.diskHealthyUntilUs = nowUs + s.config.timing.stableUs;
+  if (s.sweep?.phases.get(s.self.id) !== 'joined') return;
+  announce(step, s.sweep, 'ready');
+  holdIfSupported(step, s.sweep);
+}
+
 function holdIfSupported(step: MembershipStep, sweep: Sweep): void {
   const { s, nowUs, port } = step;
-  if (sweep.phases.get(s.self.id) !== 'ready' || !includesRef(s.chosen.full, s.self)) return;
-  const hasQuorum = s.acceptors.filter((id) => sweep.phases.has(id)).length >= s.quorum;
-  const isSupported = hasQuorum && listMissing(step, sweep).length === 0;
-  if (!isSupported && sweep.heldSinceUs === null) return;
+  if (isHolding(sweep.phases.get(s.self.id)) || !includesRef(s.chosen.full, s.self)) return;
+  if (sweep.heldSinceUs === null && !isSupported(step, sweep)) return;
   sweep.heldSinceUs ??= nowUs;
   port.sweeps?.hold();
   announce(step, sweep, 'held');
 }
 
-/** Lists the members and the connected acceptors that are not ready. An acceptor that has failed must not prevent sweeps. */
-function listMissing(step: MembershipStep, { phases }: Sweep): NodeId[] {
+/** D-2: all nodes must take part, but the view and the data need only the disks of a majority of acceptors and of members. */
+function isSupported(step: MembershipStep, { phases }: Sweep): boolean {
+  const { acceptors, chosen } = step.s;
+  const required = listRequired(step);
+  const ready = required.filter((id) => phases.get(id) === 'ready');
+  const hasMajority = (ids: readonly NodeId[]): boolean =>
+    ids.filter((id) => ready.includes(id)).length >= majority(ids.length);
+  return (
+    required.every((id) => phases.has(id)) &&
+    hasMajority(acceptors) &&
+    hasMajority(listMemberIds(chosen))
+  );
+}
+
+/** Lists the members and the connected acceptors. An acceptor that has failed must not prevent sweeps. */
+function listRequired(step: MembershipStep): NodeId[] {
   const o = createObserver(step);
   const acceptors = o.acceptors.filter((id) => isConnected(o, o.self, id));
-  const required = new Set([...o.chosen.full.map(({ id }) => id), ...acceptors]);
-  return [...required].filter((id) => !phases.has(id));
+  return [...new Set([...listMemberIds(o.chosen), ...acceptors])];
 }
 
 /** Logs, once per `stableUs`, that an older build has rejected the view of a sweep. */
@@ -105,16 +130,21 @@ export function findSweepEnd(
 ): View | undefined {
   if (sweep === undefined || sweep.heldSinceUs === null) return undefined;
   if (chosen.full.every(({ id }) => sweep.phases.get(id) === 'drained')) return sweepView(chosen);
-  const hasExpired = nowUs - sweep.heldSinceUs >= config.timing.suspectUs;
+  const hasExpired = nowUs - sweep.heldSinceUs >= DRAIN_LEASES * config.timing.leaseUs;
   return hasExpired ? nextView(chosen, chosen.full) : undefined;
 }
 
-/** Forgets the sweep of the epoch that `view` ends. */
+/** D-6: forgets the sweep of the current epoch, which `view` ends, and pauses so that updates wait for only a small share of the time. */
 export function resetSweep({ s, nowUs, out }: MembershipStep, sweep: Sweep, view: View): void {
-  const wasHeld = sweep.heldSinceUs !== null;
-  const hasFailed = wasHeld && !isSweep(view);
-  s.sweep = newSweep(nowUs + (hasFailed ? RETRY_DELAY * s.config.timing.stableUs : 0));
-  if (!wasHeld) return;
+  const heldUs = nowUs - (sweep.heldSinceUs ?? nowUs);
+  const pauseUs = PAUSE_FACTOR * Math.min(heldUs, DRAIN_LEASES * s.config.timing.leaseUs);
+  s.sweep = newSweep(nowUs + pauseUs);
+  if (sweep.heldSinceUs === null) return;
+  if (!isSweep(view) && isHolding(sweep.phases.get(s.self.id))) {
+    const nodes = listMemberIds(s.chosen).filter((id) => sweep.phases.get(id) !== 'drained');
+    s.counters.failedSweeps++;
+    out.event({ type: 'sweep-failed', detail: { nodes, agoUs: heldUs } });
+  }
   // The view goes ahead of the released updates, which a member would otherwise drop until their retransmission (R-5.6).
   for (const { id } of view.full) if (id !== s.self.id) out.send(id, { kind: 'DECIDE', view }, 0);
 }

@@ -1,0 +1,45 @@
+/**
+ * Determines the *replicas*: the nodes that have joined the cluster and not left it, whether or not they are members now.
+ * The data must survive any faulty minority of them, so the rules of eviction count replicas rather than acceptors.
+ *
+ * A healthy replica hears all other healthy ones, and any half of the replicas includes one. A replica that such a half
+ * does not hear is therefore faulty, and the healthy replicas remain a majority without it. That is how a node that has
+ * failed for good stops counting, although no command removes it.
+ */
+import type { NodeId } from '../../../base/operation.ts';
+import { listMemberIds } from '../membership.ts';
+import { type Observer, findHeartbeat, isConnected, isHeard } from './connectivity.ts';
+
+export interface Census {
+  readonly replicas: readonly NodeId[];
+  /** Whether some node that this one hears vouches for each healthy replica, so that a silent one is known to be faulty. */
+  readonly isInformed: boolean;
+}
+
+export function takeCensus(o: Observer): Census {
+  const hasQuorum = countWitnesses(o, o.acceptors) >= o.quorum;
+  if (o.bugs.has('majority-of-acceptors')) return { replicas: o.acceptors, isInformed: hasQuorum };
+  const { maxInc, evicted = [] } = o.chosen;
+  const members = listMemberIds(o.chosen);
+  const known = Object.keys(maxInc)
+    .map(Number)
+    .filter(
+      (id) =>
+        members.includes(id) || (!isLeaving(o, id) && (evicted.includes(id) || isHeard(o, id))),
+    );
+  const isInformed = hasQuorum && 2 * countWitnesses(o, known) >= known.length;
+  return { replicas: isInformed ? known.filter((id) => isHeard(o, id)) : known, isInformed };
+}
+
+/** Reports whether the node has left or was about to, when this node last heard it. */
+export function isLeaving({ detector }: Observer, id: NodeId): boolean {
+  return detector.peers.get(id)?.last.leaving === true;
+}
+
+/** Counts the nodes that are connected to this one, and have had time to hear the others. */
+function countWitnesses(o: Observer, ids: readonly NodeId[]): number {
+  const { heartbeatUs, suspectUs } = o.timing;
+  const isWitness = (id: NodeId): boolean =>
+    (findHeartbeat(o, id)?.seq ?? 0) * heartbeatUs >= suspectUs && isConnected(o, o.self, id);
+  return ids.filter(isWitness).length;
+}
