@@ -4,6 +4,7 @@
  * docs/store/protocols.md. `solo/` is the smallest complete example.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
+import type { KeyLike } from '../../base/key-view.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
@@ -118,6 +119,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
    * The server then submits a connection's consecutive reads without waiting.
    */
   readonly ordersReads?: boolean;
+  /** Reports whether a read of the key would complete at once. The server admits it even if other commands are blocked. */
+  isKeyIdle?(s: S, key: KeyLike): boolean;
   /** Whether the server writes the replies to a deep pipeline together. That helps Hermes, but slows down ZAB and CRAQ. */
   readonly delaysResponses?: boolean;
   /** The most writes that the server offers in the `pipeline` of a request. By default, it offers none. */

@@ -1,7 +1,8 @@
 /**
  * A client connection. Requests are read ahead and passed to a `Sequencer`, which decides when each is submitted. Replies
  * are sent in request order, regardless of the order in which they complete. When too many requests are in flight on the
- * connection or the node, reading stops, which applies backpressure instead of returning errors. The reply to a GET, SET
+ * connection, reading stops, which applies backpressure instead of returning errors. When too many are in flight on the
+ * node, it stops behind the first request that must wait, so host commands and reads of idle keys continue. The reply to a GET, SET
  * or INCR is encoded as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop
  * iteration, up to a byte limit and no faster than the client reads them, unless `response-delay.ts` postpones the write.
  */
@@ -34,6 +35,8 @@ export interface Submitter extends CommandSink {
   readonly memoryLimit: { readonly isExceeded: boolean };
   /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
+  /** Reports whether a closed connection may keep its waiting requests. The limit of connections no longer counts it. */
+  mayDrain(): boolean;
   /** Registers a connection that has stopped reading, so that `resume` is called when there is capacity. */
   stalled(connection: ClientConnection): void;
   /** Schedules a call to the connection's `resume`, because the commands that it waited for have completed. */
@@ -148,10 +151,16 @@ export class ClientConnection implements ReplyListener {
       this.#ending ||= this.#parser.bufferedBytes > 0 || !this.#sequencer.recover();
     const hasReadAll = this.#ending || (this.#inputEnded && !this.#waiting);
     if (hasReadAll && this.#pipelined === 0) this.#socket.end();
-    else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
+    else if (this.#waiting && !this.#isFull()) this.#scheduleResume();
     // If the socket's send buffer is full, no flush is scheduled until its `drain` event.
     if (this.#isReady() && !this.#isBackedUp()) this.#scheduleFlush();
     return bytesWritten;
+  }
+
+  /** Without a waiting request, the connection must not wait for capacity, because its next one may need none. */
+  #scheduleResume(): void {
+    if (this.#sequencer.hasWaiting) this.#node.stalled(this);
+    else this.#node.ready(this);
   }
 
   #write(): number {
@@ -231,13 +240,20 @@ export class ClientConnection implements ReplyListener {
 
   #parse(): void {
     while (!this.#waiting && !this.#ending) {
-      if (this.#isFull() || !this.#node.hasCapacity()) return this.#stall();
+      if (this.#isFull() || (!this.#node.hasCapacity() && !this.#submitExempt()))
+        return this.#stall();
       if (this.#hostCommand !== undefined) {
         this.#advance();
         if (!this.#sequencer.isCaughtUp) return this.#stall(true);
         this.#runHostCommand(this.#hostCommand);
       } else if (!this.#readFast() && !this.#readAny()) return;
     }
+  }
+
+  /** Submits the requests that need no capacity. Returns false if another one is left waiting. */
+  #submitExempt(): boolean {
+    this.#sequencer.advance();
+    return !this.#sequencer.hasWaiting;
   }
 
   #advance(): void {
@@ -385,7 +401,7 @@ export class ClientConnection implements ReplyListener {
     const unanswered: PendingRequest[] = [];
     while (this.#first !== undefined) unanswered.push(this.#shift());
     // As in Redis, a client may send a pipeline and disconnect without waiting for it to be executed.
-    const isDraining = this.#sequencer.hasWaiting;
+    const isDraining = this.#sequencer.hasWaiting && this.#node.mayDrain();
     for (const pending of unanswered) {
       for (let i = 0; i < pending.partCount && !isDraining; i++)
         this.#node.drop(pending.getPart(i));

@@ -1,10 +1,11 @@
 /**
  * Serves RESP clients on TCP and on a unix socket. It passes their commands to the state machine, returns the results,
- * and stops reading while too many commands are in flight.
+ * and holds back the commands that could wait while too many are in flight.
  */
 import { createServer, type Server, type Socket } from 'node:net';
+import type { KeyLike } from '../../base/key-view.ts';
 import type { Result } from '../../base/operation.ts';
-import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
+import { type BorrowedResult, type CommandLike, retainResult } from '../codec/borrowed-command.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
@@ -19,6 +20,8 @@ import { InFlightRequests } from './in-flight-requests.ts';
  * even if all commands access one key.
  */
 export const MAX_IN_FLIGHT = 1000;
+/** Reads of idle keys have a higher limit, so that blocked commands cannot delay them. They complete in the same batch. */
+const MAX_IN_FLIGHT_WITH_READS = 2 * MAX_IN_FLIGHT;
 const MAX_CONNECTIONS = 10_000;
 /**
  * The maximum number of reply bytes written per event-loop iteration across all connections. Further replies wait for
@@ -35,6 +38,8 @@ export interface ClientServerOptions extends Pipelining {
   readonly handleHostCommand: HostCommandHandler;
   /** Schedules another iteration of the host's loop, because there are replies to flush or connections to resume. */
   readonly wake: () => void;
+  /** See `Protocol.isKeyIdle`. */
+  readonly isKeyIdle?: (key: KeyLike) => boolean;
   readonly memoryLimit?: Submitter['memoryLimit'];
 }
 
@@ -156,6 +161,15 @@ export class ClientServer implements Submitter {
 
   hasCapacity(): boolean {
     return this.#inFlight.size + this.#edits.size < MAX_IN_FLIGHT;
+  }
+
+  isExempt({ f, key }: CommandLike): boolean {
+    if (f !== 'get' || this.#inFlight.size >= MAX_IN_FLIGHT_WITH_READS) return false;
+    return this.#options.isKeyIdle?.(key) === true;
+  }
+
+  mayDrain(): boolean {
+    return this.#stalled.size < MAX_CONNECTIONS;
   }
 
   submit(request: ClientRequest): void {

@@ -93,6 +93,7 @@ export class ReplicaHost implements Replica {
       onGone: (id) => this.#loop.enqueue({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
       wake: () => this.#loop.wake(),
+      isKeyIdle: (key) => protocol.isKeyIdle?.(this.#loop.state, key) === true,
       ordersReads: protocol.ordersReads === true,
       delaysResponses: protocol.delaysResponses === true,
       groupsWrites: protocol.groupsWrites ?? 0,

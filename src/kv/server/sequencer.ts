@@ -17,6 +17,8 @@ export interface CommandSink {
   readonly pipelining: Pipelining;
   /** Reports whether the replica can accept another command. */
   hasCapacity(): boolean;
+  /** Reports whether the replica accepts this command although it has no capacity. */
+  isExempt?(command: CommandLike): boolean;
   /** Assigns an id to a request and submits it. */
   submit(request: ClientRequest): void;
 }
@@ -84,7 +86,7 @@ export class Sequencer {
   /** Submits the commands whose turn has come. Returns false if one of them must wait for the replica's capacity. */
   advance(): boolean {
     for (let next = this.#first; next !== undefined && this.#mayStart(next); next = this.#first) {
-      if (!this.#sink.hasCapacity()) return false;
+      if (!this.#sink.hasCapacity() && !this.#isExempt(next)) return false;
       this.#inFlight++;
       this.#lane = this.#session.isOrdered ? this.#getLane(next.command) : undefined;
       if (this.#rejection === undefined) this.#sink.submit(this.#merge(next) ?? this.#shift());
@@ -110,6 +112,10 @@ export class Sequencer {
     if (this.#hasUnknownOutcome || this.#hasPipelined) return false;
     this.#rejection = undefined;
     return true;
+  }
+
+  #isExempt(first: PendingRequest): boolean {
+    return this.#sink.isExempt?.(first.getPart(this.#submittedParts).command) === true;
   }
 
   /** S-1, S-3: reports whether the first waiting request may overlap the commands in flight. */

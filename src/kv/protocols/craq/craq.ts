@@ -1,4 +1,5 @@
 /** CRAQ: writes propagate down a chain, and any node serves reads. The shared membership service repairs the chain. */
+import type { KeyLike } from '../../../base/key-view.ts';
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import { BATCH_BYTES } from '../batching.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
@@ -48,6 +49,7 @@ const COMMON = {
   annotate: annotateEvent,
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
+  isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
   peek({ core }: CraqState, key: string) {
     const { version, value } = cleanVersion(core, key);
     return { value, ts: formatKeyVersion(version), state: core.dirty.has(key) ? 'dirty' : 'V' };

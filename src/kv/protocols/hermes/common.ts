@@ -1,4 +1,5 @@
 /** The protocol properties that Hermes and its standalone data path share. */
+import type { KeyLike } from '../../../base/key-view.ts';
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
@@ -9,6 +10,7 @@ import { decodeInPlace, encodeKeyMessage } from './codec.ts';
 import { MAX_GROUP_WRITES } from './group-messages.ts';
 import { ReusableMessage } from './messages.ts';
 import { HERMES_OPTIONS } from './options.ts';
+import { isIdle } from './records.ts';
 import type { CoreHolder } from './invariants.ts';
 import { annotateEvent } from '../membership/annotate-event.ts';
 import { type Core, stateName } from './state.ts';
@@ -37,6 +39,10 @@ export const COMMON = {
   explainViolation,
   inPlace: IN_PLACE,
   countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,
+  isKeyIdle({ core }: CoreHolder, key: KeyLike): boolean {
+    const keyRecord = core.keys.borrow(key);
+    return keyRecord === undefined || isIdle(keyRecord);
+  },
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 
