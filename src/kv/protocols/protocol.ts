@@ -9,6 +9,7 @@ import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { InPlaceInputs } from './in-place.ts';
+import type { ListedTable } from './listing.ts';
 import type { Config, Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
 import type { ScriptDialect } from './script/script-dialect.ts';
@@ -156,6 +157,11 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
     s: S,
     key: string,
   ): { readonly value: Uint8Array | null; readonly ts: string; readonly state: string };
+  /**
+   * Present if the protocol supports `SCAN`. On a serving node, every key that exists must have a row, and keep it while it
+   * exists. The number of rows must not decrease within an incarnation.
+   */
+  keyTable?(s: S): ListedTable;
   /** Present if the state machine accepts borrowed inputs. The others receive copies. */
   readonly inPlace?: InPlaceInputs<S, M>;
 

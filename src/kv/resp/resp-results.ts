@@ -9,7 +9,7 @@ import {
   WRONG_TYPE_REPLY,
 } from './collections/collections.ts';
 import { writeCollectionReply, writeEditReply } from './collections/replies.ts';
-import type { RespVersion } from '../../cluster/wire/resp.ts';
+import type { Reply, RespVersion } from '../../cluster/wire/resp.ts';
 import {
   writeArray,
   writeBulk,
@@ -126,6 +126,15 @@ export const asStrings: WriteResults = (w, results, version) => {
     else asString(w, result, version);
   }
 };
+
+/** Creates a writer that derives the reply from the values of several reads, unless one has failed. */
+export function asReply(build: (values: readonly (Bytes | null)[]) => Reply): WriteResults {
+  return (w, results, version) => {
+    const firstError = results.find((r) => r.type === 'error');
+    if (firstError !== undefined) return writeErrorResult(w, firstError);
+    writeReply(w, build(results.map((r) => (r.type === 'value' ? r.value : null))), version);
+  };
+}
 
 export const asPresentCount: WriteResults = (w, results) => {
   const firstError = results.find((r) => r.type === 'error');

@@ -4,6 +4,7 @@
  */
 import { utf8Text } from '../../base/encodings.ts';
 import { copyBytes } from '../../base/memory.ts';
+import { Glob } from '../resp/glob.ts';
 import { COMMANDS, type CommandInfo } from '../resp/resp-table.ts';
 import { OK, MAX_BULK_BYTES, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply } from '../resp/resp-write.ts';
@@ -12,12 +13,14 @@ import {
   arityError,
   type HostRequest,
   error,
+  notServing,
   type Replica,
   simple,
   unknownSubcommand,
 } from './host-command.ts';
 import { hermes } from './client-hermes.ts';
 import { infoSections, infoText, keyCount } from './client-info.ts';
+import { scan } from './client-scan.ts';
 import { auth, client, hello, reset } from './connection-commands.ts';
 import type { ClientSession } from './client-session.ts';
 import { handleTransactionCommand } from './client-transactions.ts';
@@ -61,9 +64,9 @@ const HANDLERS: Readonly<Record<string, (request: HostRequest) => HostResult>> =
   config,
   dbsize: ({ replica }) => {
     const status = replica.status();
-    if (status.state === 'serving') return toReply(keyCount(status));
-    return error(`this replica is ${status.state}: try another one`, 'NOTSERVING');
+    return status.state === 'serving' ? toReply(keyCount(status)) : notServing(status.state);
   },
+  scan,
   time: () => {
     const ms = Date.now();
     return toReply([String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]);
@@ -87,10 +90,10 @@ function config({ replica, words }: HostRequest): Reply {
   switch (sub.toLowerCase()) {
     case 'get': {
       if (patterns.length === 0) return arityError('config|get');
-      const matches = patterns.map(globToRegExp);
+      const matches = patterns.map((pattern) => new Glob(pattern.slice(0, 128).toLowerCase()));
       const maxmemory = String(replica.status().maxMemoryBytes);
       const matchingSettings = Object.entries({ maxmemory, ...SETTINGS }).filter(([name]) =>
-        matches.some((m) => m.test(name)),
+        matches.some((m) => m.matches(name) === true),
       );
       return toReply(Object.fromEntries(matchingSettings));
     }
@@ -106,15 +109,6 @@ function config({ replica, words }: HostRequest): Reply {
     default:
       return unknownSubcommand('CONFIG', words);
   }
-}
-
-function globToRegExp(pattern: string): RegExp {
-  const source = pattern
-    .slice(0, 128)
-    .replace(/[.+^${}()|[\]\\]/g, '\\$&')
-    .replace(/\*+/g, '.*')
-    .replace(/\?/g, '.');
-  return new RegExp(`^${source}$`, 'i');
 }
 
 function command({ words }: HostRequest): Reply {

@@ -80,6 +80,8 @@ export class ClientConnection implements ReplyListener {
   #readAheadBytes = 0;
   /** A host command that has been parsed, and that stops reading until its turn has come. */
   #hostCommand: (InterpretedRequest & { kind: 'host' }) | undefined;
+  /** Whether a `SCAN` has run since the last flush. The next one waits, so that a pipeline of them cannot delay timers. */
+  #hasScanned = false;
   /** The encoded replies that wait for earlier ones. */
   #held: Writer | undefined;
   #waiting = false;
@@ -141,7 +143,7 @@ export class ClientConnection implements ReplyListener {
    * iteration. Returns the number of bytes written.
    */
   flush(maxBytes: number): number {
-    this.#dirty = false;
+    this.#dirty = this.#hasScanned = false;
     if (this.#closed) return 0;
     this.#writeReady(maxBytes);
     if (this.#first === undefined) this.#held?.reset();
@@ -244,7 +246,7 @@ export class ClientConnection implements ReplyListener {
         return this.#stall();
       if (this.#hostCommand !== undefined) {
         this.#advance();
-        if (!this.#sequencer.isCaughtUp) return this.#stall(true);
+        if (!this.#sequencer.isCaughtUp || this.#hasScanned) return this.#stall(true);
         this.#runHostCommand(this.#hostCommand);
       } else if (!this.#readFast() && !this.#readAny()) return;
     }
@@ -330,7 +332,12 @@ export class ClientConnection implements ReplyListener {
 
   #runHostCommand({ name, args }: InterpretedRequest & { kind: 'host' }): void {
     this.#hostCommand = undefined;
+    this.#hasScanned = name === 'scan';
     const result = this.#node.handleHostCommand(this.session, name, args);
+    if (result !== 'close' && 'commands' in result)
+      return this.#enqueue(
+        new MultiCommandRequest(this, this.session.version, result.commands, result.write),
+      );
     if (result !== 'close' && 'submit' in result)
       return this.#enqueue(
         new SingleCommandRequest(this, this.session.version, result.submit, asString),

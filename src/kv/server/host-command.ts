@@ -1,6 +1,9 @@
 /** Types and replies for the commands that the host handles itself. Error texts match those of Redis where possible. */
 import type { Command, NodeName } from '../../base/operation.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
+import type { ListedTable } from '../protocols/listing.ts';
+import { DATA_LOST_MESSAGE } from '../protocols/membership.ts';
+import type { WriteResults } from '../resp/resp-results.ts';
 import type { ClientSession } from './client-session.ts';
 import type { Verbosity } from './log.ts';
 import type { ReplicaStatus } from './status.ts';
@@ -18,6 +21,12 @@ export interface Replica {
   /** Reports whether the replica lacks the data, and must therefore fail readiness probes. */
   isLoading(): boolean;
   status(): ReplicaStatus;
+  /** Returns only the `state` of the status, which takes less time. */
+  state(): ReplicaStatus['state'];
+  /** See `Protocol.keyTable`. */
+  keyTable(): ListedTable | undefined;
+  /** The offset of this incarnation's `SCAN` cursors. */
+  readonly cursorBase: number;
   /** Returns the local value, timestamp and state of a key. */
   peek(key: string): {
     readonly value: Uint8Array | null;
@@ -40,8 +49,14 @@ export interface Replica {
 /**
  * The result of a command that the server handles without the state machine. `close` replies with OK and then closes
  * the connection. `submit` passes a command to the state machine after all, and replies with the resulting value.
+ * `commands` does so for one or more commands, whose reply `write` encodes.
  */
-export type HostResult = Reply | Promise<Reply> | 'close' | { readonly submit: Command };
+export type HostResult =
+  | Reply
+  | Promise<Reply>
+  | 'close'
+  | { readonly submit: Command }
+  | { readonly commands: readonly Command[]; readonly write: WriteResults };
 
 /** Handles a host command. `name` must be the lower-case name of a known command. */
 export type HostCommandHandler = (
@@ -65,6 +80,11 @@ export function simple(text: string): Reply {
 
 export function error(message: string, code = 'ERR'): Reply {
   return { type: 'error', code, message: message.replace(/[^ -~]/g, '?') };
+}
+
+export function notServing(state: ReplicaStatus['state']): Reply {
+  if (state === 'lost') return error(DATA_LOST_MESSAGE, 'LOST');
+  return error(`this replica is ${state}: try another one`, 'NOTSERVING');
 }
 
 export function arityError(name: string): Reply {

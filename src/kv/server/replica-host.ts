@@ -8,6 +8,7 @@ import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeRef } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import type { ListedTable } from '../protocols/listing.ts';
 import type { Config } from '../protocols/machine.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { failure } from '../protocols/results.ts';
@@ -17,6 +18,7 @@ import type { Reply } from '../../cluster/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
 import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';
+import { drawCursorBase } from './client-scan.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
 import { DiskProbe } from './disk-probe.ts';
@@ -38,6 +40,7 @@ import { Storage } from './storage.ts';
 const LOADING_CHECK_MS = 50;
 
 export class ReplicaHost implements Replica {
+  cursorBase = 0;
   readonly #options: HostOptions;
   readonly #protocol: Protocol;
   readonly #log: Log;
@@ -182,12 +185,20 @@ export class ReplicaHost implements Replica {
   isLoading(): boolean {
     const nowMs = performance.now();
     if (nowMs - (this.#hadDataMs ?? -Infinity) < LOADING_CHECK_MS) return false;
-    const { state } = this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs());
+    const state = this.state();
     // A replica that has merely lost its lease or its leader keeps its data.
     const hasData = state === 'serving' || (state === 'no-lease' && this.#hadDataMs !== undefined);
     if (!hasData) return true;
     this.#hadDataMs = nowMs;
     return false;
+  }
+
+  state(): ReplicaStatus['state'] {
+    return this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs()).state;
+  }
+
+  keyTable(): ListedTable | undefined {
+    return this.#protocol.keyTable?.(this.#loop.state);
   }
 
   status(): ReplicaStatus {
@@ -290,6 +301,7 @@ export class ReplicaHost implements Replica {
 
   #boot(stored: readonly Uint8Array[]): void {
     const records = stored.map((bytes) => this.#decodeRecord(bytes));
+    this.cursorBase = drawCursorBase();
     this.#loop.boot(this.#self.inc, stored, records);
   }
 

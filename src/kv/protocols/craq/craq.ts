@@ -50,6 +50,7 @@ const COMMON = {
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
+  keyTable: ({ core }: CraqState) => core.store,
   peek({ core }: CraqState, key: string) {
     const { version, value } = cleanVersion(core, key);
     return { value, ts: formatKeyVersion(version), state: core.dirty.has(key) ? 'dirty' : 'V' };
