@@ -1,0 +1,61 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, test } from 'vitest';
+import { startReplicas } from '../../src/kv/server/replicas.case.ts';
+import {
+  createFilePath,
+  execute,
+  EXPORT,
+  LOAD,
+  PROBE,
+  range,
+  reset,
+  runDocumented,
+  stopAll,
+} from './export.case.ts';
+
+const BINARY = String.fromCharCode(...range(256, (byte) => byte), 13, 10);
+
+const WRITES = [
+  ['SET', BINARY, BINARY],
+  ['SET', '', ''],
+  ['SET', 'deleted', '1'],
+  ['DEL', 'deleted'],
+  ['MSET', ...range(500, (i) => [`k${i}`, `v${i}`]).flat()],
+  ['RPUSH', `list${BINARY}`, '', BINARY, ...range(2500, (i) => String(i % 7))],
+  ['SADD', 'set', '', BINARY],
+  ['HSET', 'hash', BINARY, '', '__proto__', BINARY],
+  ['ZADD', 'zset', '-inf', BINARY, '0.1', 'nx', '1e300', '', '5e-324', 'a', 'inf', 'b'],
+  ['XADD', 'stream', '5-3', BINARY, BINARY, 'f', '1', 'f', '2'],
+  ['XADD', 'stream', '*', 'f', ''],
+];
+const READS = [
+  ['DBSIZE'],
+  ['MGET', BINARY, '', 'deleted', ...range(500, (i) => `k${i}`)],
+  ['LRANGE', `list${BINARY}`, '0', '-1'],
+  ['SMEMBERS', 'set'],
+  ['HGETALL', 'hash'],
+  ['ZRANGE', 'zset', '0', '-1', 'WITHSCORES'],
+  ['XRANGE', 'stream', '-', '+'],
+];
+
+test('keys of all types survive an export, a full restart and a repeated load', async () => {
+  await using cluster = await startReplicas(2, ['--time-scale', '2']);
+  const n1 = cluster.nodes[0]!;
+  const n2 = cluster.nodes[1]!;
+  const file = createFilePath();
+  await execute(n1, WRITES);
+  const before = await execute(n1, READS);
+  expect(await runDocumented(EXPORT, n2, file)).toBe(`Exported 507 keys to ${file}\n`);
+
+  await reset(cluster);
+  await runDocumented(PROBE, n1);
+  for (let i = 0; i < 2; i++) expect(await runDocumented(LOAD, n1, file)).toContain('errors: 0,');
+  expect(await execute(n2, READS)).toEqual(before);
+
+  const contents = readFileSync(file, 'latin1');
+  await stopAll(cluster.nodes);
+  await expect(runDocumented(EXPORT, n1, file)).rejects.toThrow('The export failed');
+  expect(readdirSync(dirname(file))).toEqual(['keys.resp']);
+  expect(readFileSync(file, 'latin1')).toBe(contents);
+});
