@@ -106,7 +106,7 @@ export interface Boot<R> {
 
 /** The error message of every node once all copies of the data are lost. */
 export const DATA_LOST_MESSAGE =
-  'the memory of every full member is gone, and the data with it; hermes cluster reset starts anew with an empty store';
+  'every full member has lost its data; to start with an empty store, run hermes cluster reset or, for replicas that you started manually, stop all and start them with --bootstrap, empty data directories and a new --cluster name';
 
 /** The prefix of all membership timer names. */
 export const MEMBERSHIP_TIMER = 'membership ';

@@ -39,13 +39,14 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
     'pub/sub and keyspace notifications are not supported',
     'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe publish spublish pubsub monitor',
   ],
-  ['listing keys is not supported: access each key by name', 'keys scan randomkey'],
+  ['list the keys with SCAN, which the protocols hermes and craq support', 'keys randomkey'],
+  ['internal value encodings are not exposed: use GET and SET', 'object memory'],
   [
-    'internal value encodings are not exposed: use GET and SET',
-    'object memory dump restore migrate',
+    'there is no RDB or AOF format; with the protocols hermes and craq, examples/export/export.ts saves all keys for redis-cli --pipe (see docs/store/replica.md)',
+    'save bgsave bgrewriteaof lastsave dump restore migrate',
   ],
   [
-    'to empty the store, run hermes cluster down and then hermes cluster up',
+    'to empty the store, run hermes cluster reset or, for replicas that you started manually, stop all and start them with --bootstrap, empty data directories and a new --cluster name',
     'flushall flushdb swapdb',
   ],
   [
