@@ -76,7 +76,7 @@ test('a million keys survive an export and a full restart', async () => {
 }, 900_000);
 
 test('values that exceed the limits of one command are loaded in parts', async () => {
-  await using cluster = await startReplicas(1, SLOW_TIMERS);
+  await using cluster = await startReplicas(2, SLOW_TIMERS);
   const node = cluster.nodes[0]!;
   const file = createFilePath();
   const collectionPrefix = '\xf8=\xb1\t\xe2^\x87\x1c\xcbp\x05\x9aG\xee\xa3\0';
