@@ -79,6 +79,14 @@ export type Input<M, A, C = Command> =
   | { readonly kind: 'durable'; readonly lsn: number }
   | { readonly kind: 'admin'; readonly id: number; readonly command: A };
 
+/** Identifies a message that may be sent repeatedly. */
+export interface MessageCopy {
+  /** The name that all copies share, even if their bytes differ. It is unique among the messages to one node. */
+  readonly name: string;
+  /** Whether the original may have been sent with `send`, which does not record a name. */
+  readonly isRetransmission: boolean;
+}
+
 /**
  * The effects that a state machine requests from its host. There are four hosts: the server
  * (`kv/server/host-effects.ts`), the simulator (`kv/sim/host.ts`), the script runner (`script/script-world.ts`) and the
@@ -98,6 +106,11 @@ export interface Effects<M, R> {
    * afterwards.
    */
   send(to: NodeId, message: M, after?: number): void;
+  /**
+   * Like `send`, but the host drops the message while an earlier copy is in transit to that node. The state machine cannot
+   * distinguish this from a loss, so traces record a plain `send`. A host may omit it; use `resend` or `sendOnce`.
+   */
+  sendUnlessInTransit?(to: NodeId, message: M, copy: MessageCopy, after?: number): void;
   /** Responds to a request or an admin command, at most once. The response is lost if the client has disconnected. */
   reply(id: number, result: Result, after?: number): void;
   /**
@@ -133,6 +146,24 @@ export interface Effects<M, R> {
    * (`Protocol.notice`).
    */
   readonly quiet?: boolean;
+}
+
+/** Retransmits a message whose original was sent with `send`. See `Effects.sendUnlessInTransit`. */
+export function resend<M>(
+  out: Effects<M, never>,
+  to: NodeId,
+  message: M,
+  name: string,
+  after?: number,
+): void {
+  if (out.sendUnlessInTransit === undefined) out.send(to, message, after);
+  else out.sendUnlessInTransit(to, message, { name, isRetransmission: true }, after);
+}
+
+/** Sends either the original or a retransmission of a message at once, for a sender that cannot distinguish them. */
+export function sendOnce<M>(out: Effects<M, never>, to: NodeId, message: M, name: string): void {
+  if (out.sendUnlessInTransit === undefined) out.send(to, message, 0);
+  else out.sendUnlessInTransit(to, message, { name, isRetransmission: false }, 0);
 }
 
 export function setOwnedTimer(out: Effects<never, never>, owner: TimerOwner, inUs: number): void {

@@ -3,7 +3,7 @@ import { copyBytes, toDataView } from '../../base/memory.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, Result } from '../../base/operation.ts';
 import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
-import type { Effects, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
+import type { Effects, MessageCopy, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { DeferredEffects } from './deferred-effects.ts';
 import type { Log } from './log.ts';
@@ -56,6 +56,17 @@ export class HostEffects implements Effects<unknown, unknown> {
 
   send(to: NodeId, message: unknown, position?: number): void {
     this.#recordSend(to, message, position);
+    this.#transmit(to, message, position);
+  }
+
+  sendUnlessInTransit(to: NodeId, message: unknown, copy: MessageCopy, position?: number): void {
+    this.#recordSend(to, message, position);
+    this.#links.offer(to, copy.name, copy.isRetransmission, () =>
+      this.#transmit(to, message, position),
+    );
+  }
+
+  #transmit(to: NodeId, message: unknown, position: number | undefined): void {
     const requiredLsn = position ?? this.storage.lastLsn;
     const frame = this.#codec.frame(message);
     if (requiredLsn > this.storage.durableLsn)

@@ -30,6 +30,7 @@ import {
 import { Channel, newSendBuffer } from './channel.ts';
 import { MAX_MESSAGE_BYTES, Reassembler } from './fragments.ts';
 import type { HostPort } from './listen.ts';
+import { RetransmissionFilter } from './retransmission-filter.ts';
 import { SendQueue } from './send-queue.ts';
 
 /** The cluster name and secret that both ends must share, and the identity of this end. */
@@ -73,6 +74,7 @@ const ACCEPTS_FRAGMENTS = 2 ** 52;
 export class PeerConnection {
   readonly side: Side;
   readonly #queue = new SendQueue();
+  readonly retransmissions = new RetransmissionFilter(this.#queue);
   readonly #fragments = new Reassembler();
   /** The frames that the next `flush` writes. */
   #out: Writer = newSendBuffer();
@@ -162,6 +164,7 @@ export class PeerConnection {
   /** Sends a PING. It must be called at regular intervals, which are the ticks of flow control. */
   ping(intervalMs: number): void {
     this.#queue.tick(intervalMs * 1000);
+    this.retransmissions.tick();
     this.#appendPing();
     this.flush();
   }

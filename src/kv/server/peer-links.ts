@@ -152,6 +152,14 @@ export class PeerLinks {
     this.#append(to, frame, length, 1, isUrgent);
   }
 
+  /** Calls `send` unless the connection to a peer may still hold a copy of the named message. */
+  offer(to: NodeId, name: string, isRetransmission: boolean, send: () => void): void {
+    this.#endRun();
+    const connection = this.#up[to]?.connection;
+    if (connection === undefined) send();
+    else connection.retransmissions.offer(name, isRetransmission, send);
+  }
+
   /**
    * Returns a buffer to which the caller must append one frame for these peers. Consecutive calls are cheapest if they pass
    * the same array, which must not change.

@@ -26,6 +26,8 @@ interface Mark {
   readonly atUs: number;
   readonly sentBytes: number;
   readonly dequeuedCharge: number;
+  /** Every message with a lower id has been sent in full. */
+  readonly unsentId: number;
 }
 
 export class SendQueue {
@@ -37,7 +39,7 @@ export class SendQueue {
   #sentBytes = 0;
   #queuedCharge = 0;
   #dequeuedCharge = 0;
-  #acked: Mark = { atUs: 0, sentBytes: 0, dequeuedCharge: 0 };
+  #acked: Mark = { atUs: 0, sentBytes: 0, dequeuedCharge: 0, unsentId: 0 };
   /** The PINGs that await their PONG, each with the mark that had been acknowledged when it was sent. */
   readonly #pings: { readonly mark: Mark; readonly since: Mark }[] = [];
   #windowBytes = MIN_WINDOW_BYTES;
@@ -52,6 +54,22 @@ export class SendQueue {
       this.#sentBytes - last.sentBytes >= this.#windowBytes / 4 ||
       this.#dequeuedCharge - last.dequeuedCharge >= this.#windowBytes
     );
+  }
+
+  /** Whether messages are queued or await a PONG. Otherwise, at most a quarter of the window is unacknowledged. */
+  get hasBacklog(): boolean {
+    const last = this.#pings.at(-1)?.mark ?? this.#acked;
+    return this.#messages.length > 0 || last.sentBytes > this.#acked.sentBytes;
+  }
+
+  /** Returns a position behind all messages so far, including those that bypassed the queue. */
+  markEnd(): number {
+    return ++this.#lastId;
+  }
+
+  /** Reports whether a message before this position may still be queued or unacknowledged. */
+  holds(position: number): boolean {
+    return this.#acked.unsentId <= position;
   }
 
   get #spareBytes(): number {
@@ -97,7 +115,14 @@ export class SendQueue {
   }
 
   onPing(atUs: number): void {
-    const mark = { atUs, sentBytes: this.#sentBytes, dequeuedCharge: this.#dequeuedCharge };
+    // The first message need not have the lowest id, because small messages overtake large ones.
+    const unsentId = this.#messages.reduce((min, { id }) => Math.min(min, id), this.#lastId + 1);
+    const mark = {
+      atUs,
+      sentBytes: this.#sentBytes,
+      dequeuedCharge: this.#dequeuedCharge,
+      unsentId,
+    };
     this.#pings.push({ mark, since: this.#acked });
   }
 

@@ -1,6 +1,6 @@
 /** The two phases of an operation: query a majority, then propagate the value to a majority if necessary. */
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
-import type { Input } from '../machine.ts';
+import { type Input, resend } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
 import type { Get, Has, TimestampedValue, Ok, Set } from './messages.ts';
 import { type AbdState, type Round, type Version, quorumSize, getVersion } from './state.ts';
@@ -84,7 +84,7 @@ function rejectUnsupported({ f }: Command): Result {
 }
 
 /** Sends the message of the current phase to every replica that has not responded. */
-function send(s: AbdState, round: Round): void {
+function send(s: AbdState, round: Round, isRetry = false): void {
   const { config, incarnation: life, out } = s;
   const known = isRepairing(s, round) && { known: round.newest };
   const { id, key, newest, heard } = round;
@@ -94,8 +94,11 @@ function send(s: AbdState, round: Round): void {
       : { kind: 'SET', life, id, key, ...newest };
   // GR-9: a version may be the result of a commit that only this node knows of, and that it could still lose.
   const after = known && !config.bugs.has('result-before-commit') ? undefined : 0;
-  for (const to of config.members)
-    if (to !== config.self && !heard.includes(to)) out.send(to, message, after);
+  for (const to of config.members) {
+    if (to === config.self || heard.includes(to)) continue;
+    if (isRetry) resend(out, to, message, `${message.kind} ${id}`, after);
+    else out.send(to, message, after);
+  }
 }
 
 /** Counts the local replica's response, which like any other must wait until the version is durable. */
@@ -187,7 +190,7 @@ export function onTick(s: AbdState): void {
     else if (nowUs - round.sentUs >= (config.timing['retransmitUs'] as number)) {
       s.resends++;
       round.sentUs = nowUs;
-      send(s, round);
+      send(s, round, true);
     }
   }
   if (s.rounds.size > 0) armTick(s);

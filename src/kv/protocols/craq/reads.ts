@@ -1,5 +1,6 @@
 /** Reads: any node serves a clean key locally, and queries the tail for the committed version of a dirty key. */
 import type { Key, NodeRef } from '../../../base/operation.ts';
+import { resend } from '../machine.ts';
 import type { VersionQuery, VersionResponse } from './messages.ts';
 import {
   type Core,
@@ -34,12 +35,14 @@ export function read(s: Core, id: number, key: Key, deadlineUs: number): void {
  * Asks the tail for the committed version of a key. If this node is the tail, the read waits until the key is clean
  * instead.
  */
-export function queryTail(s: Core, id: number, pending: PendingRead): void {
+export function queryTail(s: Core, id: number, pending: PendingRead, isRetry = false): void {
   const { chain } = s;
   if (chain === undefined || chain.tail === s.self.id) return;
   pending.sentUs = s.nowUs;
   s.counters.asked++;
-  s.out.send(chain.tail, { kind: 'ASK', epoch: chain.view.epoch, key: pending.key, id }, 0);
+  const m: VersionQuery = { kind: 'ASK', epoch: chain.view.epoch, key: pending.key, id };
+  if (isRetry) resend(s.out, chain.tail, m, `ASK ${m.epoch} ${id}`, 0);
+  else s.out.send(chain.tail, m, 0);
 }
 
 /**

@@ -33,21 +33,21 @@ export function onTick(s: Core): void {
     nowUs - sentUs >= s.config.timing.retransmitUs;
   for (const [id, pending] of s.reads) {
     nextUs = Math.min(nextUs, pending.deadlineUs);
-    if (isDue(pending)) queryTail(s, id, pending);
+    if (isDue(pending)) queryTail(s, id, pending, true);
     if (nowUs < pending.deadlineUs) continue;
     s.reads.delete(id);
     respond(s, id, EXPIRED);
   }
   for (const [nth, pending] of s.updates) {
     nextUs = Math.min(nextUs, pending.deadlineUs);
-    if (!pending.placed && isDue(pending)) submitToHead(s, nth, pending);
+    if (!pending.placed && isDue(pending)) submitToHead(s, nth, pending, true);
     if (nowUs < pending.deadlineUs || !s.updates.delete(nth)) continue;
     respond(s, pending.id, failure('UNKNOWN', 'the deadline passed before the whole chain had it'));
   }
   for (const [key, dirty] of s.dirty) {
     if (!isDue(dirty)) continue;
     s.counters.resends++;
-    retransmitDirty(s, key);
+    retransmitDirty(s, key, true);
   }
   armTimer(s, nextUs);
 }

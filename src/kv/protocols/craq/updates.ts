@@ -1,6 +1,7 @@
 /** Updates: the head orders them, each node receives them from its predecessor, and the last node marks them clean. */
 import type { Key, NodeRef, Result } from '../../../base/operation.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';
+import { resend } from '../machine.ts';
 import { failure } from '../results.ts';
 import type { Clean, Forward, Put, ForwardResult } from './messages.ts';
 import {
@@ -26,14 +27,16 @@ import {
 const MAX_VALUE_BYTES = 8 * 1024 * 1024;
 
 /** Submits a local client's update to the head, which may be this node. */
-export function submitToHead(s: Core, nth: number, pending: PendingUpdate): void {
+export function submitToHead(s: Core, nth: number, pending: PendingUpdate, isRetry = false): void {
   const { chain } = s;
   if (chain === undefined) return;
   pending.sentUs = s.nowUs;
   const floor = s.updates.keys().next().value ?? nth;
   const command = pending.command;
-  if (chain.head === s.self.id) orderUpdate(s, { ...s.self, nth, floor }, command);
-  else s.out.send(chain.head, { kind: 'FORWARD', epoch: chain.view.epoch, nth, floor, command }, 0);
+  if (chain.head === s.self.id) return orderUpdate(s, { ...s.self, nth, floor }, command);
+  const m: Forward = { kind: 'FORWARD', epoch: chain.view.epoch, nth, floor, command };
+  if (isRetry) resend(s.out, chain.head, m, `FORWARD ${m.epoch} ${nth}`, 0);
+  else s.out.send(chain.head, m, 0);
 }
 
 export function onForward(s: Core, { id, inc }: NodeRef, m: Forward): void {
@@ -160,30 +163,33 @@ function storeDirty(s: Core, key: Key, { version, value, by, result }: Update): 
   s.dirty.set(key, dirty);
   if (s.out.quiet !== true)
     s.out.event({ type: 'take', key, ts: formatKeyVersion(version), detail: { version, value } });
-  propagate(s, key, dirty.updates.slice(-1));
+  propagate(s, key, dirty.updates.slice(-1), false);
 }
 
 /**
  * Forwards versions to the successor. The last node of the chain, even one that is still joining, marks them clean
  * immediately (CQ-6).
  */
-function propagate(s: Core, key: Key, updates: readonly Update[]): void {
+function propagate(s: Core, key: Key, updates: readonly Update[], isRetry: boolean): void {
   const { chain } = s;
   if (chain === undefined) return;
   const { epoch } = chain.view;
   if (chain.after !== undefined)
-    for (const update of updates)
-      s.out.send(chain.after, { kind: 'PUT', epoch, key, ...update }, 0);
+    for (const update of updates) {
+      const m: Put = { kind: 'PUT', epoch, key, ...update };
+      if (isRetry) resend(s.out, chain.after, m, `PUT ${epoch} ${m.version.n} ${key}`, 0);
+      else s.out.send(chain.after, m, 0);
+    }
   const ignoresShadow = chain.tail === s.self.id && s.config.bugs.has('shadow-not-counted');
   if (chain.after === undefined || ignoresShadow) makeClean(s, key, newestVersion(s, key).version);
 }
 
-/** Retransmits all dirty versions of a key to the successor. */
-export function retransmitDirty(s: Core, key: Key): void {
+/** Retransmits all dirty versions of a key to the successor. `isRetry` means that they were already sent in this epoch. */
+export function retransmitDirty(s: Core, key: Key, isRetry = false): void {
   const dirty = s.dirty.get(key);
   if (dirty === undefined || s.config.bugs.has('not-sent-again')) return;
   dirty.sentUs = s.nowUs;
-  propagate(s, key, dirty.updates);
+  propagate(s, key, dirty.updates, isRetry);
 }
 
 /** CQ-7: marks versions clean when the successor acknowledges them. */

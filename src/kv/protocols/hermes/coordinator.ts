@@ -4,7 +4,7 @@
  */
 import { type BytesLike, retainBytes } from '../../../base/byte-view.ts';
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
-import { cancelOwnedTimer, setOwnedTimer } from '../machine.ts';
+import { cancelOwnedTimer, resend, setOwnedTimer } from '../machine.ts';
 import { DONE, expandResult } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
 import { type Ack, type KeyMessage, retainMessage } from './messages.ts';
@@ -20,7 +20,7 @@ import {
   touch,
 } from './state.ts';
 import { retainVersion, serveSupersededReads } from './superseded-reads.ts';
-import { type MutableTs, type Ts, ZERO, copyTs, virtualId } from './timestamp.ts';
+import { type MutableTs, type Ts, ZERO, copyTs, formatTs, virtualId } from './timestamp.ts';
 import { onClaim, releaseClaim } from './turns.ts';
 import { listClients, setClients } from './update-clients.ts';
 
@@ -325,7 +325,7 @@ export function retransmit(s: Core, installed: InstalledView, rec: KeyRecord): v
     const isUnacknowledged = !hasAcknowledged(pending, id);
     if (!isUnacknowledged && s.options.x4) continue;
     s.counters.retransmissions++;
-    s.out.send(id, inv, 0);
+    resend(s.out, id, inv, `INV ${inv.epoch} ${formatTs(pending.ts)} ${rec.key}`, 0);
     // The event is only for traces. The membership service rates links itself, since a large value is slow too.
     if (isUnacknowledged && shouldSuspect && s.out.quiet !== true)
       s.out.event({ type: 'suspect', detail: installed.members[id] });

@@ -6,6 +6,7 @@ import type { BytesLike } from '../../../base/byte-view.ts';
 import type { KeyView } from '../../../base/key-view.ts';
 import { toDataView } from '../../../base/memory.ts';
 import type { Bytes, NodeRef } from '../../../base/operation.ts';
+import { resend } from '../machine.ts';
 import { isClosed, markClosed } from './closed-groups.ts';
 import { adoptVersion, onVal } from './follower.ts';
 import {
@@ -34,7 +35,7 @@ import {
   getOrCreateRecord,
   touch,
 } from './state.ts';
-import type { Ts } from './timestamp.ts';
+import { type Ts, formatTs } from './timestamp.ts';
 import { onClaim } from './turns.ts';
 
 /** The longest interval between two retransmissions, in timeouts. */
@@ -68,13 +69,15 @@ export function replicateGroup(s: Core, installed: InstalledView, group: Group):
   group.missing = [...installed.others];
   group.superseded = findSuperseded(s, group.records, group.ts);
   if (group.missing.length === 0) commit(s, installed, group);
-  else sendToMissing(s, installed, group);
+  else sendToMissing(s, installed, group, false);
 }
 
-function sendToMissing(s: Core, { view }: InstalledView, group: Group): void {
+function sendToMissing(s: Core, { view }: InstalledView, group: Group, isRetry: boolean): void {
   const { ts, serial, writes } = group;
   const inv: GroupInv = { kind: 'GROUP_INV', epoch: view.epoch, ts, serial, writes };
-  for (const id of group.missing) s.out.send(id, inv, 0);
+  for (const id of group.missing)
+    if (isRetry) resend(s.out, id, inv, `GROUP_INV ${view.epoch} ${formatTs(ts)} ${serial}`, 0);
+    else s.out.send(id, inv, 0);
 }
 
 function findSuperseded(s: Core, records: readonly KeyRecord[], ts: Ts): number {
@@ -179,7 +182,7 @@ export function onGroupTimer(s: Core): void {
     // Their senders retransmit them, so the messages behind a blocked group would accumulate without limit.
     if (age >= MAX_BACKOFF) group.deferred = [];
     s.counters.retransmissions += group.missing.length;
-    if (group.missing.length > 0) sendToMissing(s, installed, group);
+    if (group.missing.length > 0) sendToMissing(s, installed, group, true);
     else replicateGroup(s, installed, group);
   }
   if (groups.open.length > 0) armGroupTimer(s);

@@ -8,6 +8,7 @@
  * acknowledgement.
  */
 import type { NodeRef } from '../../../base/operation.ts';
+import { sendOnce } from '../machine.ts';
 import { advanceTransfer, nextChunk } from '../state-transfer.ts';
 import type { GroupWrites } from './group-messages.ts';
 import type { Group } from './group-state.ts';
@@ -77,7 +78,8 @@ export function onChunkRequest(
       : toChunkItem(keyRecord);
   });
   const groups = listGroups(open, chunk.items);
-  s.out.send(from.id, { kind: 'CHUNK', epoch, ...chunk, ...(groups.length > 0 && { groups }) }, 0);
+  const message: Chunk = { kind: 'CHUNK', epoch, ...chunk, ...(groups.length > 0 && { groups }) };
+  sendOnce(s.out, from.id, message, `CHUNK ${epoch} ${JSON.stringify(cursor)}`);
 }
 
 /** G-5: a chunk with a part of an open group also carries the whole group. */

@@ -177,7 +177,13 @@ function replicateToAll(s: PaxosState): void {
 }
 
 /** Sends a peer the entries that it lacks. Returns the last message so that it can be reused for the next peer. */
-function replicate(s: PaxosState, id: NodeId, peer: Peer, before?: Accept): Accept | undefined {
+function replicate(
+  s: PaxosState,
+  id: NodeId,
+  peer: Peer,
+  before?: Accept,
+  sentBefore = 0,
+): Accept | undefined {
   const { promised: ballot, commit, round } = s;
   const buildMessage = (batch: Batch): Accept => ({
     kind: 'ACCEPT',
@@ -189,6 +195,7 @@ function replicate(s: PaxosState, id: NodeId, peer: Peer, before?: Accept): Acce
   const source = {
     term: ballot,
     end: s.proposed,
+    sentBefore,
     make: buildMessage,
     snapshot: () => buildSnapshot(s),
   };
@@ -233,10 +240,11 @@ export function onAccepted(s: PaxosState, { id }: NodeRef, m: Accepted): void {
   if (peer === undefined) return;
   // A restarted acceptor does not know which of its values belong to this ballot, so replication starts over.
   if (!m.ok) peer.match = Math.min(peer.match, m.index - 1);
+  const sentBefore = peer.next;
   onAppendResult(peer, m, m.kind === 'ACCEPTED');
   peer.next = Math.min(peer.next, s.proposed + 1);
   advanceCommit(s);
-  replicate(s, id, peer);
+  replicate(s, id, peer, undefined, sentBefore);
 }
 
 export function onSnapshotChunkAck(s: PaxosState, { id }: NodeRef, m: SnapshotChunkAck): void {

@@ -53,6 +53,7 @@ function replicate(
   id: NodeId,
   peer: Peer,
   before?: AppendEntries,
+  sentBefore = 0,
 ): AppendEntries | undefined {
   const { term, commit, round } = s;
   const buildMessage = (batch: Batch): AppendEntries => ({
@@ -62,7 +63,13 @@ function replicate(
     commit,
     round,
   });
-  const source = { term, end: lastIndex(s), make: buildMessage, snapshot: () => buildSnapshot(s) };
+  const source = {
+    term,
+    end: lastIndex(s),
+    sentBefore,
+    make: buildMessage,
+    snapshot: () => buildSnapshot(s),
+  };
   return sendMissing(s, id, peer, source, before);
 }
 
@@ -121,9 +128,10 @@ export function onAppendEntriesResponse(
 ): void {
   const peer = recordResponse(s, id, m.term);
   if (peer === undefined) return;
+  const sentBefore = peer.next;
   onAppendResult(peer, m, m.kind === 'APPENDED');
   advanceCommit(s);
-  if (s.peers.get(id) === peer) replicate(s, id, peer);
+  if (s.peers.get(id) === peer) replicate(s, id, peer, undefined, sentBefore);
 }
 
 /** Handles a follower's acknowledgement of a snapshot chunk. */

@@ -6,7 +6,7 @@
 import { latin1Bytes } from '../../../base/encodings.ts';
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
 import { getBatchBytes, takeBatch } from '../batching.ts';
-import type { Config, Effects, Input } from '../machine.ts';
+import { type Config, type Effects, type Input, resend } from '../machine.ts';
 import { failure } from '../results.ts';
 import type { Forward, ReadIndexRequest, ReadIndexResponse } from './client-messages.ts';
 import { LEASE_TICK_MS, toSessionCommand } from './client-table.ts';
@@ -153,8 +153,8 @@ export class ClientHandler<S extends ClientFacingState> {
     if (s.clients.batch === null) this.#requestReadIndex(s);
   }
 
-  /** Forwards updates to the leader. `isRetry` means that the leader may already have them. */
-  #forward(s: S, numbers: readonly number[], isRetry: boolean): void {
+  /** Forwards updates to the leader. `isRetry` means that the leader may already have them, and `isTimeout` that they were sent to this leader. */
+  #forward(s: S, numbers: readonly number[], isRetry: boolean, isTimeout = false): void {
     const { clients, config, incarnation, leader } = s;
     if (leader === null || numbers.length === 0) return;
     const origin = { id: config.self, inc: incarnation };
@@ -167,7 +167,7 @@ export class ClientHandler<S extends ClientFacingState> {
       requests.push(request);
       writes.push({ origin, id, done: completedUpTo, command: request.command });
     }
-    if (leader !== config.self) sendWrites(s, leader, writes, isRetry);
+    if (leader !== config.self) sendWrites(s, leader, writes, isRetry, isTimeout);
     else if (!this.#hooks.append(s, writes, isRetry)) return;
     for (const item of requests) item.sentUs = s.nowUs;
   }
@@ -245,7 +245,7 @@ export class ClientHandler<S extends ClientFacingState> {
       sentUs === null || nowUs - sentUs >= retransmitUs;
     const dueWrites = [...writes].filter(([, { sentUs }]) => isDue(sentUs));
     const numbers = dueWrites.map(([number]) => number);
-    this.#forward(s, numbers, true);
+    this.#forward(s, numbers, true, true);
     if (clients.batch === null || isDue(clients.batch.sentUs)) this.#requestReadIndex(s);
     clients.ticking = busy || !isIdle(clients);
     if (!clients.ticking) return;
@@ -256,10 +256,19 @@ export class ClientHandler<S extends ClientFacingState> {
   }
 }
 
-function sendWrites(s: ClientFacingState, to: NodeId, all: readonly Write[], again: boolean): void {
+function sendWrites(
+  s: ClientFacingState,
+  to: NodeId,
+  all: readonly Write[],
+  again: boolean,
+  isTimeout: boolean,
+): void {
   for (let rest = all; rest.length > 0;) {
     const writes = takeBatch(rest, getBatchBytes(s.config), ({ command }) => command);
-    s.out.send(to, { kind: 'FORWARD', again, writes }, 0);
+    const m: Forward = { kind: 'FORWARD', again, writes };
+    // The oldest update names the batch, because the others change from one attempt to the next.
+    if (isTimeout) resend(s.out, to, m, `FORWARD ${writes[0]?.id}`, 0);
+    else s.out.send(to, m, 0);
     rest = rest.slice(writes.length);
   }
 }

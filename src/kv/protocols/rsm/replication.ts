@@ -3,7 +3,7 @@ import type { Writer } from '../../../base/bytes.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import { getBatchBytes, takeBatch } from '../batching.ts';
-import type { Config } from '../machine.ts';
+import { type Config, resend, sendOnce } from '../machine.ts';
 import { type ReadBatchId, type ClientFacingState, sendReadIndex } from './clients.ts';
 import {
   type LogEntry,
@@ -101,6 +101,11 @@ interface ReplicationSource<M> {
   readonly term: number;
   /** The index of the last entry that may be sent. */
   readonly end: number;
+  /**
+   * The follower's `next` before its response. Earlier entries may still be in transit, because a heartbeat that overtakes
+   * them is rejected as if they had been lost.
+   */
+  readonly sentBefore: number;
   make(batch: Batch): M;
   /** Builds a snapshot for a follower that needs compacted entries. */
   snapshot(): Snapshot;
@@ -115,13 +120,14 @@ export function sendMissing<M extends Batch>(
   s: ReplicatedLog,
   to: NodeId,
   peer: Peer,
-  { term, end, make, snapshot }: ReplicationSource<M>,
+  { term, end, sentBefore, make, snapshot }: ReplicationSource<M>,
   last?: M,
 ): M | undefined {
   if (peer.next <= s.base.index) {
     // An unacknowledged chunk is simply sent again.
     peer.snapshot ??= { ...snapshot(), at: 0 };
-    s.out.send(to, nextSnapshotChunk(peer.snapshot, term), 0);
+    const chunk = nextSnapshotChunk(peer.snapshot, term);
+    sendOnce(s.out, to, chunk, `PIECE ${term} ${chunk.place.index} ${chunk.at}`);
     return last;
   }
   let lastMessage = last;
@@ -130,7 +136,8 @@ export function sendMissing<M extends Batch>(
       lastMessage = make(batchAfter(s, peer.next - 1, end));
     peer.next += lastMessage.entries.length;
     peer.flying++;
-    s.out.send(to, lastMessage, 0);
+    if (peer.next > sentBefore) s.out.send(to, lastMessage, 0);
+    else resend(s.out, to, lastMessage, `APPEND ${term} ${lastMessage.before.index}`, 0);
   }
   return lastMessage;
 }

@@ -1,5 +1,6 @@
 /** The leader of a key: it steals the key with phase 1, and then commits commands with phase 2. */
 import type { Key, NodeId } from '../../../base/operation.ts';
+import { resend } from '../machine.ts';
 import { type Ballot, compareBallots, printBallot } from '../paxos/ballot.ts';
 import { accept, onAccept, onPrepare, reject } from './acceptor.ts';
 import type { Message } from './messages.ts';
@@ -167,11 +168,24 @@ export function retransmit(s: WPaxosState): void {
     const { ballot, phase1, proposals, activeUs, sentUs } = leadership;
     if (!s.pending.has(key) && s.nowUs - activeUs >= suspectUs) s.leading.delete(key);
     else if (s.nowUs - sentUs < retransmitUs) continue;
-    else if (phase1) broadcast(s, leadership, { kind: 'PREPARE', key, ballot }, phase1.voters);
+    else if (phase1)
+      broadcast(
+        s,
+        leadership,
+        { kind: 'PREPARE', key, ballot },
+        phase1.voters,
+        `PREPARE ${ballot.round} ${key}`,
+      );
     else {
       const { number, voters } = proposals.at(-1) as Proposal;
       const snapshot = getRow(s, key).accepted;
-      broadcast(s, leadership, { kind: 'ACCEPT', key, proposal: number, snapshot }, voters);
+      broadcast(
+        s,
+        leadership,
+        { kind: 'ACCEPT', key, proposal: number, snapshot },
+        voters,
+        `ACCEPT ${number}`,
+      );
     }
   }
 }
@@ -190,8 +204,12 @@ function broadcast(
   leadership: Leadership,
   message: Message,
   except: readonly NodeId[],
+  retryName?: string,
 ): void {
   leadership.sentUs = s.nowUs;
-  for (const to of s.config.members)
-    if (to !== s.config.self && !except.includes(to)) send(s, to, message);
+  for (const to of s.config.members) {
+    if (to === s.config.self || except.includes(to)) continue;
+    if (retryName === undefined) send(s, to, message);
+    else resend(s.out, to, message, retryName, 0);
+  }
 }

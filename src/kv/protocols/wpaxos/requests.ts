@@ -1,6 +1,6 @@
 /** The node that receives a request is responsible for it: it finds the owner, retransmits, and steals if necessary. */
 import type { Key } from '../../../base/operation.ts';
-import type { Input } from '../machine.ts';
+import { type Input, resend } from '../machine.ts';
 import { compareBallots, printBallot } from '../paxos/ballot.ts';
 import { failure } from '../results.ts';
 import type { Message } from './messages.ts';
@@ -69,7 +69,9 @@ function transmit(s: WPaxosState, id: number, request: Request, isRetry: boolean
   if (submittedTo === null || submittedTo.id === self)
     return submit(s, key, { origin: { id: self, inc: s.incarnation }, ...fields });
   s.counters.forwards++;
-  send(s, submittedTo.id, { kind: 'FORWARD', key, ...fields });
+  const m = { kind: 'FORWARD', key, ...fields } as const;
+  if (isRetry) resend(s.out, submittedTo.id, m, `FORWARD ${id}`, 0);
+  else send(s, submittedTo.id, m);
 }
 
 export function onResult(s: WPaxosState, { key, inc, id, result }: Message<'RESULT'>): void {

@@ -107,7 +107,7 @@ function synchronise(s: ZabState, id: NodeId, peer: Follower): void {
   else replicate(s, id, peer);
 }
 
-function replicate(s: ZabState, id: NodeId, peer: Follower): void {
+function replicate(s: ZabState, id: NodeId, peer: Follower, sentBefore = 0): void {
   const buildMessage = (batch: Batch): Propose => ({
     kind: 'PROPOSE',
     ...buildHeader(s, peer),
@@ -116,6 +116,7 @@ function replicate(s: ZabState, id: NodeId, peer: Follower): void {
   const source = {
     term: s.proposedEpoch as number,
     end: lastIndex(s),
+    sentBefore,
     make: buildMessage,
     snapshot: () => buildSnapshot(s),
   };
@@ -138,10 +139,11 @@ function send(s: ZabState, id: NodeId, peer: Follower, kind: 'COMMIT' | 'BEAT'):
 export function onAck(s: ZabState, { id }: NodeRef, m: Ack): void {
   const peer = recordResponse(s, id, m);
   if (peer === undefined || !s.chosen) return;
+  const sentBefore = peer.next;
   onAppendResult(peer, m, m.kind === 'ACK');
   sendNewLeaderIfSynced(s, id, peer);
   advanceCommit(s);
-  replicate(s, id, peer);
+  replicate(s, id, peer, sentBefore);
 }
 
 function sendNewLeaderIfSynced(s: ZabState, id: NodeId, peer: Follower): void {

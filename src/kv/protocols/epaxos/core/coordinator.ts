@@ -58,18 +58,25 @@ export function startRound(
 }
 
 /** Sends the request of the current phase to the nodes that have not responded. */
-export function sendRequests(c: Context, { key }: ActiveKey, instance: Instance): void {
+export function sendRequests(
+  c: Context,
+  { key }: ActiveKey,
+  instance: Instance,
+  isRetry = false,
+): void {
   const { id, ballot } = instance;
   const round = instance.round!;
   const { phase, heard, quorum, value } = round;
   round.sentUs = c.nowUs;
+  const name = isRetry ? `${phase} ${id.owner} ${id.number} ${ballot} ${key}` : undefined;
   if (phase === 'preaccept')
-    broadcast(c, { kind: 'PREACCEPT', key, id, proposal: instance.initial! }, heard);
-  else if (phase === 'accept') broadcast(c, { kind: 'ACCEPT', key, id, ballot, value }, heard);
-  else if (phase === 'recover') broadcast(c, { kind: 'RECOVER', key, id, ballot }, heard);
+    broadcast(c, { kind: 'PREACCEPT', key, id, proposal: instance.initial! }, heard, name);
+  else if (phase === 'accept')
+    broadcast(c, { kind: 'ACCEPT', key, id, ballot, value }, heard, name);
+  else if (phase === 'recover') broadcast(c, { kind: 'RECOVER', key, id, ballot }, heard, name);
   else if (phase === 'validate') {
     const except = c.config.members.filter((to) => heard.includes(to) || !quorum.includes(to));
-    broadcast(c, { kind: 'VALIDATE', key, id, ballot, proposal: value! }, except);
+    broadcast(c, { kind: 'VALIDATE', key, id, ballot, proposal: value! }, except, name);
   }
 }
 
@@ -114,7 +121,7 @@ export function retry(c: Context, k: ActiveKey, instance: Instance, round: Round
   if (round.phase === 'preaccept' && round.heard.length >= quorums(c).majority)
     return startAccept(c, k, instance, round.value);
   c.core.counters.resends++;
-  sendRequests(c, k, instance);
+  sendRequests(c, k, instance, true);
 }
 
 export function startAccept(c: Context, k: ActiveKey, instance: Instance, value: Decision): void {

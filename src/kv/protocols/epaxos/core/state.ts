@@ -4,7 +4,7 @@ import { copyBytes } from '../../../../base/memory.ts';
 import type { Command, Key, NodeId } from '../../../../base/operation.ts';
 import type { Codec } from '../../../codec/codecs.ts';
 import { KeyMap } from '../../../table/key-map.ts';
-import type { Config, Effects } from '../../machine.ts';
+import { type Config, type Effects, resend } from '../../machine.ts';
 import type { Application } from './application.ts';
 import {
   type AcceptorState,
@@ -204,8 +204,17 @@ export function knownProposal({ initial, value }: Instance): Proposal | null {
   return value ?? initial;
 }
 
-/** Sends a message to every other node, except for those in `except`. */
-export function broadcast(c: Context, message: CoreMessage, except: readonly NodeId[] = []): void {
+/** Sends a message to every other node, except for those in `except`. Only a retransmission has a `retryName`. */
+export function broadcast(
+  c: Context,
+  message: CoreMessage,
+  except: readonly NodeId[] = [],
+  retryName?: string,
+): void {
   const { self, members } = c.config;
-  for (const to of members) if (to !== self && !except.includes(to)) c.out.send(to, message);
+  for (const to of members) {
+    if (to === self || except.includes(to)) continue;
+    if (retryName === undefined) c.out.send(to, message);
+    else resend(c.out, to, message, retryName);
+  }
 }
