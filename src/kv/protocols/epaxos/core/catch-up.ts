@@ -1,6 +1,15 @@
 /** EP-18: a node that lacks committed instances of a key fetches them, or the key's summary if they are collected. */
 import type { NodeId } from '../../../../base/operation.ts';
-import { type InstanceId, type Vector, contains, isRead, isSameId, union } from './instance.ts';
+import { resend } from '../../machine.ts';
+import {
+  type Decision,
+  type InstanceId,
+  type Vector,
+  contains,
+  isRead,
+  isSameId,
+  union,
+} from './instance.ts';
 import type { Summary } from './messages.ts';
 import { type ActiveKey, type Context, WINDOW, broadcast } from './state.ts';
 
@@ -15,10 +24,15 @@ function countMissing(executed: Vector, wanted: Vector): number {
   return wanted.reduce((sum, last, owner) => sum + Math.max(0, last - executed[owner]!), 0);
 }
 
-export function fetchCommitted(c: Context, k: ActiveKey): void {
+export function fetchCommitted(c: Context, k: ActiveKey, isRetry = false): void {
   if (k.fetchedUs !== null && c.nowUs - k.fetchedUs < c.config.timing['retransmitUs']!) return;
   k.fetchedUs = c.nowUs;
-  broadcast(c, { kind: 'FETCH', key: k.key, executed: k.summary.executed });
+  broadcast(
+    c,
+    { kind: 'FETCH', key: k.key, executed: k.summary.executed },
+    [],
+    isRetry ? `FETCH ${k.key}` : undefined,
+  );
 }
 
 /** Sends everything committed that a peer has not executed. */
@@ -30,10 +44,25 @@ export function onFetch(c: Context, k: ActiveKey, to: NodeId, executed: Vector):
   const isClose = missing > 0 && missing <= maxInstances(c);
   const retained = isClose ? c.core.retained.filter((r) => r.key === key && isNeeded(r)) : [];
   const isComplete = retained.length === missing;
-  if (!isComplete) c.out.send(to, { kind: 'SNAPSHOT', key, summary });
+  if (!isComplete) resendSummary(c, k, to);
   const committed = k.instances.filter((i) => i.phase === 'committed' && isNeeded(i));
   for (const { id, value } of isComplete ? [...retained, ...committed] : committed)
-    c.out.send(to, { kind: 'COMMIT', key, id, value });
+    resendCommit(c, k, to, id, value);
+}
+
+/** A peer also asks for a commit that is merely delayed, so the response counts as a retransmission. */
+export function resendCommit(
+  c: Context,
+  { key }: ActiveKey,
+  to: NodeId,
+  id: InstanceId,
+  value: Decision,
+): void {
+  resend(c.out, to, { kind: 'COMMIT', key, id, value }, `COMMIT ${id.owner} ${id.number} ${key}`);
+}
+
+function resendSummary(c: Context, { key, summary }: ActiveKey, to: NodeId): void {
+  resend(c.out, to, { kind: 'SNAPSHOT', key, summary }, `SNAPSHOT ${key}`);
 }
 
 /** Returns the number of instances of one key beyond which a lagging node accepts only those that it needs next. */
@@ -43,10 +72,9 @@ export function maxInstances({ config }: Context): number {
 
 /** Responds to a request about an instance that has been collected. */
 export function sendCollected(c: Context, k: ActiveKey, to: NodeId, id: InstanceId): void {
-  const { key, summary } = k;
-  const retained = c.core.retained.findLast((r) => r.key === key && isSameId(r.id, id));
-  if (retained === undefined) c.out.send(to, { kind: 'SNAPSHOT', key, summary });
-  else c.out.send(to, { kind: 'COMMIT', key, id, value: retained.value });
+  const retained = c.core.retained.findLast((r) => r.key === k.key && isSameId(r.id, id));
+  if (retained === undefined) resendSummary(c, k, to);
+  else resendCommit(c, k, to, id, retained.value);
 }
 
 /** Merges a summary into the local one. Updates execute in one order, so the higher version includes the lower. */

@@ -2,7 +2,14 @@
 import type { NodeId } from '../../../../base/operation.ts';
 import type { TimerId } from '../../machine.ts';
 import { accept, join, learn, preAccept, validate } from './acceptor.ts';
-import { fetchCommitted, install, maxInstances, onFetch, sendCollected } from './catch-up.ts';
+import {
+  fetchCommitted,
+  install,
+  maxInstances,
+  onFetch,
+  resendCommit,
+  sendCollected,
+} from './catch-up.ts';
 import { onAcceptOk, onPreAcceptOk, proposeNext, retry } from './coordinator.ts';
 import { executeReady } from './execution.ts';
 import { type InstanceId, contains, isSameId } from './instance.ts';
@@ -54,7 +61,7 @@ function onRequest(c: Context, k: ActiveKey, from: NodeId, m: CoreRequest): void
   if (instance === undefined) return;
   const { phase, ballot: joined, value } = instance;
   const ballot = m.kind === 'PREACCEPT' ? 0 : m.ballot;
-  if (phase === 'committed') return c.out.send(from, { kind: 'COMMIT', key, id, value });
+  if (phase === 'committed') return resendCommit(c, k, from, id, value);
   if (ballot < joined) return c.out.send(from, { kind: 'NACK', key, id, ballot: joined });
   if (m.kind === 'ACCEPT') c.out.send(from, accept(c, k, instance, m));
   else if (m.kind === 'RECOVER') c.out.send(from, join(c, k, instance, ballot));
@@ -117,5 +124,5 @@ function resend(c: Context, k: ActiveKey): void {
   }
   // The responses to a round already report whether its instance has committed.
   const needsPeers = k.instances.some(({ round }) => round === null || round.phase === 'wait');
-  if (needsPeers && k.watchedUs <= dueUs) fetchCommitted(c, k);
+  if (needsPeers && k.watchedUs <= dueUs) fetchCommitted(c, k, true);
 }
