@@ -56,10 +56,12 @@ export class SendQueue {
     );
   }
 
-  /** Whether messages are queued or await a PONG. Otherwise, at most a quarter of the window is unacknowledged. */
+  /** Whether any message is unacknowledged, other than those that have bypassed the queue since the last PING. */
   get hasBacklog(): boolean {
     const last = this.#pings.at(-1)?.mark ?? this.#acked;
-    return this.#messages.length > 0 || last.sentBytes > this.#acked.sentBytes;
+    return (
+      this.#queuedCharge > this.#acked.dequeuedCharge || last.sentBytes > this.#acked.sentBytes
+    );
   }
 
   /** Returns a position behind all messages so far, including those that bypassed the queue. */
