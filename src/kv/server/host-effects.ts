@@ -5,6 +5,7 @@ import type { NodeId, Result } from '../../base/operation.ts';
 import { type BorrowedResult, retainResult } from '../codec/borrowed-command.ts';
 import type { Effects, MessageCopy, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
+import { failure } from '../protocols/results.ts';
 import { DeferredEffects } from './deferred-effects.ts';
 import type { Log } from './log.ts';
 import type { MachineCodec } from './machine-codec.ts';
@@ -12,12 +13,16 @@ import type { PeerLinks } from './peer-links.ts';
 import type { ReplicaTrace } from './replica-trace.ts';
 import type { Storage } from './storage.ts';
 import { Timers } from './timers.ts';
+import { WriteWindow } from './write-window.ts';
+
+const OVERLOAD = failure('OVERLOAD', 'too many bytes are waiting to be replicated');
 
 export interface HostEffectsOptions {
   readonly protocol: Protocol;
   readonly log: Log;
   readonly codec: MachineCodec;
   readonly links: PeerLinks;
+  readonly opTimeoutMs: number;
   /** Delivers the result of a request or an admin command. */
   readonly onReply: (id: number, result: Result) => void;
   readonly onValue: (id: number, value: BorrowedResult) => void;
@@ -27,6 +32,7 @@ export interface HostEffectsOptions {
 
 export class HostEffects implements Effects<unknown, unknown> {
   readonly timers = new Timers();
+  readonly writeWindow: WriteWindow;
   /** The log, which the host sets before the state machine boots. */
   storage!: Storage;
   /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
@@ -46,6 +52,7 @@ export class HostEffects implements Effects<unknown, unknown> {
     this.#log = options.log;
     this.#codec = options.codec;
     this.#links = options.links;
+    this.writeWindow = new WriteWindow(options.opTimeoutMs);
   }
 
   /** Prepares for steps at this local time. */
@@ -87,15 +94,20 @@ export class HostEffects implements Effects<unknown, unknown> {
 
   replyBorrowed(id: number, value: BorrowedResult): void {
     this.trace?.machine.reply(id, retainResult(value), 0);
+    this.writeWindow.complete(id, true);
     this.#options.onValue(id, value);
   }
 
   reply(id: number, result: Result, position?: number): void {
     this.trace?.machine.reply(id, result, position);
+    this.writeWindow.complete(id, result.type !== 'error');
     const requiredLsn = position ?? this.storage.lastLsn;
     if (requiredLsn > this.storage.durableLsn) this.#deferred.deferReply(id, requiredLsn, result);
     else this.#options.onReply(id, result);
   }
+
+  /** Fails an update that the write window has not admitted. The state machine never saw it, so it is not traced. */
+  readonly rejectOverload = (id: number): void => this.#options.onReply(id, OVERLOAD);
 
   append(record: unknown): number {
     this.trace?.machine.append(record);
@@ -153,9 +165,10 @@ export class HostEffects implements Effects<unknown, unknown> {
     );
   }
 
-  /** Discards the timers and the deferred messages of an incarnation that has ended. */
+  /** Discards the timers, the deferred messages and the waiting updates of an incarnation that has ended. */
   discard(): void {
     this.timers.clear();
+    this.writeWindow.clear();
     this.#deferred.dropFrames();
   }
 }

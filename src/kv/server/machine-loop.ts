@@ -61,6 +61,8 @@ export class MachineLoop {
   readonly #alarm = new Alarm(() => this.wake());
   /** A closure in `wake` would make every call allocate its context. */
   readonly #onBatch = (): void => this.#processBatch();
+  readonly #onAdmitted = (request: ClientRequest): void =>
+    this.#push(request, this.#protocol.inPlace !== undefined);
   #incarnation = 0;
   /**
    * The time at the end of the previous batch, which the injected bug `cached-clock` (M34) uses instead of the current
@@ -152,6 +154,8 @@ export class MachineLoop {
   enqueue(input: QueuedInput): void {
     // A disconnection must not overtake its request.
     const isLate = input.kind === 'request' ? input.command.f !== 'get' : input.kind === 'gone';
+    if (input.kind === 'gone') this.#effects.writeWindow.cancel(input.id);
+    else if (isLate && !this.#effects.writeWindow.admit(input as ClientRequest)) return this.wake();
     this.#push(input, isLate && this.#protocol.inPlace !== undefined);
   }
 
@@ -194,6 +198,7 @@ export class MachineLoop {
     if (this.phase === 'stopped') return;
     this.#applyPipelines();
     if (this.phase === 'running') this.#fireTimers();
+    this.#effects.writeWindow.release(this.#onAdmitted, this.#effects.rejectOverload);
     this.#batchScheduled = false;
     if (this.#hasInputs()) this.wake();
     this.#options.flush();

@@ -111,6 +111,7 @@ export class ReplicaHost implements Replica {
       log,
       codec: this.#codec,
       links: this.#links,
+      opTimeoutMs: options.opTimeoutMs,
       onReply: (id, result) =>
         id > 0 ? this.#clients.reply(id, result) : this.#adminCommands.complete(id, result),
       onValue: (id, value) => this.#clients.replyValue(id, value),
