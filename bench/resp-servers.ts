@@ -1,4 +1,4 @@
-/** Starts and measures the servers of `resp.ts` and `sweeps.ts`. */
+/** Starts and measures the servers of `resp.ts`, `sweeps.ts` and `rolling-upgrade.ts`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '../src/cluster/ports.ts';
 
 export const HOST = '127.0.0.1';
+const ENTRY = 'dist/src/kv/server/main.js';
 const REPLICAS = 3;
 const START_TIMEOUT_MS = 20_000;
 /** The time that replicas get to connect to each other and obtain their leases. */
@@ -28,7 +29,9 @@ const source = (path: string): string => fileURLToPath(new URL(path, import.meta
 
 export class Servers implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
-  readonly #children: ChildProcess[] = [];
+  /** The latest process of each client port. */
+  readonly #children = new Map<number, ChildProcess>();
+  #isDisposed = false;
 
   /** Starts three directly connected replicas from the build of a checkout, which is what users run. */
   async hermes(checkout = source('..'), flags: readonly string[] = []): Promise<Server> {
@@ -37,7 +40,7 @@ export class Servers implements AsyncDisposable {
       const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
       return [
         ...(profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile]),
-        resolve(checkout, 'dist/src/kv/server/main.js'),
+        resolve(checkout, ENTRY),
         '--id',
         String(i + 1),
         '--data',
@@ -52,6 +55,19 @@ export class Servers implements AsyncDisposable {
         ...flags,
       ];
     });
+  }
+
+  /** Stops the replicas with these client ports, and then restarts them from the build of this checkout. */
+  async upgrade(ports: readonly number[]): Promise<void> {
+    const children = ports.map((port) => this.#children.get(port) as ChildProcess);
+    await stop(children);
+    for (const [i, { spawnargs }] of children.entries()) {
+      const args = spawnargs
+        .slice(1)
+        .filter((arg) => arg !== '--bootstrap')
+        .map((arg) => (arg.endsWith(ENTRY) ? source(`../${ENTRY}`) : arg));
+      await this.#start(process.execPath, args, ports[i] as number);
+    }
   }
 
   ceiling(): Promise<Server> {
@@ -71,8 +87,8 @@ export class Servers implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const running = this.#children.filter((child) => child.kill('SIGTERM'));
-    await Promise.all(running.map((child) => once(child, 'close')));
+    this.#isDisposed = true;
+    await stop([...this.#children.values()]);
     rmSync(this.#dir, { recursive: true });
   }
 
@@ -89,9 +105,10 @@ export class Servers implements AsyncDisposable {
   }
 
   async #start(program: string, args: readonly string[], port: number): Promise<number> {
+    if (this.#isDisposed) throw new Error('The servers have been stopped.');
     const child = spawn(program, args, { stdio: 'ignore' });
+    this.#children.set(port, child);
     await once(child, 'spawn');
-    this.#children.push(child);
     const deadline = performance.now() + START_TIMEOUT_MS;
     while (!(await accepts(port))) {
       if (performance.now() > deadline) throw new Error(`${program} does not listen on ${port}.`);
@@ -99,6 +116,11 @@ export class Servers implements AsyncDisposable {
     }
     return child.pid as number;
   }
+}
+
+async function stop(children: readonly ChildProcess[]): Promise<void> {
+  const running = children.filter((child) => child.kill('SIGTERM'));
+  await Promise.all(running.map((child) => once(child, 'close')));
 }
 
 async function accepts(port: number): Promise<boolean> {
