@@ -36,9 +36,12 @@ function rewrite(file: string, from: string | RegExp, to: string): void {
 
 test('a trace of 055db73 replays up to the first step that the membership service has changed', async () => {
   const { valid, steps, deviations } = await replayTrace(await unpack('055db73'), store);
-  expect([valid, steps]).toEqual(['unknown', 893]);
-  // In that step, the heartbeat of n2 now marks a link as impaired.
-  expect(deviations).toMatchObject([{ node: 'n2', step: 181, revision: { recorded: 0 } }]);
+  expect([valid, steps]).toEqual(['unknown', 659]);
+  // The heartbeat of n2 now marks a link as impaired, and the view of n1 records the replica that it evicts.
+  expect(deviations).toMatchObject([
+    { node: 'n2', step: 181, revision: { recorded: 0 } },
+    { node: 'n1', step: 180, revision: { recorded: 0 } },
+  ]);
 });
 
 test('a trace of 953d43a deviates under older rules', async () => {

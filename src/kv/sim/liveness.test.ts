@@ -33,9 +33,10 @@ test.each(REPLICATED)(
 );
 
 test.each([
-  ['evict-last-copies', 109, /^stall/],
-  ['ignore-slow-member', 41, /^stall/],
-  ['trust-unsteady-member', 66, /^eviction/],
+  ['evict-last-copies', 151, /could not be read/],
+  ['ignore-slow-member', 8, /^stall/],
+  ['trust-unsteady-member', 197, /^eviction/],
+  ['majority-of-acceptors', 101, /could not be read/],
 ])('the liveness test detects the bug %s', async (bug, seed, violation) => {
   expect(await findViolation('hermes', seed, [bug])).toMatch(violation);
   expect(await findViolation('hermes', seed)).toBeUndefined();

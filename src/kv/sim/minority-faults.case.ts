@@ -126,8 +126,8 @@ export function drawCommonFaults({ nodes, faulty }: Minority, random: Random): T
   };
   const first = random.between(1, others.length);
   for (const peers of [others.slice(0, first), others.slice(first)])
-    hold(cut(faulty.flatMap((node) => between(node, peers))), random.between(1000, 1600));
-  ms += random.pick([0, 300]);
+    if (peers.length > 0)
+      hold(cut(faulty.flatMap((node) => between(node, peers))), random.between(1000, 1600));
   hold({ kind: 'kill', shape: 'one', nodes: faulty }, 500);
   return faults;
 }

@@ -220,8 +220,8 @@ describe('stored plans', () => {
   test.each([
     { name: 'unaware-of-removal', valid: true, traceHash: '4c14dae5ee5bea29' },
     { name: 'only-copy-of-removal', valid: true, traceHash: '8fa22c560747a15a' },
-    // This hash is that of revision 3 of CRAQ, which chooses other views than the one that recorded the plan.
-    { name: 'stale-last-read', valid: true, traceHash: 'd1eeda45bcc2d131' },
+    // This hash is that of revision 4 of CRAQ, which chooses other views than the one that recorded the plan.
+    { name: 'stale-last-read', valid: true, traceHash: '7df2a60b956fdfb9' },
     { name: 'stale-configuration', valid: true, traceHash: '0c62c03d5f0bb5d6' },
   ])('$name replays unchanged and raises no false alarm', async ({ name, valid, traceHash }) => {
     expect(await simulate(name)).toMatchObject({ verdict: { valid }, traceHash });
