@@ -7,6 +7,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { MachineStatus } from '../protocols/status.ts';
+import { AvailabilityProbe, type ProbeOptions } from './availability-probe.case.ts';
 import { drawConditions } from './conditions.ts';
 import { type Layout, type MemberChange, applyChanges } from './member-changes.case.ts';
 import { acceptProbes, answerProbes } from './probed-disks.case.ts';
@@ -17,7 +18,6 @@ const HOT_KEYS = 3;
 const CLIENT_TIMEOUT_MS = 1500;
 /** The interval at which the trial looks for evictions, and at which a client tries again. */
 const POLL_MS = 20;
-const PROBE_CLIENTS = 40;
 /** The time for which a changed cluster runs before the faults begin. */
 const SETTLE_MS = 2000;
 /** The time after which a supervisor restarts a node in a crash loop. */
@@ -50,14 +50,9 @@ export interface TrialOptions {
   readonly changes?: readonly MemberChange[];
 }
 
-/** Further writes at a fixed rate, whose successes show how much of the time the cluster is available. */
-export interface Probe {
-  readonly nodes: readonly NodeName[];
-  readonly fromMs: number;
-}
-
 export class FaultTrial {
   readonly layout: Layout;
+  readonly availability = new AvailabilityProbe();
   /** The members after the changes. */
   readonly nodes: readonly NodeName[];
   /** The nodes that discarded their data and started a new incarnation without a crash. */
@@ -67,8 +62,6 @@ export class FaultTrial {
   readonly #system: SimSystem;
   readonly #options: TrialOptions;
   readonly #events: HistoryEvent[] = [];
-  /** The times at which the writes of `probe` succeeded. */
-  readonly #probedMs: number[] = [];
   #startUs: number;
   #faults = 0;
   #clients = 0;
@@ -131,11 +124,13 @@ export class FaultTrial {
   }
 
   /** Runs until `endMs`, and then reads every key that has an acknowledged write. The faults stay in force. */
-  async run(faults: readonly TimedFault[], endMs: number, probe?: Probe): Promise<void> {
+  async run(faults: readonly TimedFault[], endMs: number, probe?: ProbeOptions): Promise<void> {
     this.#change(this.#options.changes ?? [], () => {
       this.#startUs = this.#system.world.atUs;
       this.#startLoad();
-      if (probe !== undefined) this.#probe(probe);
+      const clock = { nowMs: () => this.nowMs, at: this.#at.bind(this) };
+      const times = { untilMs: endMs, periodMs: CLIENT_TIMEOUT_MS + 100 };
+      if (probe !== undefined) this.availability.start(this.#system, clock, { ...probe, ...times });
       answerProbes(this.#system, (node) => findDiskDelayMs(faults, node, this.nowMs));
       for (const fault of faults)
         if (fault.upMs === undefined) this.#schedule(fault);
@@ -146,13 +141,6 @@ export class FaultTrial {
       });
     });
     await this.#system.run();
-  }
-
-  /** Returns the share of the intervals of `stepMs` between two times in which a write of the probe succeeded. */
-  measureAvailability(fromMs: number, untilMs: number, stepMs: number): number {
-    const times = this.#probedMs.filter((ms) => ms >= fromMs && ms < untilMs);
-    const steps = new Set(times.map((ms) => Math.floor((ms - fromMs) / stepMs)));
-    return (steps.size * stepMs) / (untilMs - fromMs);
   }
 
   /** Counts the sweeps since a time, as far as the logs reach back. */
@@ -209,7 +197,7 @@ export class FaultTrial {
     const { shape } = change;
     const nodes = shape === 'join' ? [] : [change.node];
     const fault = { id: ++this.#faults, nodes, links: [], params: {}, atNs: 0, forNs: 0 };
-    this.#system.inject({ ...fault, kind: 'member', shape }, ({ counters = {} }) => {
+    this.#system.inject({ ...fault, kind: 'member', shape }, ({ counters }) => {
       if (!['joined', 'left', 'replaced'].some((name) => counters[name] === 1))
         this.failure ??= `member:${shape} did not take effect`;
       if (shape === 'leave' && change.stops) this.#system.crash(change.node);
@@ -222,22 +210,6 @@ export class FaultTrial {
       for (let key = 0; key < HOT_KEYS; key++) this.#startClient(node, key);
     if (this.#options.churns) this.nodes.forEach((node, id) => this.#churn(node, 1_000_000 + id));
     this.#watchIncarnations();
-  }
-
-  /** Each client has its own key, and its turn comes after its timeout, so that no write waits for an earlier one. */
-  #probe({ nodes, fromMs }: Probe): void {
-    const periodMs = CLIENT_TIMEOUT_MS + 100;
-    for (let i = 0; i < PROBE_CLIENTS; i++) {
-      const session = this.#system.session(nodes[i % nodes.length] as NodeName);
-      const write = (): void => {
-        if (!this.#isLoaded) return;
-        session.submit({ f: 'write', key: 2_000_000 + i, value: 1 }, ({ type }) => {
-          if (type === 'ok') this.#probedMs.push(this.nowMs);
-        });
-        this.#at(this.nowMs + periodMs, write);
-      };
-      this.#at(fromMs + (i * periodMs) / PROBE_CLIENTS, write);
-    }
   }
 
   #loopCrashes(fault: TimedFault, killedIncarnation?: number): void {

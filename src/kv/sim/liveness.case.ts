@@ -54,7 +54,7 @@ export async function checkLiveness(
 
   // A link that keeps failing briefly is a slow link, behind which responses arrive in bursts.
   const flaps = faults.some(({ fromMs }) => fromMs > settledMs);
-  const share = trial.measureAvailability(settledMs, endMs, flaps ? 1000 : 100);
+  const share = trial.availability.measure(settledMs, endMs, flaps ? 1000 : 100);
   const outageMs = trial.measureOutageMs(settledMs, endMs);
   const bystander = [...trial.evicted].find((node) => isSimple && !faulty.includes(node));
   const violations = [

@@ -111,7 +111,7 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
       const probe = { nodes: ['n2'], fromMs: 0 };
       await trial.run([{ ...crashLoop(node, 80), fromMs: 0 }], 15_000, probe);
       expect(trial.log.match(/ started, incarnation/g)?.length).toBeGreaterThan(3);
-      expect(trial.measureAvailability(0, 15_000, 100)).toBeGreaterThan(0.8);
+      expect(trial.availability.measure(0, 15_000, 100)).toBeGreaterThan(0.8);
     },
   );
 
