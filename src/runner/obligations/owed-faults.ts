@@ -55,9 +55,7 @@ export function findMissingFaults(
 ): Obligation[] {
   const unmet = [...Map.groupBy(owed, nameOwed)].flatMap(([name, same]) => {
     const own = effects.filter((effect) => matches(same[0] as OwedFault, effect));
-    // One miss discredits the other faults of its kind, which may have been too short for the clients to show theirs.
-    const isMet = own.some(({ bitten }) => bitten) && !own.some(isMiss);
-    return isMet ? [] : { name, ...describeNeed(same, own) };
+    return hasTakenEffect(own) ? [] : { name, ...describeNeed(same, own) };
   });
   unmet.sort((a, b) => Number(a.isSupported) - Number(b.isSupported));
   const groups = Map.groupBy(unmet, ({ level, remedy }) => `${level} ${remedy}`);
@@ -75,6 +73,14 @@ export function findMissingFaults(
       detail: { missing },
     }));
   });
+}
+
+/**
+ * Returns whether a kind took effect, given its faults. One miss discredits them all, because the others may have been
+ * too short for the clients to show theirs.
+ */
+export function hasTakenEffect(faults: readonly Omit<FaultEffect, 'kind'>[]): boolean {
+  return faults.some(({ bitten }) => bitten) && !faults.some(isMiss);
 }
 
 /** Returns whether the clients were served during a fault that should have stopped the system. */

@@ -17,9 +17,6 @@ export interface PlacedFault {
 
 type MomentSystem = Pick<System, 'nodes' | 'disks' | 'maintain'>;
 
-/** How long before a fault without a step its maintenance operation starts. */
-export const MAINTENANCE_LEAD_NS = 300e6;
-
 export class FaultMoments {
   /** It is absent unless a fault waits for a step, and the system has disks. */
   readonly steps: StepTriggers | undefined;

@@ -14,21 +14,21 @@ import {
 import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { KeyPool } from '../clients/key-pool.ts';
-import { type Classify, createClassifier } from '../clients/updates.ts';
+import { type Access, type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
 import type { OwnLoad, RunExtension } from './run-extension.ts';
 import { Tally } from './tally.ts';
 
-export interface LoadOptions extends Required<
-  Pick<ClientPoolOptions, 'onEvent' | 'onDone' | 'isFaulty'>
-> {
+export interface LoadOptions extends Required<Pick<ClientPoolOptions, 'onDone' | 'isFaulty'>> {
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
   readonly recorder: Recorder;
   readonly extensions: readonly RunExtension[];
+  /** Called after each event is recorded. A completion is passed together with its invocation. */
+  readonly onEvent: (event: HistoryEvent, access: Access, invocation?: HistoryEvent) => void;
   /** Receives the exceptions of a user's workload. */
   readonly onMistake: (error: Error) => void;
 }
@@ -38,13 +38,13 @@ export class Load {
   /** The operations and clients of an extension, if they replace those of the workload. */
   readonly own: OwnLoad | undefined;
   readonly workload: Workload;
-  readonly classify: Classify;
   readonly state: unknown;
   readonly keys: KeyPool;
   /** The system as the workload's clients and the final reads use it. */
   readonly system: ClientSystem;
   readonly clients: ClientPool;
   readonly #options: LoadOptions;
+  readonly #classify: Classify;
   readonly #createAdapter: (() => Adapter) | undefined;
   #write: { readonly f: string; readonly template: WriteTemplate } | undefined;
   #failedUpdates = 0;
@@ -67,7 +67,7 @@ export class Load {
     this.own = extensions.find((each) => each.load)?.load;
     const workload = selectWorkload(options, this.own);
     this.workload = workload;
-    this.classify = createClassifier(workload);
+    this.#classify = createClassifier(workload);
     this.keys = new KeyPool(plan.workload);
     this.state = workload.init(settings);
     this.#createAdapter =
@@ -120,12 +120,13 @@ export class Load {
   #take(event: HistoryEvent, invocation?: HistoryEvent): HistoryEvent {
     const { plan, onEvent } = this.#options;
     this.tally.take(event, invocation);
-    if (plan.final.writeMs !== undefined && this.classify(event) !== 'read') {
+    const access = this.#classify(event);
+    if (plan.final.writeMs !== undefined && access !== 'read') {
       this.#noteWrite(invocation ?? event);
       // A test file has its own check of recovery.
       if (invocation !== undefined && invocation.id === undefined) this.#countFailure(event);
     }
-    onEvent(event, invocation);
+    onEvent(event, access, invocation);
     return event;
   }
 

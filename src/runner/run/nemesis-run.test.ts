@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { type Fault, type FaultReport, numberFaults } from '../../nemesis/fault.ts';
-import type { NemesisEvent } from '../../history/event.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { addUpgradeSteps } from '../../nemesis/schedules/upgrade-schedule.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
@@ -67,6 +67,10 @@ function createFixture(stuck: number, ...faults: readonly Fault[]) {
   };
 }
 
+function succeed(run: NemesisRun, f: string, node = 'n1'): void {
+  run.observe({ type: 'ok', f, node } as HistoryEvent, 'update');
+}
+
 test('retries healing a fault, and reports no error once it succeeds', () => {
   const { run, undos, events, untilIdle } = createFixture(2);
   run.start();
@@ -90,7 +94,7 @@ test('injects a triggered fault right after the next matching operation', () => 
   const injected = (...entries: readonly (readonly [ns: number, f: string])[]) => {
     const { run, system, untilIdle } = createFixture(0, waiting);
     run.start();
-    for (const [ns, f] of entries) system.at(ns, () => run.after(f));
+    for (const [ns, f] of entries) system.at(ns, () => succeed(run, f));
     untilIdle();
     return [run.records[0]?.startNs, run.records[0]?.endNs];
   };
@@ -104,7 +108,7 @@ test('never overlaps triggered faults, whether or not their operation occurs', (
   const waiting = { ...CUT, after: 'compact' };
   const { run, system, untilIdle } = createFixture(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
   run.start();
-  for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => run.after('compact'));
+  for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => succeed(run, 'compact'));
   untilIdle();
   const times = run.records.map(({ startNs, endNs }) => [startNs, endNs]);
   expect(times).toEqual([
@@ -147,7 +151,7 @@ test('a triggered fault of a sequence may overlap another, and waits no longer t
   const faults = [{ ...CUT, forNs: 9e9 }, triggered, { ...triggered, id: 3, atNs: 2e9 }];
   const { run, system, untilIdle } = createFixture(0, ...faults);
   run.start();
-  system.at(1.5e9, () => run.after('compact'));
+  system.at(1.5e9, () => succeed(run, 'compact'));
   untilIdle();
   expect(run.records.map(({ startNs }) => startNs)).toEqual([1e9, 1.5e9, 5.5e9]);
 });
@@ -162,7 +166,7 @@ test('the gap in a sequence begins at the next success, or when recoveryNs has p
   }));
   const { run, system, untilIdle } = createFixture(0, ...faults);
   run.start();
-  system.at(3e9, () => run.after('read'));
+  system.at(3e9, () => succeed(run, 'read'));
   untilIdle();
   expect(run.records.map(({ startNs }) => startNs)).toEqual([1.5e9, 3.5e9, 9e9]);
 });
@@ -174,8 +178,8 @@ test('a fault can wait for an operation on its own node', () => {
     afterOnNode: true,
   });
   run.start();
-  system.at(1.2e9, () => run.after('write', 'n2'));
-  system.at(1.4e9, () => run.after('write', 'n1'));
+  system.at(1.2e9, () => succeed(run, 'write', 'n2'));
+  system.at(1.4e9, () => succeed(run, 'write', 'n1'));
   untilIdle();
   expect(run.records[0]?.startNs).toBe(1.4e9);
 });
@@ -187,7 +191,7 @@ test.each([
   const fault = { ...CUT, nodes: ['db1'], after: 'write', afterOnNode: true, ...more };
   const { run, system, untilIdle } = createFixture(0, fault);
   run.start();
-  system.at(1.2e9, () => run.after('write', 'n2'));
+  system.at(1.2e9, () => succeed(run, 'write', 'n2'));
   untilIdle();
   expect(run.records[0]?.startNs).toBe(startNs);
 });

@@ -6,8 +6,7 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../obligations/obligation.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 import type { Plan } from '../plan/plan.ts';
-import { measureFaultMs } from './fault-record.ts';
-import { countHandovers } from './handover-watch.ts';
+import { countHandovers, measureFaultMs } from './fault-record.ts';
 import type { RunEvents } from './unknown-reasons.ts';
 
 export interface Requirements {

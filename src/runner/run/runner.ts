@@ -14,6 +14,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { injectWithSurge } from '../clients/surge.ts';
+import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import { endsWithFaults, type Plan } from '../plan/plan.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
@@ -105,7 +106,7 @@ export class Runner {
       ...options,
       extensions,
       isFaulty: () => this.#isFaulty(),
-      onEvent: (event, invocation) => this.#onOperation(event, invocation),
+      onEvent: (event, access, invocation) => this.#onOperation(event, access, invocation),
       onDone: () => this.#onWorkDone('clients'),
       onMistake: (error) => this.#abort(error),
     });
@@ -397,12 +398,12 @@ export class Runner {
     };
   }
 
-  #onOperation(event: HistoryEvent, invocation: HistoryEvent | undefined): void {
+  #onOperation(event: HistoryEvent, access: Access, invocation: HistoryEvent | undefined): void {
     for (const extension of this.#extensions) extension.onOperation?.(event, invocation);
     const checker = this.#violation === undefined ? this.#options.onlineChecker : undefined;
     checker?.take(event);
     if (checker?.violation !== undefined) this.#recordViolation(checker.violation);
-    this.#nemesis.observe(event, this.#load.classify(event));
+    this.#nemesis.observe(event, access);
   }
 
   #onFault(

@@ -205,7 +205,7 @@ test.each([
   'search/hunt/search-space',
   'search/hunt/draw-round',
   'nemesis/schedules/adaptive-schedule',
-  'runner/run/reactions',
+  'runner/run/conditions/reactions',
   'nemesis/schedules/fitted-schedule',
   'runner/plan/fitted-faults',
 ])('%s names no bug, finding or target', (file) => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { HistoryEvent } from '../../../history/event.ts';
+import type { Fault } from '../../../nemesis/fault.ts';
 import { Reactions } from './reactions.ts';
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));

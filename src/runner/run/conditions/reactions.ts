@@ -2,12 +2,12 @@
  * Decides when the system has reacted to an adaptive fault. It relies on what clients observe, so it works for any
  * system: a failover is a period in which no update succeeds, followed by one that does.
  */
-import type { NodeName } from '../../base/operation.ts';
-import { isResponse } from '../../base/outcomes.ts';
-import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault, FaultKind } from '../../nemesis/fault.ts';
-import type { System } from '../../cluster/system.ts';
-import { type Access, mayBePrefetched } from '../clients/updates.ts';
+import type { NodeName } from '../../../base/operation.ts';
+import { isResponse } from '../../../base/outcomes.ts';
+import type { HistoryEvent } from '../../../history/event.ts';
+import type { Fault, FaultKind } from '../../../nemesis/fault.ts';
+import type { System } from '../../../cluster/system.ts';
+import { type Access, mayBePrefetched } from '../../clients/updates.ts';
 
 const POLL_NS = 50e6;
 const LEADER_POLL_NS = 500e6;

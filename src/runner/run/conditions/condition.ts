@@ -1,0 +1,31 @@
+/** The interface between the executor of faults and the conditions that decide when each fault starts and ends. */
+import type { System } from '../../../cluster/system.ts';
+import type { HistoryEvent } from '../../../history/event.ts';
+import type { Access } from '../../clients/updates.ts';
+import type { FaultState } from '../fault-state.ts';
+
+/**
+ * A condition belongs to one fault. It observes the clients' events and the clock, and calls back once when it is met.
+ * Only the start condition of a fault that the executor has postponed may call back again.
+ */
+export interface Condition {
+  /** Starts waiting. A start condition gets the time at which its fault is due, and an end condition that of its start. */
+  arm(fromNs: number): void;
+  /**
+   * A start condition receives events while it has set its fault's `waits`. An end condition receives them while the
+   * fault is in force, including the invocations that precede `arm`.
+   */
+  observe?(event: HistoryEvent, access: Access): void;
+}
+
+/** The run as a condition sees it. Times are relative to the start of the run. */
+export interface ConditionContext {
+  readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'onMessage' | 'leader' | 'listLeaders'>;
+  readonly entries: readonly FaultState[];
+  nowNs(): number;
+  /** Sets a timer, which is cancelled when the faults stop. */
+  at(ns: number, fn: () => void): void;
+  isStopped(): boolean;
+  /** Returns whether the executor would postpone a fault that started now. */
+  mustPostpone(): boolean;
+}

@@ -1,0 +1,105 @@
+/** The conditions that decide when a fault that is due is injected. */
+import type { NodeName } from '../../../base/operation.ts';
+import { retarget } from '../../../nemesis/retarget.ts';
+import type { FaultMoments } from '../fault-moments.ts';
+import { type FaultState, initialState, mayStartLate } from '../fault-state.ts';
+import type { Condition, ConditionContext } from './condition.ts';
+
+/** How long before a fault without a step its maintenance operation starts. */
+const MAINTENANCE_LEAD_NS = 300e6;
+
+export function createStartCondition(
+  entry: FaultState,
+  run: ConditionContext,
+  moments: FaultMoments,
+  begin: () => void,
+): Condition {
+  const { atStep, maintenance } = entry.fault;
+  const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
+  const state = { isOver, isPostponed: run.mustPostpone };
+  if (atStep !== undefined) return whenDue(run, () => void moments.awaitStep(entry, state, begin));
+  const condition = selectTrigger(entry, run, begin);
+  if (maintenance === undefined) return condition;
+  const arm = (dueNs: number): void => {
+    run.at(dueNs - MAINTENANCE_LEAD_NS, () => void moments.maintain(entry, isOver));
+    condition.arm(dueNs);
+  };
+  return { ...condition, arm };
+}
+
+function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
+  const { after, onMessage, params } = entry.fault;
+  if (params['leaderLast'] === 1) return whenDue(run, () => void awaitFollower(entry, run, begin));
+  if (after === undefined && onMessage === undefined) return whenDue(run, begin);
+  return whenTriggered(entry, run, begin);
+}
+
+function whenDue(run: ConditionContext, fn: () => void): Condition {
+  return { arm: (dueNs) => run.at(dueNs, fn) };
+}
+
+/** Waits for the fault's operation or message. The fault is injected anyway if neither occurs in time. */
+function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
+  const { after, forNs, waitNs = forNs } = entry.fault;
+  const wait = (dueNs: number): void => {
+    entry.waits = 'trigger';
+    const cancel = awaitMessage(entry, run, begin);
+    run.at(dueNs + waitNs, () => {
+      cancel?.();
+      if (entry.waits === undefined) return;
+      entry.waits = 'idle';
+      if (mayStartLate(entry, run.entries)) begin();
+    });
+  };
+  return {
+    arm: (dueNs) => run.at(dueNs, () => wait(dueNs)),
+    observe({ type, f, node = '' }) {
+      if (type !== 'ok' || f !== after) return;
+      if (acceptsNode(entry, node, run.system.nodes) && mayStartLate(entry, run.entries)) begin();
+    },
+  };
+}
+
+function acceptsNode(entry: FaultState, node: NodeName, endpoints: readonly NodeName[]): boolean {
+  const { afterOnNode, recoveryNs } = entry.fault;
+  if (afterOnNode !== true || entry.nodes.includes(node)) return true;
+  // A node behind a proxy serves no client itself, so waiting for it only makes sense while it may be recovering.
+  return recoveryNs !== undefined && entry.nodes.some((each) => !endpoints.includes(each));
+}
+
+/** Aims the fault at the sender or the receiver of its message, if it has one. Returns the function that stops waiting. */
+function awaitMessage(
+  entry: FaultState,
+  run: ConditionContext,
+  begin: () => void,
+): (() => void) | undefined {
+  const { onMessage } = entry.fault;
+  if (onMessage === undefined) return undefined;
+  return run.system.onMessage?.(onMessage, (target) => {
+    if (run.isStopped() || entry.waits === undefined) return;
+    Object.assign(entry, initialState(retarget(entry.fault, target)));
+    run.at(run.nowNs() + (onMessage.delayNs ?? 0), begin);
+  });
+}
+
+/** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
+async function awaitFollower(
+  entry: FaultState,
+  run: ConditionContext,
+  begin: () => void,
+): Promise<void> {
+  const leaders = (await run.system.listLeaders?.().catch(() => undefined)) ?? [];
+  if (run.isStopped()) return;
+  const other = run.entries.find(
+    ({ fault, state, nodes }) =>
+      fault.kind === 'upgrade' &&
+      state === 'planned' &&
+      !nodes.some((node) => leaders.includes(node)),
+  );
+  const { nodes } = entry;
+  if (other !== undefined) {
+    Object.assign(entry, initialState({ ...entry.fault, nodes: other.nodes }));
+    Object.assign(other, initialState({ ...other.fault, nodes }));
+  }
+  begin();
+}

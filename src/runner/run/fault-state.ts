@@ -1,0 +1,48 @@
+/** The state of each fault while a schedule is executed. */
+import type { Fault } from '../../nemesis/fault.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
+  state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
+  /**
+   * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
+   * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
+   */
+  waits: 'trigger' | 'idle' | undefined;
+  /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
+  postponed: boolean;
+  cutShort: boolean;
+  /** Whether the next fault in the sequence has been scheduled. */
+  continued: boolean;
+};
+
+export function initialState(fault: Fault): FaultState {
+  return {
+    fault,
+    nodes: fault.nodes === 'leader' ? [] : fault.nodes,
+    links: fault.links,
+    startNs: undefined,
+    endNs: undefined,
+    stopNs: undefined,
+    counters: {},
+    bitten: false,
+    error: undefined,
+    state: 'planned',
+    waits: undefined,
+    postponed: false,
+    cutShort: false,
+    continued: false,
+  };
+}
+
+export function isActive({ state }: FaultState): boolean {
+  return state !== 'planned' && state !== 'off';
+}
+
+/**
+ * Returns whether a fault may start off schedule. An overlap could then destroy all data, which the schedule was built
+ * to prevent. Sequences are meant to overlap.
+ */
+export function mayStartLate({ fault }: FaultState, entries: readonly FaultState[]): boolean {
+  return fault.sequence !== undefined || !entries.some(isActive);
+}
