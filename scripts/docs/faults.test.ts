@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { random } from '../../src/base/random.ts';
 import { FAULT_KINDS, type FaultKind, type Nemesis } from '../../src/nemesis/fault.ts';
-import { buildSchedule } from '../../src/nemesis/schedules/default-schedule.case.ts';
+import { buildSchedule } from '../../src/nemesis/schedules/classic-schedule.case.ts';
 import type { FaultSupport } from '../../src/nemesis/support.ts';
 import { KINDS, shapeNames } from '../../src/nemesis/kinds.ts';
 import { parseNemesis } from '../../src/nemesis/nemesis.ts';

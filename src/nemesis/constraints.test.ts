@@ -4,7 +4,7 @@ import { random } from '../base/random.ts';
 import { cut } from './draw.ts';
 import { FAULT_KINDS, type Fault } from './fault.ts';
 import type { FaultSupport } from './support.ts';
-import { buildSchedule } from './schedules/default-schedule.case.ts';
+import { buildSchedule } from './schedules/classic-schedule.case.ts';
 import { parseNemesis } from './nemesis.ts';
 import { killsNodes, findViolation, REJOIN_NS } from './constraints.ts';
 

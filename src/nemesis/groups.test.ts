@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fromKeys } from '../base/from-keys.ts';
 import { random } from '../base/random.ts';
-import { buildSchedule } from './schedules/default-schedule.case.ts';
+import { buildSchedule } from './schedules/classic-schedule.case.ts';
 import { aimAtGroups, listUnfaulted, type NodeGroups, placeholderNodes } from './groups.ts';
 import { FAULT_KINDS } from './kinds.ts';
 import { parseNemesis } from './nemesis.ts';

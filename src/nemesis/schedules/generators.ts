@@ -1,11 +1,20 @@
-/** The table of the built-in schedules. Except for the default one, each is selected by its name in `--nemesis`. */
+/** The table of the built-in schedules. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { type Schedule, stretchFaults } from '../fault.ts';
+import { REJOIN_NS } from '../constraints.ts';
+import { type Schedule, scheduleEndNs, stretchFaults } from '../fault.ts';
+import { aimAtGroups, placeholderNodes } from '../groups.ts';
+import { KINDS } from '../kinds.ts';
 import type { FaultChoice } from '../nemesis.ts';
+import type { SelectedFaults } from '../support.ts';
+import { buildClassicSchedule } from './classic-schedule.ts';
 import { buildCombinedSchedule, type CombinedOptions } from './combined-schedule.ts';
-import { buildDefaultSchedule } from './default-schedule.ts';
 import { buildFittedSchedule, buildSweepSchedule } from './fitted-schedule.ts';
+import {
+  buildHandoverSchedule,
+  type HandoverOptions,
+  listHandoverKinds,
+} from './handover-schedule.ts';
 import { buildStepSchedule } from './step-schedule.ts';
 
 export interface GeneratorOptions extends Omit<CombinedOptions, 'durationNs' | 'failoverNs'> {
@@ -17,31 +26,64 @@ export interface GeneratorOptions extends Omit<CombinedOptions, 'durationNs' | '
   readonly fittedFailoverNs: number;
   /** The factor by which the latency between regions has lengthened the system's timeouts. */
   readonly regionScale: number;
+  /** It must be set for the generator `handovers`. */
+  readonly handovers?: HandoverOptions | undefined;
 }
 
-type Generator<Options = GeneratorOptions, Result = Schedule> = (
+/** `endpoints` are the nodes that clients connect to. */
+type Generator = (
+  random: Random,
+  endpoints: readonly NodeName[],
+  spec: GeneratorOptions & SelectedFaults,
+) => Schedule;
+
+/** Draws faults for one set of nodes, which are placeholders if the system consists of services. */
+type Builder<Options = GeneratorOptions, Result = Schedule> = (
   random: Random,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
   options: Options,
 ) => Result;
 
-/** The approximate length of a default schedule. A fitted one also lasts for at least `MIN_FAILOVERS`. */
+/** The approximate length of a classic schedule. A fitted one also lasts for at least `MIN_FAILOVERS`. */
 export const DEFAULT_SCHEDULE_NS = 12e9;
 const MIN_FAILOVERS = 8;
+/** The usual length of a run with handovers, unless `MIN_FAILOVERS` take longer. */
+const HANDOVERS_NS = 13.5e9;
 
-/** If `--nemesis` names several generators, the first one in this table applies. */
 export const GENERATORS = {
-  steps: drawSteps,
-  combined: inFailovers(buildCombinedSchedule),
-  sweep: inFailovers(buildSweepSchedule),
-  fitted: inFailovers(buildFittedSchedule),
-  default: inDefaultTimeouts(buildDefaultSchedule),
+  // Consecutive faults must stay on the one node that these two have chosen, so they are not aimed at groups.
+  steps: onNodes(drawSteps),
+  combined: onNodes(inFailovers(buildCombinedSchedule)),
+  sweep: inGroups(inFailovers(buildSweepSchedule)),
+  fitted: inGroups(inFailovers(buildFittedSchedule)),
+  classic: inGroups(inDefaultTimeouts(buildClassicSchedule)),
+  handovers: drawHandovers,
 };
 
 export type GeneratorName = keyof typeof GENERATORS;
 
-function drawSteps(...[random, choices, nodes, options]: Parameters<Generator>): Schedule {
+/** The generators that their name in `--nemesis` selects. If it names several, the first one in this list applies. */
+export const NAMED_GENERATORS: readonly GeneratorName[] = ['steps', 'combined', 'sweep', 'fitted'];
+
+function onNodes(build: Builder): Generator {
+  return (random, endpoints, spec) => {
+    const nodes = spec.services === undefined ? endpoints : placeholderNodes(spec.services);
+    const { faults, skipped } = build(random.split('faults'), spec.usable, nodes, spec);
+    return { faults, skipped: [...spec.skipped, ...skipped] };
+  };
+}
+
+function inGroups(build: Builder): Generator {
+  return (random, endpoints, spec) => {
+    const { faults, skipped } = onNodes(build)(random, endpoints, spec);
+    const { services } = spec;
+    if (services === undefined) return { faults, skipped };
+    return { faults: aimAtGroups(random.split('groups'), faults, services, endpoints), skipped };
+  };
+}
+
+function drawSteps(...[random, choices, nodes, options]: Parameters<Builder>): Schedule {
   const failoverNs = options.fittedFailoverNs;
   return {
     faults: buildStepSchedule(random, choices, nodes, { ...options, failoverNs }),
@@ -49,7 +91,7 @@ function drawSteps(...[random, choices, nodes, options]: Parameters<Generator>):
   };
 }
 
-function inFailovers(build: Generator<CombinedOptions, Schedule['faults']>): Generator {
+function inFailovers(build: Builder<CombinedOptions, Schedule['faults']>): Builder {
   return (random, choices, nodes, options) => {
     const failoverNs = options.fittedFailoverNs;
     const { durationNs = Math.max(DEFAULT_SCHEDULE_NS, MIN_FAILOVERS * failoverNs) } = options;
@@ -59,7 +101,7 @@ function inFailovers(build: Generator<CombinedOptions, Schedule['faults']>): Gen
 }
 
 /** These faults are timed for the default timeouts, so they must slow down with them to still cause failovers. */
-function inDefaultTimeouts(build: typeof buildDefaultSchedule): Generator {
+function inDefaultTimeouts(build: typeof buildClassicSchedule): Builder {
   return (random, choices, nodes, options) => {
     const { durationNs, intervalNs, failoverNs, regionScale, services } = options;
     const stretch = failoverNs === undefined ? regionScale : 1;
@@ -70,5 +112,31 @@ function inDefaultTimeouts(build: typeof buildDefaultSchedule): Generator {
       unknownSystem: services !== undefined,
     });
     return { faults: stretchFaults(faults, stretch), skipped };
+  };
+}
+
+/** The first half of the run goes to the kinds and the groups of services that the handovers leave out, if there are any. */
+function drawHandovers(...[random, endpoints, spec]: Parameters<Generator>): Schedule {
+  const handovers = spec.handovers as HandoverOptions;
+  const { replicas, failoverNs, data } = handovers;
+  const hasOtherGroups = spec.services?.aimed.some((node) => !replicas.includes(node)) === true;
+  const own = listHandoverKinds(handovers);
+  const others = spec.usable.filter(({ kind }) => hasOtherGroups || !own.includes(kind));
+  const usualNs = Math.max(HANDOVERS_NS * spec.regionScale, MIN_FAILOVERS * failoverNs);
+  const { durationNs = others.length > 0 ? 1.5 * usualNs : usualNs } = spec;
+  const firstHalf = { ...spec, usable: others, durationNs: durationNs / 2 };
+  const first = GENERATORS.classic(random, endpoints, firstHalf);
+  const needsRejoin =
+    data !== 'disk' &&
+    first.faults.some(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
+  const fromNs =
+    scheduleEndNs(first.faults) + (needsRejoin ? Math.min(REJOIN_NS, durationNs / 4) : 0);
+  const period = { fromNs, toNs: durationNs };
+  const kinds = own.filter((kind) => spec.usable.some((choice) => choice.kind === kind));
+  const later = buildHandoverSchedule(random.split('handovers'), kinds, period, handovers);
+  return {
+    faults: [...first.faults, ...later],
+    // Handovers draw no shapes, so they do not miss one that the system lacks, such as `partition:leader`.
+    skipped: first.skipped.filter(({ kind }) => hasOtherGroups || !kinds.includes(kind)),
   };
 }

@@ -3,7 +3,7 @@ import { random } from '../../base/random.ts';
 import { FAULT_KINDS, type Fault } from '../fault.ts';
 import { KINDS } from '../kinds.ts';
 import type { FaultSupport } from '../support.ts';
-import { buildSchedule } from './default-schedule.case.ts';
+import { buildSchedule } from './classic-schedule.case.ts';
 import { formatNemesis, parseNemesis } from '../nemesis.ts';
 import { withStrength } from './swarm.ts';
 

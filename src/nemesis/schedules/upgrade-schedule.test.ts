@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { random } from '../../base/random.ts';
-import { buildSchedule } from './default-schedule.case.ts';
+import { buildSchedule } from './classic-schedule.case.ts';
 import { numberFaults } from '../fault.ts';
 import { FAULT_KINDS } from '../kinds.ts';
 import { parseNemesis } from '../nemesis.ts';

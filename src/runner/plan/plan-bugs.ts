@@ -1,6 +1,6 @@
 /** Plans the bugs of `--bug`, and the settings that they need in order to appear. */
 import { UserError } from '../../base/user-error.ts';
-import { GENERATORS } from '../../nemesis/schedules/generators.ts';
+import { NAMED_GENERATORS } from '../../nemesis/schedules/generators.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import { formatFlags, type PlanRequest } from './plan-request.ts';
 
@@ -42,7 +42,9 @@ export function withBugDefaults(request: PlanRequest, bugs: readonly InjectableB
     (run) => run.mix !== undefined && run.workload === needs[0]?.workload,
   )?.mix;
   // Kinds of faults only narrow the default schedule (`default-faults.ts`), but a generator replaces it.
-  const generator = needs.find(({ nemesis = '' }) => nemesis in GENERATORS)?.nemesis;
+  const generator = needs.find(({ nemesis }) =>
+    NAMED_GENERATORS.some((name) => name === nemesis),
+  )?.nemesis;
   return {
     ...request,
     nemesis: request.nemesis ?? (generator === undefined ? undefined : [generator]),

@@ -8,7 +8,7 @@ import {
   DEFAULT_SCHEDULE_NS,
   type GeneratorName,
   type GeneratorOptions,
-  GENERATORS,
+  NAMED_GENERATORS,
 } from '../../nemesis/schedules/generators.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
@@ -61,7 +61,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   // The kinds that accompany handovers need no time of their own, so even a short run keeps them all.
   const fitting = handovers === undefined ? options : { ...options, durationNs: undefined };
   const { words, wanted, ...selected } =
-    generator === 'default' || kinds === undefined
+    generator === 'classic' || kinds === undefined
       ? selectDefaultFaults(kinds, nodes, planning, fitting)
       : {
           ...(generator === 'steps'
@@ -73,7 +73,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const schedule = drawSchedule(random, planning.nodes, {
     ...options,
     ...selected,
-    generator,
+    generator: handovers === undefined ? generator : 'handovers',
     handovers,
     nemeses: others.flatMap((word) => context.nemeses.get(word) ?? []),
     adaptive: request.adaptive === true,
@@ -111,19 +111,17 @@ function classifyWords(
   texts: PlanRequest['nemesis'],
   { nemeses }: PlanContext,
 ): { generator: GeneratorName; kinds: string[] | undefined; others: string[] } {
-  if (texts === undefined) return { generator: 'default', kinds: undefined, others: [] };
+  if (texts === undefined) return { generator: 'classic', kinds: undefined, others: [] };
   const words = texts.flatMap((text) => (nemeses.has(text) ? [text] : splitNemesis(text)));
   const others = words.filter((word) => nemeses.has(word));
   others.push(...[RANDOM_UPGRADE, MAINTENANCE, CLASSIC].filter((word) => words.includes(word)));
-  const named = (Object.keys(GENERATORS) as GeneratorName[]).filter(
-    (name) => name !== 'default' && words.includes(name),
-  );
+  const named = NAMED_GENERATORS.filter((name) => words.includes(name));
   const kinds = words.filter((word) => ![...others, ...named].includes(word));
   // The parser rejects `none` only if it also sees another word.
   if (named.length > 0 && kinds.includes('none')) parseNemesis([...kinds, ...named]);
   if (words.length > 0 && usesDefaultFaults(words))
-    return { generator: 'default', kinds: undefined, others };
-  return { generator: named[0] ?? 'default', kinds, others };
+    return { generator: 'classic', kinds: undefined, others };
+  return { generator: named[0] ?? 'classic', kinds, others };
 }
 
 function planGeneratorOptions(
@@ -150,7 +148,7 @@ function planGeneratorOptions(
     real,
     hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',
     messageTypes: usesMessageTypes ? subject.simulator?.classifyMessages() : undefined,
-    triggers: generator === 'default' ? [] : listTriggers(request, context),
+    triggers: generator === 'classic' ? [] : listTriggers(request, context),
   };
 }
 

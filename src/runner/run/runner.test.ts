@@ -4,7 +4,7 @@ import { random } from '../../base/random.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { MapSystem, type MapOptions } from '../clients/map-system.case.ts';
 import type { Workload } from '../clients/workload.ts';
-import { buildSchedule } from '../../nemesis/schedules/default-schedule.case.ts';
+import { buildSchedule } from '../../nemesis/schedules/classic-schedule.case.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
 import { openRecorder } from '../../history/recorder.ts';
 import rmw from '../../../workloads/rmw.ts';

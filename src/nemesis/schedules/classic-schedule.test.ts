@@ -3,7 +3,7 @@ import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { type Fault, FAULT_KINDS, scheduleEndNs } from '../fault.ts';
 import type { FaultSupport } from '../support.ts';
-import { buildSchedule } from './default-schedule.case.ts';
+import { buildSchedule } from './classic-schedule.case.ts';
 import { formatFault, formatSchedule } from '../fault-text.ts';
 import { parseNemesis } from '../nemesis.ts';
 import { findViolation } from '../constraints.ts';
@@ -23,7 +23,7 @@ const capabilities: FaultSupport = {
 const getFaults = (seed: number, nemesis: string): readonly Fault[] =>
   buildSchedule(random(seed), parseNemesis([nemesis]), NODES, capabilities, DEFAULT).faults;
 
-describe('the default schedule', () => {
+describe('the classic schedule', () => {
   test('has 6 to 10 slots of 0.3 to 1.2 s or 3 s over about 12 s', () => {
     for (let seed = 0; seed < cases(200); seed++) {
       const faults = getFaults(seed, 'partition');

@@ -1,5 +1,5 @@
 /**
- * Builds the default schedule from a seed and the chosen kinds. The same seed always gives the same faults at the same
+ * Builds the classic schedule from a seed and the chosen kinds. The same seed always gives the same faults at the same
  * times.
  *
  * Time is divided into slots with gaps between them. Each kind uses its own generator to draw a priority for each slot
@@ -21,7 +21,7 @@ import { enforceConstraints, type Slot } from './enforce-constraints.ts';
 import type { Selection } from '../selection.ts';
 import { pickSwarm, pickPace, withStrength } from './swarm.ts';
 
-export interface DefaultOptions {
+export interface ClassicOptions {
   /**
    * The time at which the last fault ends, relative to the first operation. The default is 6 to 10 faults in about 12
    * s.
@@ -55,11 +55,11 @@ const EFFECT_DELAY_NS = 500 * MS;
 const MANY_KINDS = 6;
 
 /** Returns the faults in time order. Every shape in `choices` must be possible on these nodes. */
-export function buildDefaultSchedule(
+export function buildClassicSchedule(
   random: Random,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
-  options: DefaultOptions,
+  options: ClassicOptions,
 ): Schedule {
   const usable = pickSwarm(random, choices);
   const slots = makeSlots(random.split('slots'), options, pickPace(random, usable));
@@ -84,7 +84,7 @@ export function buildDefaultSchedule(
 }
 
 /** The constraints protect data in memory and the bounds of leases, which faults from outside deliberately ignore. */
-function isUnconstrained(fault: Fault, { external }: DefaultOptions): boolean {
+function isUnconstrained(fault: Fault, { external }: ClassicOptions): boolean {
   if (getShapeSpec(fault)?.onlyByName) return true;
   const { needs } = KINDS[fault.kind];
   return needs === 'faultPoints'
@@ -97,7 +97,7 @@ function unscheduledKinds(
   usable: readonly FaultChoice[],
   faults: readonly Fault[],
   nodes: readonly NodeName[],
-  { durationNs }: DefaultOptions,
+  { durationNs }: ClassicOptions,
 ): Schedule['skipped'] {
   const unscheduled = usable.filter(({ kind }) => !faults.some((fault) => fault.kind === kind));
   const time = durationNs === undefined ? '' : ` in ${Math.round(durationNs / 1e8) / 10} s`;
@@ -112,7 +112,7 @@ function truncateFault(fault: Fault, durationNs: number | undefined): Fault {
   return fault.forNs <= leftNs ? fault : { ...fault, forNs: leftNs };
 }
 
-function makeSlots(random: Random, options: DefaultOptions, pace: number): Slot[] {
+function makeSlots(random: Random, options: ClassicOptions, pace: number): Slot[] {
   const slots: Slot[] = [];
   let at = gapNs(random, options.intervalNs) * pace;
   for (;;) {
@@ -129,7 +129,7 @@ function lengthNs(random: Random, failoverNs: number | undefined): number {
   return random.chance(1, 8) ? 3000 * MS : random.between(300, 1200) * MS;
 }
 
-function isEnough(count: number, atNs: number, forNs: number, options: DefaultOptions): boolean {
+function isEnough(count: number, atNs: number, forNs: number, options: ClassicOptions): boolean {
   if (options.durationNs !== undefined)
     return atNs + forNs > options.durationNs && (count > 0 || atNs > options.durationNs);
   const minFaults = options.failoverNs ? MIN_LONG_FAULTS : DEFAULT_MIN_FAULTS;
@@ -146,7 +146,7 @@ function assign(
   mix: readonly FaultChoice[],
   nodes: readonly NodeName[],
   slots: readonly Slot[],
-  { failoverNs = 0, unknownSystem = false, external }: DefaultOptions,
+  { failoverNs = 0, unknownSystem = false, external }: ClassicOptions,
 ): { readonly fault: Fault; readonly certain: boolean }[] {
   const outlastsFailover = failoverNs > 0;
   const minPauseNs =
