@@ -38,6 +38,14 @@ export interface FaultKindSpec {
   readonly maxConcurrent?: number;
   /** If set, the affected nodes do not serve clients during the fault. */
   readonly silences?: true;
+  /** If set, the kind can happen to any system, so a run in which it never took effect lists it as not tested. */
+  readonly common?: true;
+  /** If set, every shape restarts the affected nodes. */
+  readonly restarts?: true;
+  /** If set, a container that has no writable volume loses its data. */
+  readonly needsVolume?: true;
+  /** The state of the affected nodes, if an update that succeeds while all nodes are in it proves the fault ineffective. */
+  readonly haltedState?: 'down' | 'paused';
   /**
    * How the fault affects a leader, if a run with it is expected to test a failover. A `stall` leaves the leader running
    * while its leases and timeouts expire, and a `crash` ends its process.

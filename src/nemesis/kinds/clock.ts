@@ -32,6 +32,7 @@ function externalOffsetMs(random: Random): number {
 export const clock: FaultKindSpec = {
   needs: 'faultPoints',
   weight: 2,
+  common: true,
   outlastsRun: () => true,
   explainExclusion: (target) =>
     distortsWaits(target)

@@ -21,6 +21,7 @@ export const disk: FaultKindSpec = {
   needs: 'faultPoints',
   silences: true,
   weight: 4,
+  common: true,
   requiresShape: true,
   outlastsRun: (shape) => shape !== 'slow',
   diskAccess: (external) => (external ? 'mounted' : undefined),

@@ -18,6 +18,7 @@ export const partition: FaultKindSpec = {
   ...cutLinks,
   needs: 'cut',
   weight: 10,
+  common: true,
   leaderOutage: 'stall',
   needsDurability: (shape) => shape === 'restart',
   colors: ['#c92a4b', '#ff8fa3'],

@@ -11,6 +11,8 @@ export const pause: FaultKindSpec = {
   exclusive: true,
   silences: true,
   weight: 4,
+  common: true,
+  haltedState: 'paused',
   leaderOutage: 'stall',
   exclusionWord: 'pause',
   colors: ['#b97a00', '#ffc857'],

@@ -9,6 +9,8 @@ export const power: FaultKindSpec = {
   exclusive: true,
   silences: true,
   weight: 4,
+  common: true,
+  restarts: true,
   leaderOutage: 'crash',
   diskAccess: () => 'mounted',
   needsDurability: () => true,

@@ -35,6 +35,7 @@ function replacePods(how: Replacement): Omit<FaultKindSpec, 'shapes' | 'weight'>
     needs: 'controllers',
     onlyByName: true,
     exclusive: true,
+    restarts: true,
     // Replacing a pod causes the same failover as a kill.
     sharesCaveatsWith: 'kill',
     costs: () => 'memory',

@@ -8,6 +8,7 @@ export const restart: FaultKindSpec = {
   onlyByName: true,
   exclusive: true,
   silences: true,
+  restarts: true,
   weight: 1,
   needsDurability: () => true,
   sharesCaveatsWith: 'kill',

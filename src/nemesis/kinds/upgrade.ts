@@ -12,6 +12,7 @@ export const upgrade: FaultKindSpec = {
   onlyByName: true,
   exclusive: true,
   silences: true,
+  restarts: true,
   // An operator would not upgrade the next node either.
   endsRunOnError: true,
   weight: 0,

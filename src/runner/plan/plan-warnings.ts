@@ -43,7 +43,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
 function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string[] {
   const { existing, volatile = [], withoutVolume = [] } = services?.kubernetes ?? {};
   const replaces = faults.some(({ kind }) => KINDS[kind].needs === 'controllers');
-  const kills = faults.some(({ kind, shape }) => kind === 'kill' || shape === 'restart');
+  const kills = faults.some(({ kind, shape }) => KINDS[kind].needsVolume || shape === 'restart');
   return [
     ...(replaces && volatile.length > 0
       ? [`without a persistent volume, a new pod of ${volatile.join(', ')} starts with no data`]

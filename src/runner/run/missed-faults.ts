@@ -5,7 +5,7 @@
 import { isResponse } from '../../base/outcomes.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { getShapeSpec } from '../../nemesis/kinds.ts';
+import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
 import { type Access, mayBePrefetched } from '../clients/updates.ts';
 import type { FaultRecord } from './fault-record.ts';
 
@@ -17,7 +17,8 @@ export function createMissDetector(
   { fault, nodes }: FaultRecord,
   { infos: [first] = [] }: Pick<System, 'infos'>,
 ): MissDetector | undefined {
-  if (!['kill', 'pause'].includes(fault.kind) || getShapeSpec(fault)?.rolling) return undefined;
+  const state = KINDS[fault.kind].haltedState;
+  if (state === undefined || getShapeSpec(fault)?.rolling) return undefined;
   // A fault reaches every process of a container, which a restart policy or Kubernetes may then start again.
   if (first === undefined || first.service !== undefined) return undefined;
   // A client may be redirected to any node that still runs.
@@ -31,7 +32,6 @@ export function createMissDetector(
     const isDenied = access === 'attempt' && event.type === 'fail' && isResponse(event.f, event);
     const isDecided = access === 'update' || isDenied;
     if (!isDecided || mayBePrefetched(event) || !invokers.has(event.process)) return undefined;
-    const state = fault.kind === 'kill' ? 'down' : 'paused';
     return `a client of ${event.node} completed an update (${event.f}) while all nodes were ${state}, so the server must be running elsewhere, such as in a container`;
   };
 }
