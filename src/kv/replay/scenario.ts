@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { detectEncoding, createTranscoder } from '../../history/encodings.ts';

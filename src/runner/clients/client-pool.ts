@@ -10,7 +10,16 @@ import type { Recorder } from '../../history/recorder.ts';
 import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
 import { LeaderSearch } from './leader-search.ts';
-import { type Burst, type Pacing, planBursts } from './pacing.ts';
+import {
+  paceAsPlanned,
+  paceAtRate,
+  paceClosedLoop,
+  paceInBursts,
+  type Pacer,
+  type PacerContext,
+  type PlannedOperation,
+} from './pacers.ts';
+import { type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
@@ -56,22 +65,13 @@ export interface ClientPoolOptions<S = unknown> {
   readonly onDone: () => void;
 }
 
-/** An operation whose client and time are fixed in advance. */
-export interface PlannedOperation extends Op {
-  /** The client's index. Client w connects to node w mod n. */
-  readonly client: number;
-  /** The time since the start of the run. A busy or disconnected client runs the operation as soon as it can. */
-  readonly atNs: number;
-}
-
 const MS = 1e6;
 
 export class ClientPool<S = unknown> implements WorkerPool {
   readonly system: ClientPoolOptions['system'];
   readonly count: number;
   readonly workers: readonly Worker[];
-  /** Chooses the operations, once a pool with the pacing `handovers` has started. */
-  handovers: HandoverLoad | undefined;
+  readonly pacer: Pacer;
   readonly #options: ClientPoolOptions<S>;
   #startNs = 0;
   /** When the planned load began, which is time 0 for the workload. */
@@ -79,14 +79,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
   #pauses = 0;
   #remaining: number;
   #inFlight = 0;
-  #hotSlots: readonly number[] = [];
-  #tickets = 0;
   #stopped = false;
   #done = false;
-  #nextWorker = 0;
   #cancels: (() => void)[] = [];
-  /** The planned operations that are due, by client. */
-  readonly #planned: Op[][];
   readonly #races: Races<S> | undefined;
   readonly #surge: Surge;
   readonly #search: LeaderSearch | undefined;
@@ -97,7 +92,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.count = options.clients;
     this.#remaining = options.ops;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
-    this.#planned = Array.from({ length: options.clients }, () => []);
     const { nodes } = options.system;
     this.workers = Array.from({ length: options.clients }, (_, w) => {
       const node = nodes[w % nodes.length] as string;
@@ -109,6 +103,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
         options.random.split(`client ${w}`),
       );
     });
+    this.pacer = this.#createPacer();
     this.#surge = new Surge(options.system, this.workers);
     if (options.races === true && options.operations === undefined)
       this.#races = new Races({
@@ -124,10 +119,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   get suspended(): boolean {
     return this.#pauses > 0 || this.#races?.active === true;
-  }
-
-  get backsOff(): boolean {
-    return this.#options.pacing !== 'handovers';
   }
 
   /** Invokes no operation until the returned function is called. */
@@ -167,29 +158,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   /** Starts the clients. The system's current time becomes time 0 of the run. */
   start(): void {
-    const { pacing, faults, endNs, random } = this.#options;
     this.#startNs = this.#workloadStartNs = this.system.nowNs();
-    if (this.#options.operations !== undefined) return this.#runPlanned(this.#options.operations);
-    if (pacing === 'max') return this.#closedLoop();
-    if (pacing === 'handovers') return this.#followHandovers();
-    if (pacing !== 'bursts') return this.#runAtRate(pacing.opsPerSecond);
-    const bursts = planBursts(random.split('bursts'), faults, endNs, {
-      clients: this.count,
-      nodes: this.system.nodes.length,
-      ops: this.#options.ops,
-      keys: this.#options.slots,
-      pickSlot: this.#options.keys.pickSlot,
-    });
-    for (const burst of bursts) {
-      this.#at(burst.atNs, () => {
-        this.#hotSlots = burst.hotSlots;
-        for (const [w, worker] of this.workers.entries()) this.#assignBurst(worker, burst, w);
-      });
-    }
-    this.#at(endNs, () => {
-      this.#hotSlots = [];
-      this.#closedLoop();
-    });
+    this.pacer.start();
   }
 
   /**
@@ -199,7 +169,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   stop(): void {
     this.#stopped = true;
     this.#surge.stop();
-    this.handovers?.stop();
+    this.pacer.stop?.();
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#checkDone();
   }
@@ -212,12 +182,10 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   next(worker: Worker): Op | 'wait' | 'done' {
     if (this.#stopped || this.#remaining <= 0) return 'done';
-    if (this.#options.operations !== undefined)
-      return this.#planned[this.workers.indexOf(worker)]?.shift() ?? 'done';
+    if (this.pacer.next !== undefined) return this.pacer.next(worker);
     if (this.#search?.admits(worker.node) === false) return this.#deferToLeader(worker);
     const { keys, workload, state } = this.#options;
-    const slot =
-      this.#hotSlots.length > 0 ? worker.random.pick(this.#hotSlots) : keys.pickSlot(worker.random);
+    const slot = this.pacer.pickSlot?.(worker) ?? keys.pickSlot(worker.random);
     // An operation that the fault stalls needs a key with enough quota for others to overtake it.
     if (this.#surge.active) keys.renewIfHalfUsed(slot);
     return workload.next(state, this.#locate(worker, keys.at(slot)));
@@ -242,10 +210,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#races?.completed(invocation, outcome);
     this.#publish(event, invocation);
     this.#checkDone();
-  }
-
-  released(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
-    this.handovers?.take(worker, invocation, outcome);
   }
 
   ended(): void {
@@ -284,76 +248,44 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#options.onEvent?.(event, invocation);
   }
 
-  #followHandovers(): void {
-    const { workload, state, random, endNs, timeoutMs = 0 } = this.#options;
-    this.handovers = new HandoverLoad({
-      ...this.#options,
+  #createPacer(): Pacer {
+    const { operations, pacing, random, faults, endNs, ops, slots, keys } = this.#options;
+    const pool: PacerContext = {
       workers: this.workers,
+      nowNs: () => this.system.nowNs() - this.#startNs,
+      at: (ns, fn) => this.#at(ns, fn),
+      countRemaining: () => this.#remaining,
+      stop: () => this.stop(),
+    };
+    // Operations that were recorded under the handover load keep their times only if their clients do not back off.
+    if (operations !== undefined)
+      return { ...paceAsPlanned(pool, operations), skipsBackoff: pacing === 'handovers' };
+    if (pacing === 'max') return paceClosedLoop(pool);
+    if (pacing === 'handovers') return this.#createHandoverLoad(pool);
+    if (pacing !== 'bursts') return paceAtRate(pool, pacing.opsPerSecond);
+    const bursts = planBursts(random.split('bursts'), faults, endNs, {
+      clients: this.count,
+      nodes: this.system.nodes.length,
+      ops,
+      keys: slots,
+      pickSlot: keys.pickSlot,
+    });
+    return paceInBursts(pool, bursts, endNs);
+  }
+
+  #createHandoverLoad({ workers, countRemaining }: PacerContext): Pacer {
+    const { workload, state, random, endNs, timeoutMs = 0 } = this.#options;
+    return new HandoverLoad({
+      ...this.#options,
+      workers,
       classify: createClassifier(workload),
       search: this.#search,
       random: random.split('handovers'),
       lengthNs: Math.max(1, endNs),
       timeoutNs: timeoutMs * MS,
-      countRemaining: () => this.#remaining,
+      countRemaining,
       generate: (worker, key) => workload.next(state, this.#locate(worker, key)),
     });
-  }
-
-  #runPlanned(operations: readonly PlannedOperation[]): void {
-    for (const { client, atNs, ...op } of operations)
-      this.#at(atNs, () => {
-        this.#planned[client]?.push(op);
-        const worker = this.workers[client];
-        if (worker === undefined) return;
-        worker.due += 1;
-        worker.wake();
-      });
-    if (operations.length === 0) this.stop();
-  }
-
-  #assignBurst(worker: Worker, burst: Burst, w: number): void {
-    const begin = (): void => {
-      worker.due += burst.counts[w] ?? 0;
-      worker.wake();
-    };
-    const delayNs = burst.delaysNs[w] ?? 0;
-    if (delayNs === 0) begin();
-    else this.#at(burst.atNs + delayNs, begin);
-  }
-
-  #closedLoop(): void {
-    for (const worker of this.workers) worker.due = Number.POSITIVE_INFINITY;
-    for (const worker of this.workers) worker.wake();
-  }
-
-  /**
-   * Runs at a constant rate. A ticket entitles a client to one operation. On each tick, the tickets that are due go to
-   * idle clients in round-robin order.
-   */
-  #runAtRate(opsPerSecond: number): void {
-    const stepNs = Math.max(MS, 1e9 / opsPerSecond);
-    let issued = 0;
-    const tick = (): void => {
-      const elapsedNs = this.system.nowNs() - this.#startNs;
-      const due = Math.floor((elapsedNs / 1e9) * opsPerSecond) + 1;
-      // At most one unused ticket per client is carried over, so that no backlog of operations builds up during a
-      // stall.
-      this.#tickets = Math.min(this.count, this.#tickets + due - issued);
-      issued = due;
-      this.#distributeTickets();
-      if (this.#remaining > 0) this.#at(elapsedNs + stepNs, tick);
-    };
-    tick();
-  }
-
-  #distributeTickets(): void {
-    for (let tried = 0; this.#tickets > 0 && tried < this.count; tried++) {
-      const worker = this.workers[this.#nextWorker++ % this.count] as Worker;
-      if (!worker.idle || worker.due > 0) continue;
-      this.#tickets -= 1;
-      worker.due += 1;
-      worker.wake();
-    }
   }
 
   #at(sinceStartNs: number, fn: () => void): void {

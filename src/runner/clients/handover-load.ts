@@ -11,9 +11,10 @@ import { isResponse } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Handover } from '../../nemesis/fault.ts';
+import type { Fault, Handover } from '../../nemesis/fault.ts';
 import type { KeyPool } from './key-pool.ts';
 import { FOLLOWER_INTERVAL_NS, type LeaderSearch } from './leader-search.ts';
+import type { Pacer } from './pacers.ts';
 import type { Classify } from './updates.ts';
 import type { Worker } from './worker.ts';
 
@@ -60,12 +61,14 @@ const MAX_HOT_KEYS = 3;
 const PROBES_PER_TIMEOUT = 3;
 const MAX_DRAWS = 20;
 
-export class HandoverLoad {
+export class HandoverLoad implements Pacer {
+  /** The load decides itself when a node is asked again. */
+  readonly skipsBackoff = true;
   readonly #options: HandoverLoadOptions;
   readonly #nodes: readonly NodeClients[];
   /** The delay before a retry, at which the retries of all nodes stay within the run's operations. */
   readonly #retryNs: number;
-  readonly #startNs: number;
+  #startNs = 0;
   /** The keys with acknowledged updates, the newest last. */
   #written: number[] = [];
   /** The clients that have invoked their operation since the last handover, and whether it is an awaited read. */
@@ -81,7 +84,6 @@ export class HandoverLoad {
   #nextBurstNs = 0;
   #cancelTick: (() => void) | undefined;
 
-  /** Starts the load. */
   constructor(options: HandoverLoadOptions) {
     const { workers, system, ops, lengthNs } = options;
     this.#options = options;
@@ -92,6 +94,10 @@ export class HandoverLoad {
       return { node, readers, writers, awaitedKey: undefined, keys: [], retryNs: 0 };
     });
     this.#retryNs = Math.max(MIN_RETRY_NS, (system.nodes.length * lengthNs) / ops);
+  }
+
+  start(): void {
+    const { system } = this.#options;
     this.#startNs = system.nowNs();
     this.#pickHotSlots();
     this.#cancelTick = system.at(this.#startNs, () => this.#tick());
@@ -103,15 +109,21 @@ export class HandoverLoad {
   }
 
   /** Spends the remaining operations, because the faults have ended. */
-  finish(): void {
+  onFaultsDone(): void {
+    if (this.#cancelTick === undefined) return;
     this.#isFinishing = true;
     this.#cutOff = [];
     this.#handover = undefined;
     this.#awaitsUpdate = false;
   }
 
-  handOver(cutOff: readonly NodeName[], handover: Handover): void {
-    if (this.#cancelTick === undefined) return;
+  onFault({ handover }: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
+    if (handover === undefined || this.#cancelTick === undefined) return;
+    if (phase === 'start') this.#handOver(nodes, handover);
+    else this.#reconnect(handover);
+  }
+
+  #handOver(cutOff: readonly NodeName[], handover: Handover): void {
     const { keys, random, search } = this.#options;
     // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
     const floods = this.#isQuiet && handover.updates === 1 && !this.#hasFlooded;
@@ -138,12 +150,11 @@ export class HandoverLoad {
   }
 
   /** If only the leader serves and no other node has replaced it, the load must return to it once its partition is healed. */
-  reconnect(handover: Handover): void {
+  #reconnect(handover: Handover): void {
     if (this.#options.search !== undefined && handover === this.#handover) this.#cutOff = [];
   }
 
-  /** Receives an outcome once its client is free again. */
-  take(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
+  onOutcome(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
     if (this.#cancelTick === undefined) return;
     const key = invocation.key as number;
     const clients = this.#nodes.find(({ node }) => node === worker.node) as NodeClients;

@@ -10,6 +10,14 @@ import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Session, System } from '../../cluster/system.ts';
 
+/** The part of a pacer that a worker uses. */
+export interface WorkerPacer {
+  /** Whether a worker may send its next request right after a rejection. By default, it backs off. */
+  readonly skipsBackoff?: boolean;
+  /** Receives an outcome once its worker is free again. */
+  onOutcome?(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void;
+}
+
 /** The interface of the client pool that a worker uses. */
 export interface WorkerPool {
   readonly system: Pick<System, 'nowNs' | 'at'>;
@@ -17,14 +25,11 @@ export interface WorkerPool {
   readonly count: number;
   /** Whether ordinary operations are suspended. The pool wakes the workers afterwards. */
   readonly suspended: boolean;
-  /** Whether a worker waits after a rejection. Otherwise the pool decides when to retry. */
-  readonly backsOff: boolean;
+  readonly pacer: WorkerPacer;
   /** Returns the worker's next operation, if any remain. */
   next(worker: Worker): Op | 'wait' | 'done';
   invoked(worker: Worker, op: Op): HistoryEvent;
   completed(invocation: HistoryEvent, outcome: Outcome): void;
-  /** Called after `completed`, once the worker may invoke another operation. */
-  released(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void;
   /** Called when a worker has finished. */
   ended(): void;
 }
@@ -121,9 +126,9 @@ export class Worker {
       const isDisconnected =
         reconnects ?? (outcome.type !== 'ok' && SESSION_LOST_ERRORS.has(outcome.error));
       if (isDisconnected && this.#connectCount === connectCount) this.#onDisconnected();
-      if (this.#pool.backsOff && backsOff(outcome)) this.#backOff();
+      if (!this.#pool.pacer.skipsBackoff && backsOff(outcome)) this.#backOff();
       else this.#backOffNs = 0;
-      this.#pool.released(this, invocation, outcome);
+      this.#pool.pacer.onOutcome?.(this, invocation, outcome);
       this.wake();
     });
   }

@@ -7,7 +7,7 @@ import type {
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
-import type { PlannedOperation } from '../clients/client-pool.ts';
+import type { PlannedOperation } from '../clients/pacers.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import type { Fault, Schedule } from '../../nemesis/fault.ts';

@@ -363,7 +363,7 @@ export class Runner {
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
         if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
-        this.#load.clients.handovers?.finish();
+        this.#load.clients.pacer.onFaultsDone?.();
         this.#onWorkDone('nemesis');
       },
     });
@@ -413,10 +413,7 @@ export class Runner {
     const { id, kind, shape } = fault;
     this.#sample({ type: 'fault', phase, id, kind, shape, nodes, links, counters, bitten, error });
     this.#load.clients.race();
-    if (fault.handover !== undefined && phase === 'start')
-      this.#load.clients.handovers?.handOver(nodes, fault.handover);
-    if (fault.handover !== undefined && phase === 'stop')
-      this.#load.clients.handovers?.reconnect(fault.handover);
+    this.#load.clients.pacer.onFault?.(fault, nodes, phase);
     if (phase === 'stop' && error !== undefined && KINDS[kind].endsRunOnError) this.#stopWork();
   }
 

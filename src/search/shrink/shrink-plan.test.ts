@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';

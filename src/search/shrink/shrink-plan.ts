@@ -5,7 +5,7 @@
  */
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';

@@ -2,7 +2,7 @@
 import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { PlannedOperation } from '../../runner/clients/client-pool.ts';
+import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 
 /** A plan that lists its operations. */
