@@ -12,7 +12,7 @@ import { prepareTest } from '../../extensions/extensions.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { countHandovers } from '../../runner/run/fault-record.ts';
+import { countHandovers } from '../../runner/run/conditions/takeover.ts';
 import type { Results } from '../../runner/run/results.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';

@@ -52,12 +52,12 @@ const MIN_FAILOVERS = 8;
 const HANDOVERS_NS = 13.5e9;
 
 export const GENERATORS = {
-  // Consecutive faults must stay on the one node that these two have chosen, so they are not aimed at groups.
-  steps: onNodes(drawSteps),
-  combined: onNodes(inFailovers(buildCombinedSchedule)),
-  sweep: inGroups(inFailovers(buildSweepSchedule)),
-  fitted: inGroups(inFailovers(buildFittedSchedule)),
-  classic: inGroups(inDefaultTimeouts(buildClassicSchedule)),
+  // Consecutive faults must stay on the one node that these two have chosen.
+  steps: toGenerator(drawSteps, { keepsNodes: true }),
+  combined: toGenerator(inFailovers(buildCombinedSchedule), { keepsNodes: true }),
+  sweep: toGenerator(inFailovers(buildSweepSchedule)),
+  fitted: toGenerator(inFailovers(buildFittedSchedule)),
+  classic: toGenerator(inDefaultTimeouts(buildClassicSchedule)),
   handovers: drawHandovers,
 };
 
@@ -66,20 +66,16 @@ export type GeneratorName = keyof typeof GENERATORS;
 /** The generators that their name in `--nemesis` selects. If it names several, the first one in this list applies. */
 export const NAMED_GENERATORS: readonly GeneratorName[] = ['steps', 'combined', 'sweep', 'fitted'];
 
-function onNodes(build: Builder): Generator {
+/** Aims the builder's faults at the groups of services, if there are any. */
+function toGenerator(build: Builder, { keepsNodes = false } = {}): Generator {
   return (random, endpoints, spec) => {
-    const nodes = spec.services === undefined ? endpoints : placeholderNodes(spec.services);
-    const { faults, skipped } = build(random.split('faults'), spec.usable, nodes, spec);
-    return { faults, skipped: [...spec.skipped, ...skipped] };
-  };
-}
-
-function inGroups(build: Builder): Generator {
-  return (random, endpoints, spec) => {
-    const { faults, skipped } = onNodes(build)(random, endpoints, spec);
     const { services } = spec;
-    if (services === undefined) return { faults, skipped };
-    return { faults: aimAtGroups(random.split('groups'), faults, services, endpoints), skipped };
+    const nodes = services === undefined ? endpoints : placeholderNodes(services);
+    const built = build(random.split('faults'), spec.usable, nodes, spec);
+    let { faults } = built;
+    if (services !== undefined && !keepsNodes)
+      faults = aimAtGroups(random.split('groups'), faults, services, endpoints);
+    return { faults, skipped: [...spec.skipped, ...built.skipped] };
   };
 }
 

@@ -34,11 +34,8 @@ export function drawSchedule(
   const { generator, services, upgrade } = spec;
   const nodes = services === undefined ? endpoints : placeholderNodes(services);
   const generated = GENERATORS[generator](random, endpoints, spec);
-  let faults: readonly Fault[] = addMaintenance(
-    random.split('maintenance'),
-    generated.faults,
-    spec.maintenance,
-  );
+  let { faults } = generated;
+  faults = addMaintenance(random.split('maintenance'), faults, spec.maintenance);
   faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), nodes, spec)];
   if (spec.adaptive)
     faults = makeAdaptive(

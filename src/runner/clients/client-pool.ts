@@ -13,11 +13,11 @@ import { LeaderSearch } from './leader-search.ts';
 import {
   paceAsPlanned,
   paceAtRate,
-  paceClosedLoop,
   paceInBursts,
   type Pacer,
   type PacerContext,
   type PlannedOperation,
+  runClosedLoop,
 } from './pacers.ts';
 import { type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
@@ -260,7 +260,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     // Operations that were recorded under the handover load keep their times only if their clients do not back off.
     if (operations !== undefined)
       return { ...paceAsPlanned(pool, operations), skipsBackoff: pacing === 'handovers' };
-    if (pacing === 'max') return paceClosedLoop(pool);
+    if (pacing === 'max') return { start: () => runClosedLoop(this.workers) };
     if (pacing === 'handovers') return this.#createHandoverLoad(pool);
     if (pacing !== 'bursts') return paceAtRate(pool, pacing.opsPerSecond);
     const bursts = planBursts(random.split('bursts'), faults, endNs, {

@@ -120,7 +120,8 @@ export class HandoverLoad implements Pacer {
   onFault({ handover }: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
     if (handover === undefined || this.#cancelTick === undefined) return;
     if (phase === 'start') this.#handOver(nodes, handover);
-    else this.#reconnect(handover);
+    // If only the leader serves and no other node has replaced it, the load must return to it after its partition.
+    else if (this.#options.search !== undefined && handover === this.#handover) this.#cutOff = [];
   }
 
   #handOver(cutOff: readonly NodeName[], handover: Handover): void {
@@ -147,11 +148,6 @@ export class HandoverLoad implements Pacer {
       for (const worker of floods ? idle : idle.slice(0, 1)) this.#update(worker);
     }
     this.#dispatch();
-  }
-
-  /** If only the leader serves and no other node has replaced it, the load must return to it once its partition is healed. */
-  #reconnect(handover: Handover): void {
-    if (this.#options.search !== undefined && handover === this.#handover) this.#cutOff = [];
   }
 
   onOutcome(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {

@@ -36,13 +36,9 @@ export interface PlannedOperation extends Op {
 
 const MIN_TICK_NS = 1e6;
 
-export function paceClosedLoop({ workers }: PacerContext): Pacer {
-  return {
-    start() {
-      for (const worker of workers) worker.due = Number.POSITIVE_INFINITY;
-      for (const worker of workers) worker.wake();
-    },
-  };
+export function runClosedLoop(workers: readonly Worker[]): void {
+  for (const worker of workers) worker.due = Number.POSITIVE_INFINITY;
+  for (const worker of workers) worker.wake();
 }
 
 export function paceAsPlanned(pool: PacerContext, operations: readonly PlannedOperation[]): Pacer {
@@ -52,7 +48,7 @@ export function paceAsPlanned(pool: PacerContext, operations: readonly PlannedOp
       for (const { client, atNs, ...op } of operations)
         pool.at(atNs, () => {
           due[client]?.push(op);
-          grant(pool.workers[client], 1);
+          pool.workers[client]?.grant(1);
         });
       if (operations.length === 0) pool.stop();
     },
@@ -68,8 +64,8 @@ export function paceInBursts(pool: PacerContext, bursts: readonly Burst[], endNs
     for (const [w, worker] of pool.workers.entries()) {
       const count = burst.counts[w] ?? 0;
       const delayNs = burst.delaysNs[w] ?? 0;
-      if (delayNs === 0) grant(worker, count);
-      else pool.at(burst.atNs + delayNs, () => grant(worker, count));
+      if (delayNs === 0) worker.grant(count);
+      else pool.at(burst.atNs + delayNs, () => worker.grant(count));
     }
   };
   return {
@@ -77,7 +73,7 @@ export function paceInBursts(pool: PacerContext, bursts: readonly Burst[], endNs
       for (const burst of bursts) pool.at(burst.atNs, () => begin(burst));
       pool.at(endNs, () => {
         hotSlots = [];
-        paceClosedLoop(pool).start();
+        runClosedLoop(pool.workers);
       });
     },
     pickSlot: ({ random }) => (hotSlots.length > 0 ? random.pick(hotSlots) : undefined),
@@ -104,15 +100,9 @@ export function paceAtRate(pool: PacerContext, opsPerSecond: number): Pacer {
       const worker = workers[turn++ % workers.length] as Worker;
       if (!worker.idle || worker.due > 0) continue;
       tickets -= 1;
-      grant(worker, 1);
+      worker.grant(1);
     }
     if (pool.countRemaining() > 0) pool.at(elapsedNs + stepNs, tick);
   };
   return { start: tick };
-}
-
-function grant(worker: Worker | undefined, operations: number): void {
-  if (worker === undefined) return;
-  worker.due += operations;
-  worker.wake();
 }

@@ -107,6 +107,12 @@ export class Worker {
     this.submit(op);
   }
 
+  /** Makes more operations due. */
+  grant(operations: number): void {
+    this.due += operations;
+    this.wake();
+  }
+
   close(): void {
     this.#ended = true;
     this.#session.close();

@@ -4,16 +4,9 @@ import type { System } from '../../cluster/system.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { type Fault, type FaultReport, hasStepTriggers } from '../../nemesis/fault.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
-import { type MaintenanceRecord, repeatMaintenance } from './maintenance.ts';
+import type { FaultState } from './fault-state.ts';
+import { repeatMaintenance } from './maintenance.ts';
 import { StepTriggers } from './step-triggers.ts';
-
-/** The part of a fault's record that says what it has interrupted. */
-export interface PlacedFault {
-  readonly fault: Fault;
-  readonly nodes: readonly NodeName[];
-  step?: string | undefined;
-  maintenance?: MaintenanceRecord;
-}
 
 type MomentSystem = Pick<System, 'nodes' | 'disks' | 'maintain'>;
 
@@ -22,7 +15,7 @@ export class FaultMoments {
   readonly steps: StepTriggers | undefined;
   readonly #system: MomentSystem;
   /** The faults whose trap was set before the previous fault restarted their node. */
-  readonly #armed = new Set<PlacedFault>();
+  readonly #armed = new Set<FaultState>();
 
   constructor(system: MomentSystem, faults: readonly Fault[], earlier: StepCoverage | undefined) {
     this.#system = system;
@@ -31,7 +24,7 @@ export class FaultMoments {
   }
 
   /** Repeats the fault's maintenance operation, if it has one, until `isOver` returns true. */
-  async maintain(entry: PlacedFault, isOver: () => boolean): Promise<void> {
+  async maintain(entry: FaultState, isOver: () => boolean): Promise<void> {
     const { maintain, nodes } = this.#system;
     const { maintenance: name } = entry.fault;
     if (name === undefined || maintain === undefined) return;
@@ -42,7 +35,7 @@ export class FaultMoments {
 
   /** Calls `begin` once the fault's node has stopped before a step. The node is released if the fault cannot start then. */
   async awaitStep(
-    entry: PlacedFault,
+    entry: FaultState,
     { isOver, isPostponed }: Record<'isOver' | 'isPostponed', () => boolean>,
     begin: () => void,
   ): Promise<void> {
@@ -64,8 +57,8 @@ export class FaultMoments {
 
   /** Injects a fault, and removes the traps on its nodes. `next` is the fault that follows it in its sequence. */
   inject(
-    entry: PlacedFault,
-    next: PlacedFault | undefined,
+    entry: FaultState,
+    next: FaultState | undefined,
     inject: System['inject'],
     done: (report: FaultReport) => void,
   ): void {
@@ -89,7 +82,7 @@ export class FaultMoments {
   }
 
   /** Calls `heal`, after setting the trap of the next fault if that waits for a step of the recovery. */
-  beforeHealing(entry: PlacedFault, next: PlacedFault | undefined, heal: () => void): void {
+  beforeHealing(entry: FaultState, next: FaultState | undefined, heal: () => void): void {
     if (this.steps === undefined || !next?.fault.atStep || !interruptsRecovery(entry, next))
       return heal();
     this.#armed.add(next);
@@ -97,7 +90,7 @@ export class FaultMoments {
   }
 }
 
-function interruptsRecovery({ fault, nodes }: PlacedFault, next: PlacedFault | undefined): boolean {
+function interruptsRecovery({ fault, nodes }: FaultState, next: FaultState | undefined): boolean {
   const isSameNode = nodes.some((node) => node === next?.nodes[0]);
   return next?.fault.atStep?.inRecovery === true && isSameNode && killsNodes(fault);
 }

@@ -1,7 +1,7 @@
 /** What a run has recorded about each of its faults. */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault, FaultReport, Link } from '../../nemesis/fault.ts';
+import type { Fault, Link } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 
@@ -54,11 +54,4 @@ export function describeMoment({
 /** Returns how long a fault was in force, without the time that healing it took. */
 export function measureFaultMs({ startNs, endNs }: FaultRecord): number {
   return startNs === undefined || endNs === undefined ? 0 : Math.round((endNs - startNs) / 1e6);
-}
-
-/** Counts the handovers after which an update and a read succeeded. */
-export function countHandovers(
-  faults: readonly Pick<FaultReport, 'bitten' | 'counters'>[],
-): number {
-  return faults.filter(({ bitten, counters }) => bitten && 'takeoverMs' in counters).length;
 }

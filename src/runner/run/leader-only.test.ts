@@ -8,7 +8,7 @@ import { type Fault, type FaultReport, numberFaults } from '../../nemesis/fault.
 import { buildHandoverSchedule } from '../../nemesis/schedules/handover-schedule.ts';
 import { MapSystem } from '../clients/map-system.case.ts';
 import type { Plan } from '../plan/plan.ts';
-import { countHandovers } from './fault-record.ts';
+import { countHandovers } from './conditions/takeover.ts';
 import { planOf, runPlan } from './map-plan.case.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];

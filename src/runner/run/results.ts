@@ -10,12 +10,8 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
-import {
-  countHandovers,
-  type FaultRecord,
-  formatFaultRecord,
-  measureFaultMs,
-} from './fault-record.ts';
+import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
+import { countHandovers } from './conditions/takeover.ts';
 import { given } from '../../base/given.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';

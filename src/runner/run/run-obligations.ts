@@ -6,7 +6,8 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../obligations/obligation.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 import type { Plan } from '../plan/plan.ts';
-import { countHandovers, measureFaultMs } from './fault-record.ts';
+import { measureFaultMs } from './fault-record.ts';
+import { countHandovers } from './conditions/takeover.ts';
 import type { RunEvents } from './unknown-reasons.ts';
 
 export interface Requirements {

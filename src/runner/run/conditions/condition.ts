@@ -10,11 +10,8 @@ import type { FaultState } from '../fault-state.ts';
  */
 export interface Condition {
   /** Starts waiting. A start condition gets the time at which its fault is due, and an end condition that of its start. */
-  arm(fromNs: number): void;
-  /**
-   * A start condition receives events while it has set its fault's `waits`. An end condition receives them while the
-   * fault is in force, including the invocations that precede `arm`.
-   */
+  arm?(fromNs: number): void;
+  /** A start condition receives events while its fault's `waits` is set, and an end condition while the fault is on. */
   observe?(event: HistoryEvent, access: Access): void;
 }
 

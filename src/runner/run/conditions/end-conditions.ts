@@ -2,7 +2,7 @@
 import type { FaultState } from '../fault-state.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 import type { Reactions } from './reactions.ts';
-import { Takeover } from './takeover.ts';
+import { whenTakenOver } from './takeover.ts';
 
 /** `handOver` starts the next handover before it heals this one. */
 export function createEndConditions(
@@ -14,20 +14,19 @@ export function createEndConditions(
   const { adaptive, handover } = entry.fault;
   const conditions = [whenElapsed(entry, run, heal)];
   if (adaptive !== undefined) conditions.push(whenReacted(entry, reactions, heal));
-  if (handover !== undefined) conditions.push(new Takeover(handover, entry, run, handOver));
+  if (handover !== undefined) conditions.push(whenTakenOver(entry, run, handOver));
   return conditions;
 }
 
 /** A fault that starts on schedule also ends on schedule, and any other one keeps its length. */
 function whenElapsed(entry: FaultState, run: ConditionContext, heal: () => void): Condition {
-  return {
-    arm(startNs) {
-      const { after, sequence, atNs, forNs } = entry.fault;
-      const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
-      if (entry.cutShort) heal();
-      else run.at((isOnSchedule ? atNs : startNs) + forNs, heal);
-    },
+  const arm = (startNs: number): void => {
+    const { after, sequence, atNs, forNs } = entry.fault;
+    const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
+    if (entry.cutShort) heal();
+    else run.at((isOnSchedule ? atNs : startNs) + forNs, heal);
   };
+  return { arm };
 }
 
 function whenReacted(entry: FaultState, reactions: Reactions, heal: () => void): Condition {

@@ -22,14 +22,14 @@ export function createStartCondition(
   if (maintenance === undefined) return condition;
   const arm = (dueNs: number): void => {
     run.at(dueNs - MAINTENANCE_LEAD_NS, () => void moments.maintain(entry, isOver));
-    condition.arm(dueNs);
+    condition.arm?.(dueNs);
   };
   return { ...condition, arm };
 }
 
 function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
   const { after, onMessage, params } = entry.fault;
-  if (params['leaderLast'] === 1) return whenDue(run, () => void awaitFollower(entry, run, begin));
+  if (params['leaderLast'] === 1) return whenFollower(entry, run, begin);
   if (after === undefined && onMessage === undefined) return whenDue(run, begin);
   return whenTriggered(entry, run, begin);
 }
@@ -40,10 +40,15 @@ function whenDue(run: ConditionContext, fn: () => void): Condition {
 
 /** Waits for the fault's operation or message. The fault is injected anyway if neither occurs in time. */
 function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
-  const { after, forNs, waitNs = forNs } = entry.fault;
+  const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
+  const onDelivery = (target: NodeName): void => {
+    if (run.isStopped() || entry.waits === undefined) return;
+    Object.assign(entry, initialState(retarget(entry.fault, target)));
+    run.at(run.nowNs() + (onMessage?.delayNs ?? 0), begin);
+  };
   const wait = (dueNs: number): void => {
     entry.waits = 'trigger';
-    const cancel = awaitMessage(entry, run, begin);
+    const cancel = onMessage && run.system.onMessage?.(onMessage, onDelivery);
     run.at(dueNs + waitNs, () => {
       cancel?.();
       if (entry.waits === undefined) return;
@@ -67,39 +72,22 @@ function acceptsNode(entry: FaultState, node: NodeName, endpoints: readonly Node
   return recoveryNs !== undefined && entry.nodes.some((each) => !endpoints.includes(each));
 }
 
-/** Aims the fault at the sender or the receiver of its message, if it has one. Returns the function that stops waiting. */
-function awaitMessage(
-  entry: FaultState,
-  run: ConditionContext,
-  begin: () => void,
-): (() => void) | undefined {
-  const { onMessage } = entry.fault;
-  if (onMessage === undefined) return undefined;
-  return run.system.onMessage?.(onMessage, (target) => {
-    if (run.isStopped() || entry.waits === undefined) return;
-    Object.assign(entry, initialState(retarget(entry.fault, target)));
-    run.at(run.nowNs() + (onMessage.delayNs ?? 0), begin);
-  });
-}
-
 /** Begins a step of a rolling upgrade. If its node is a leader, it trades nodes with the next step whose node is not. */
-async function awaitFollower(
-  entry: FaultState,
-  run: ConditionContext,
-  begin: () => void,
-): Promise<void> {
-  const leaders = (await run.system.listLeaders?.().catch(() => undefined)) ?? [];
-  if (run.isStopped()) return;
-  const other = run.entries.find(
-    ({ fault, state, nodes }) =>
-      fault.kind === 'upgrade' &&
-      state === 'planned' &&
-      !nodes.some((node) => leaders.includes(node)),
-  );
-  const { nodes } = entry;
-  if (other !== undefined) {
-    Object.assign(entry, initialState({ ...entry.fault, nodes: other.nodes }));
-    Object.assign(other, initialState({ ...other.fault, nodes }));
-  }
-  begin();
+function whenFollower(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
+  return whenDue(run, async () => {
+    const leaders = (await run.system.listLeaders?.().catch(() => undefined)) ?? [];
+    if (run.isStopped()) return;
+    const other = run.entries.find(
+      ({ fault, state, nodes }) =>
+        fault.kind === 'upgrade' &&
+        state === 'planned' &&
+        !nodes.some((node) => leaders.includes(node)),
+    );
+    const { nodes } = entry;
+    if (other !== undefined) {
+      Object.assign(entry, initialState({ ...entry.fault, nodes: other.nodes }));
+      Object.assign(other, initialState({ ...other.fault, nodes }));
+    }
+    begin();
+  });
 }
