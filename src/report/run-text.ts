@@ -218,8 +218,8 @@ export function describeUpdates({ updates }: Results): string | undefined {
   return `${count(updates.succeeded)} succeeded, of which ${count(updates.contended)} contended with another for a key`;
 }
 
-export function describeHandovers({ handovers }: Results): string | undefined {
-  if (handovers === undefined) return undefined;
+export function describeHandovers({ handovers, fixedLeader }: Results): string | undefined {
+  if (handovers === undefined || fixedLeader) return undefined;
   return `${count(handovers)} to a new majority that then served an update and a read`;
 }
 

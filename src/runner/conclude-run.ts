@@ -110,6 +110,7 @@ export async function concludeRun(
         : `hermes replay ${directory.dir}`,
     left: stopResult?.left ?? [],
     logs: isNotRecovered(verdict) ? tails : undefined,
+    fixedLeader: findModeTarget(plan.mode?.name, context).fixedLeader,
     untested:
       verdict.valid === true
         ? listUntestedFaults(plan, runRecord.faults, context.capabilities)

@@ -42,8 +42,8 @@ export class ClusterMonitor {
   /** The nodes that exited after their files were damaged. */
   readonly stoppedByDamage: NodeName[] = [];
   readonly lost = new LostHosts();
+  readonly leader: LeaderPoll;
   readonly #run: MonitoredRun;
-  readonly #leader: LeaderPoll;
   readonly #statusChanges = new NodeChanges();
   readonly #changes: TimedChange[] = [];
   readonly #reactions: TimedReaction[] = [];
@@ -52,7 +52,7 @@ export class ClusterMonitor {
 
   constructor(run: MonitoredRun) {
     this.#run = run;
-    this.#leader = new LeaderPoll(run.system);
+    this.leader = new LeaderPoll(run.system, run.clock);
   }
 
   /** The nodes that crashed, whose host is unreachable, or that exited after their files were damaged. */
@@ -62,16 +62,16 @@ export class ClusterMonitor {
 
   start(hasFaults: boolean): void {
     this.#sampleAll();
-    if (hasFaults && this.#run.nemesis.isFollower !== true) this.#leader.start();
+    if (hasFaults && this.#run.nemesis.isFollower !== true) this.leader.start();
   }
 
   stop(): Pick<
     RunRecord,
     'leaderChanges' | 'crashes' | 'lostHosts' | 'changes' | 'reactions' | 'gone' | 'broken'
   > {
-    this.#leader.stop();
+    this.leader.stop();
     return {
-      leaderChanges: countReportedChanges(this.#changes) ?? this.#leader.changes,
+      leaderChanges: countReportedChanges(this.#changes) ?? this.leader.changes,
       crashes: this.crashes,
       ...(this.lost.all.length > 0 && { lostHosts: this.lost.all }),
       changes: this.#changes,

@@ -97,3 +97,15 @@ test.each([
     [undefined, undefined],
   ]);
 });
+
+test('a handover does not count if the leader stayed cut off', async () => {
+  const listTakeovers = async (leader: (nowNs: number) => string) => {
+    const system = new ElectingMap();
+    Object.assign(system, { leader: async () => leader(system.nowNs()) });
+    const records = await run(listHandovers(2, { minNs: 1.5e9 }), 60_000, system);
+    return records.map(({ counters }) => 'takeoverMs' in counters);
+  };
+  expect(await listTakeovers(() => 'n1')).toEqual([false, true]);
+  // A deposed leader may claim its role until it is reconnected.
+  expect(await listTakeovers((nowNs) => (nowNs < 2.5e9 ? 'n1' : 'n3'))).toEqual([true, true]);
+});

@@ -1,7 +1,9 @@
-/** Counts the leader changes of a run, which show whether its faults made the system fail over. */
+/** Follows the leader of a run, which shows whether its faults made the system fail over. */
 import type { NodeName } from '../../base/operation.ts';
 import type { System } from '../../cluster/system.ts';
+import type { FaultRecord } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
+import type { RunClock } from './run-clock.ts';
 
 const POLL_INTERVAL_NS = 1e9;
 
@@ -13,24 +15,32 @@ export function countReportedChanges(changes: readonly TimedChange[]): number | 
 
 /** Polls a system that reports only its current leader. A leader that lasts less than a second may be missed. */
 export class LeaderPoll {
-  /** It is undefined until a leader has been seen. */
-  changes: number | undefined;
   readonly #system: Pick<System, 'leader' | 'nowNs' | 'at'>;
-  #leader: NodeName | undefined;
+  readonly #clock: Pick<RunClock, 'nowNs'>;
+  /** The leaders that were reported, each with the time of the request. */
+  readonly #samples: { readonly leader: NodeName; readonly timeNs: number }[] = [];
   #stopped = false;
 
-  constructor(system: Pick<System, 'leader' | 'nowNs' | 'at'>) {
+  constructor(system: Pick<System, 'leader' | 'nowNs' | 'at'>, clock: Pick<RunClock, 'nowNs'>) {
     this.#system = system;
+    this.#clock = clock;
+  }
+
+  /** It is undefined until a leader has been seen. */
+  get changes(): number | undefined {
+    const terms = this.#samples.filter(({ leader }, i, all) => leader !== all[i - 1]?.leader);
+    return terms.length === 0 ? undefined : terms.length - 1;
   }
 
   start(): void {
     const system = this.#system;
     if (this.#stopped) return;
+    const timeNs = this.#clock.nowNs();
     void system
       .leader?.()
       .catch(() => undefined)
       .then((leader) => {
-        this.#record(leader);
+        if (leader !== undefined) this.#samples.push({ leader, timeNs });
         if (!this.#stopped) system.at(system.nowNs() + POLL_INTERVAL_NS, () => this.start());
       });
   }
@@ -39,9 +49,18 @@ export class LeaderPoll {
     this.#stopped = true;
   }
 
-  #record(leader: NodeName | undefined): void {
-    if (leader === undefined || leader === this.#leader) return;
-    this.changes = (this.changes ?? -1) + 1;
-    this.#leader = leader;
+  /**
+   * Removes the takeover from a handover during which the leader stayed cut off. A partition does not separate the clients
+   * from the leader, so those of every node may have used it. A deposed leader may claim its role until it is reconnected,
+   * so the first sample after the handover must confirm it.
+   */
+  refuteTakeover(record: FaultRecord): FaultRecord {
+    const { nodes, startNs = 0, stopNs = Infinity } = record;
+    const { takeoverMs, ...counters } = record.counters;
+    const first = this.#samples.findLastIndex(({ timeNs }) => timeNs < startNs);
+    const last = this.#samples.findIndex(({ timeNs }) => timeNs > stopNs);
+    const around = this.#samples.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
+    const hasStayed = around.length > 0 && around.every(({ leader }) => nodes.includes(leader));
+    return takeoverMs !== undefined && hasStayed ? { ...record, counters } : record;
   }
 }

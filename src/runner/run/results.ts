@@ -117,6 +117,8 @@ export interface Results
   readonly faults: readonly FaultResult[];
   /** The handovers after which an update and a read succeeded, if the schedule has any. */
   readonly handovers?: number;
+  /** Set if the system has no failover, so that none of its handovers counts. */
+  readonly fixedLeader?: true;
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
   /** What the schedules of an application's steps have covered. */
@@ -183,6 +185,7 @@ export interface ResultParts {
   readonly left: readonly string[];
   readonly logs?: Results['logs'];
   readonly untested?: Results['untested'];
+  readonly fixedLeader?: boolean | undefined;
 }
 
 export function makeResults(parts: ResultParts): Results {
@@ -232,6 +235,7 @@ export function makeResults(parts: ResultParts): Results {
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode || null },
     ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
+    ...(hasHandovers(plan.faults) && parts.fixedLeader && { handovers: 0, fixedLeader: true }),
     ...given({ stall: findUpdateStall(plan, liveEvents, runRecord.faults, classify) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },

@@ -308,7 +308,7 @@ export class Runner {
     const { notRecovered, notServed, finalWrite } = this.#finalPhases;
     const record: RunRecord = {
       ...this.#monitor.stop(),
-      faults: this.#nemesis.records,
+      faults: this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each)),
       diskSteps: this.#nemesis.diskSteps,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
