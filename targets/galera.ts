@@ -12,6 +12,7 @@ import {
   peekMysql,
   resizeRedoLog,
 } from './mysql/database.ts';
+import { assertSynced } from './mysql/galera-membership.ts';
 import { verifyDeadlocks } from './mysql/galera-session.ts';
 import type { SqlConnection } from './sql/connection.ts';
 import { sqlAccess, type SqlLogin } from './sql/operations.ts';
@@ -115,6 +116,7 @@ function galera(mode: string): Target {
     ports: ['group', 'changes', 'copy'],
     dataFiles: ['db/test/*.ibd', 'db/ib_logfile0'],
     failoverMs: 5_000,
+    dynamicQuorum: true,
     // `survives` is omitted, because overlapping crashes can lose the quorum, which only an operator restores.
     // A small gcache is not a knob, because a running node exits if it needs a full state transfer by rsync.
     knobs: () => ({
@@ -124,14 +126,14 @@ function galera(mode: string): Target {
     // Galera replicates OPTIMIZE TABLE as a schema change, during which it does not promise to tolerate a crash.
     maintenance: { 'flush-logs': flushLogs, 'resize-redo-log': resizeRedoLog },
     program,
-    ready: assertSynced,
+    ready: checkNode,
     async setup(nodes, signal) {
       await createTable(nodes, signal);
       await awaitReplication(connect, nodes, signal);
     },
     teardown: dropDatabase,
     async settled(nodes, signal) {
-      await Promise.all(nodes.map((node) => assertSynced(node, signal)));
+      await Promise.all(nodes.map((node) => checkNode(node, signal, nodes.length)));
       if (mode !== 'sync') await awaitReplication(connect, nodes, signal);
     },
     // `peek` must read only the local copy, so it disables the causality check (`wsrep_sync_wait`), which the server
@@ -183,10 +185,8 @@ function program(node: NodeInfo, { bootstrap }: StartOptions): Program {
     : { ...server, before: [link, ['mkdir', 'db']] };
 }
 
-async function assertSynced(node: NodeInfo, signal: AbortSignal): Promise<void> {
-  const { rows } = await withConnection(MysqlClient.open(node, signal), signal, (client) =>
-    client.query("SHOW STATUS LIKE 'wsrep_local_state_comment'"),
+async function checkNode(node: NodeInfo, signal: AbortSignal, minSize?: number): Promise<void> {
+  await withConnection(MysqlClient.open(node, signal), signal, (client) =>
+    assertSynced(client, minSize),
   );
-  const state = rows[0]?.[1] ?? 'not set';
-  if (state !== 'Synced') throw new Error(`wsrep_local_state_comment is ${state}, expected Synced`);
 }

@@ -343,7 +343,8 @@ export class ClusterSystem implements System {
   readonly #settled: NonNullable<System['settled']> = (ms, done) => {
     // The run may have ended before the last fault's wait for recovery did.
     const recovery = this.#awaitRecovery(ms);
-    untilSettled(this.#options.target, this.infos, AbortSignal.timeout(ms)).then(
+    const signal = AbortSignal.any([abortAfter(ms), this.#stopping.signal]);
+    untilSettled(this.#options.target, this.infos, signal).then(
       async () => done(await recovery),
       (error: Error) => done(error.message),
     );

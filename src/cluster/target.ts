@@ -85,6 +85,13 @@ export interface Target<V = Value> {
    */
   readonly leaderOnly?: boolean;
   /**
+   * Whether a quorum is a majority of the current members instead of all nodes, as in Galera. Each handover then waits
+   * until `settled` resolves, which it must do only if all nodes are members again.
+   */
+  readonly dynamicQuorum?: boolean;
+  /** Returns `dynamicQuorum` for the started services of a Compose project, if the client serves several systems. */
+  detectDynamicQuorum?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<boolean>;
+  /**
    * The names of the ports that each node needs in addition to its client port. If this is set, `NodeInfo.places` lists
    * every node's addresses, and the nodes connect to each other directly instead of through the link proxy. Network
    * faults then need a runtime with packet faults, such as netns or docker.

@@ -72,6 +72,8 @@ export interface Handover {
   readonly minNs: number;
   /** The least duration if the responses do not show which side has served them. */
   readonly holdNs: number;
+  /** If set, the previous handover is healed first, and this one waits up to this long for the system to settle. */
+  readonly settleNs?: number;
 }
 
 /** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */

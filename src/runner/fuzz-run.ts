@@ -5,10 +5,12 @@ import { recordRun } from './run/record-run.ts';
 import { LogWatcher } from './run/log-times.ts';
 import { explainStartError } from './run/start-hints.ts';
 import { redactLogs, rejectMaskedPatterns } from './run/run-logs.ts';
+import { hasHandovers } from '../nemesis/fault.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import type { TestSetup } from './setup/test-setup.ts';
+import { detectDynamicQuorum } from './setup/detect-quorum.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
 
@@ -98,8 +100,8 @@ function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
   return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
 }
 
-/** Plans the faults again if the services of the started cluster have other roles than its files suggested. */
-async function replan(run: StartedRun, { extensions }: OpenRun): Promise<StartedRun> {
+/** Plans the faults again if the services of the started cluster have other roles or another quorum than its files suggested. */
+async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise<StartedRun> {
   const { request, context, observeGroups } = run.setup;
   if (run.plan.faults.length === 0 || context.services === undefined) return run;
   const groups = await observeGroups?.(run.name);
@@ -113,8 +115,12 @@ async function replan(run: StartedRun, { extensions }: OpenRun): Promise<Started
     services = revision?.roles ?? services;
     notes.push(revision?.note);
   }
-  if (services === context.services) return run;
-  const plan = makePlan(request, run.plan.seed, { ...context, services });
+  const dynamicQuorum =
+    hasHandovers(run.plan.faults) && (await detectDynamicQuorum(context, system));
+  if (dynamicQuorum)
+    notes.push('the quorum follows the membership, so all nodes rejoin between handovers');
+  if (services === context.services && !dynamicQuorum) return run;
+  const plan = makePlan(request, run.plan.seed, { ...context, services, dynamicQuorum });
   await writePlan(run.directory, plan);
   const changes = notes.filter((note) => note !== undefined);
   return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, run.setup)] };

@@ -41,6 +41,11 @@ export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
   readonly checkNodes?: (writable: ReadonlyMap<string, SqlSession>) => Promise<void>;
   /** Throws if writing to the run's new table would harm the deployment. */
   readonly checkTable?: (session: SqlSession, table: string) => Promise<void>;
+  /** Tells whether the quorum follows the membership, and if so, throws until the node and all others have rejoined. */
+  readonly membership?: {
+    isDynamic(session: SqlSession): Promise<boolean>;
+    assertComplete(session: SqlSession): Promise<void>;
+  };
   readonly tableOptions?: string;
   readonly dialect: (level: string, readsReplicas: boolean) => Omit<Dialect, 'table' | 'run'>;
   /** Configures the session of a client, and returns the session to use. */
@@ -156,11 +161,27 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
     async settled(nodes, signal) {
       if (mode === 'replica') await awaitReplication(connect, nodes, signal);
       else await (await connect(nodes[0] as NodeInfo, signal)).close();
+      if (!(await detectDynamicQuorum(system, nodes, signal))) return;
+      for (const node of nodes)
+        await withConnection(logIn(system, node, signal), signal, async (session) =>
+          system.membership?.assertComplete(session),
+        );
     },
+    detectDynamicQuorum: (nodes, signal) => detectDynamicQuorum(system, nodes, signal),
     leader: (nodes) => findPrimary(system, nodes),
     connect,
     sql: mode === 'replica' ? undefined : sql,
   };
+}
+
+async function detectDynamicQuorum(
+  system: SqlSystem,
+  [node]: readonly NodeInfo[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (system.membership === undefined) return false;
+  const session = openPrimary(system, node as NodeInfo, signal);
+  return withConnection(session, signal, system.membership.isDynamic);
 }
 
 async function checkWritableNodes(

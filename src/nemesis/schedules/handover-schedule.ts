@@ -20,6 +20,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly outlastNs: number;
   readonly awaitsRead: boolean;
   readonly delaysLinks: boolean;
+  /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
+  readonly dynamicQuorum?: boolean;
 }
 
 /** The part of a run that the handovers fill. */
@@ -33,6 +35,8 @@ const SEQUENCE = 1;
 const MIN_FAILOVERS = 0.25;
 const MAX_FAILOVERS = 3;
 const HOLD_FAILOVERS = 1.5;
+/** A node may need a state transfer to rejoin, however short the failover is. */
+const MIN_SETTLE_NS = 30e9;
 /** The load that precedes the first fault. */
 const LEAD_NS = 300e6;
 /** The share of the period that has message loss but no partition. */
@@ -97,7 +101,7 @@ function drawHandovers(
   random: Random,
   companions: Companions,
   { fromNs, toNs }: Period,
-  { replicas, bystanders, failoverNs, outlastNs, data, awaitsRead }: HandoverOptions,
+  { replicas, bystanders, failoverNs, outlastNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
 ): Fault[] {
   const ring = random.shuffle(replicas);
   const size = minority(ring.length);
@@ -126,6 +130,7 @@ function drawHandovers(
       ...(data === 'memory' && { awaitsCopies: true }),
       minNs: Math.max(minNs, i === longIndex ? longNs : 0),
       holdNs: Math.round(HOLD_FAILOVERS * failoverNs),
+      ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
     };
     const forNs = i < required ? Math.min(limitNs, shareNs) : limitNs;
     const timing = {

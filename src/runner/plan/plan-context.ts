@@ -43,6 +43,8 @@ export interface PlanContext {
   readonly usualNodes?: number;
   /** The time needed to replace a failed leader. If it is omitted, every fault is assumed to outlast a failover. */
   readonly failoverMs?: number;
+  /** Set if the started cluster has shown that its quorum follows its membership. */
+  readonly dynamicQuorum?: boolean;
   readonly subject: Subject;
   readonly capabilities: Capabilities;
   readonly workload: Workload;
@@ -116,4 +118,8 @@ export function findMode(
 
 export function isLeaderOnly({ mode }: Pick<PlanRequest, 'mode'>, context: PlanContext): boolean {
   return findModeTarget(mode, context).leaderOnly === true;
+}
+
+export function hasDynamicQuorum(mode: string | undefined, context: PlanContext): boolean {
+  return context.dynamicQuorum === true || findModeTarget(mode, context).dynamicQuorum === true;
 }

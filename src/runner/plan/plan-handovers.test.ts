@@ -127,3 +127,14 @@ test('a large --ops gets time for the operations that the handovers hold back', 
   const { faults, timeLimitMs } = await plan({ system: 'etcd', ops: 50_000 });
   expect(timeLimitMs * 1e6).toBeGreaterThan(2 * scheduleEndNs(faults));
 });
+
+test.each<[PlanRequest, Partial<PlanContext>]>([
+  [{ system: 'galera' }, {}],
+  [{ system: 'etcd' }, { dynamicQuorum: true }],
+])('a dynamic quorum settles before each handover, and keeps its majority: %j', async (...args) => {
+  const { faults } = await plan(...args);
+  const handovers = faults.flatMap(({ handover }) => handover ?? []);
+  expect(new Set(handovers.map(({ settleNs }) => settleNs))).toEqual(new Set([30e9]));
+  const kills = faults.filter(({ kind }) => kind === 'kill');
+  expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
+});

@@ -10,6 +10,7 @@ import {
   type FaultPlanning,
   findMode,
   findModeTarget,
+  hasDynamicQuorum,
   isLeaderOnly,
   type PlanContext,
 } from './plan-context.ts';
@@ -31,8 +32,11 @@ export function planHandovers(
   const isPossible = replicas.length >= 3 && capabilities.partition === true;
   if (!isPossible || hasOwnFaults || isClassic(request, context)) return undefined;
   const declared = findModeTarget(request.mode, context).survives?.data;
-  // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly.
-  const data = declared === 'memory' && isLeaderOnly(request, context) ? undefined : declared;
+  const dynamicQuorum = hasDynamicQuorum(request.mode, context);
+  // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly. The
+  // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.
+  const sparesNodes = declared === 'memory' ? isLeaderOnly(request, context) : dynamicQuorum;
+  const data = sparesNodes ? undefined : declared;
   const isPlain = request.nemesis === undefined;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
@@ -44,6 +48,7 @@ export function planHandovers(
       ? (planFailover(request, context) ?? ASSUMED_FAILOVER_MS.thirdParty) * 1e6
       : 0,
     data,
+    dynamicQuorum,
     awaitsRead: hasReads(request, context),
     delaysLinks: isPlain && canDelay && context.regions === undefined,
     crashAll: isPlain && data === 'disk' ? chooseCrash(request, context) : undefined,

@@ -109,3 +109,16 @@ test('a handover does not count if the leader stayed cut off', async () => {
   // A deposed leader may claim its role until it is reconnected.
   expect(await listTakeovers((nowNs) => (nowNs < 2.5e9 ? 'n1' : 'n3'))).toEqual([true, true]);
 });
+
+test.each([
+  ['until it has settled', 200e6],
+  ['for a failover if it cannot report that', undefined],
+])('with a dynamic quorum, the healed system is left alone %s', async (_, settleNs) => {
+  const system = new ElectingMap();
+  const settled = (_ms: number, done: () => void) => system.at(system.nowNs() + 200e6, done);
+  if (settleNs !== undefined) Object.assign(system, { settled });
+  const [first, second] = await run(listHandovers(6, { settleNs: 30e9 }), 60_000, system);
+  expect(first.endNs - first.startNs).toBeLessThan(2 * ELECTION_NS);
+  expect(second.startNs - first.stopNs).toBe(settleNs ?? 600e6);
+  expect(second.counters).toHaveProperty('takeoverMs');
+});

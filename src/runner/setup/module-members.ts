@@ -57,6 +57,8 @@ export const TARGET_MEMBERS: Members<Target> = {
   leader: 'function?',
   fixedLeader: 'boolean?',
   leaderOnly: 'boolean?',
+  dynamicQuorum: 'boolean?',
+  detectDynamicQuorum: 'function?',
   ports: 'strings?',
   failoverMs: 'number?',
   settled: 'function?',

@@ -184,7 +184,7 @@ function planRun({ request, context }: TestSetup, { plan, seed }: RoundOptions):
   return plan ?? makePlan(request, seed, context);
 }
 
-/** Applies the groups that were observed when the cluster started. */
+/** Applies the groups and the quorum that were observed when the cluster started. */
 function withGroups(setup: TestSetup, cluster: WarmCluster | undefined): TestSetup {
   const { context } = setup;
   const services = context.services &&
@@ -192,7 +192,11 @@ function withGroups(setup: TestSetup, cluster: WarmCluster | undefined): TestSet
   return {
     ...setup,
     observeGroups: undefined,
-    context: { ...context, ...(services && { services }) },
+    context: {
+      ...context,
+      ...(services && { services }),
+      dynamicQuorum: cluster?.dynamicQuorum === true,
+    },
   };
 }
 

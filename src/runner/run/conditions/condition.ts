@@ -17,7 +17,10 @@ export interface Condition {
 
 /** The run as a condition sees it. Times are relative to the start of the run. */
 export interface ConditionContext {
-  readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'onMessage' | 'leader' | 'listLeaders'>;
+  readonly system: Pick<
+    System,
+    'nodes' | 'nowNs' | 'at' | 'onMessage' | 'leader' | 'listLeaders' | 'settled'
+  >;
   readonly entries: readonly FaultState[];
   nowNs(): number;
   /** Sets a timer, which is cancelled when the faults stop. */

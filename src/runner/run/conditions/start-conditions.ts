@@ -28,7 +28,9 @@ export function createStartCondition(
 }
 
 function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
-  const { after, onMessage, params } = entry.fault;
+  const { after, onMessage, params, handover } = entry.fault;
+  if (handover?.settleNs !== undefined)
+    return whenSettled(handover.settleNs, handover.holdNs, run, begin);
   if (params['leaderLast'] === 1) return whenFollower(entry, run, begin);
   if (after === undefined && onMessage === undefined) return whenDue(run, begin);
   return whenTriggered(entry, run, begin);
@@ -36,6 +38,20 @@ function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => vo
 
 function whenDue(run: ConditionContext, fn: () => void): Condition {
   return { arm: (dueNs) => run.at(dueNs, fn) };
+}
+
+/** Waits up to `limitNs` for the system to settle, or for `gapNs` if it cannot report that. */
+function whenSettled(
+  limitNs: number,
+  gapNs: number,
+  run: ConditionContext,
+  begin: () => void,
+): Condition {
+  const beginAfter = (ns: number): void => run.at(run.nowNs() + ns, begin);
+  return whenDue(run, () => {
+    if (run.system.settled === undefined) beginAfter(gapNs);
+    else run.system.settled(Math.round(limitNs / 1e6), () => beginAfter(0));
+  });
 }
 
 /** Waits for the fault's operation or message. The fault is injected anyway if neither occurs in time. */

@@ -1,0 +1,23 @@
+/** Reads the membership of a Galera cluster, whose quorum is a majority of its last primary component. */
+import type { SqlSession } from '../sql/connection.ts';
+
+export async function isGalera(session: SqlSession): Promise<boolean> {
+  const { rows } = await session.query("SHOW VARIABLES LIKE 'wsrep_on'");
+  return rows[0]?.[1] === 'ON';
+}
+
+/**
+ * Returns the size of the node's component. Throws unless the node is synced and has at least `minSize` members, because a
+ * node that was paused still reports `Synced` after the others have evicted it.
+ */
+export async function assertSynced(session: SqlSession, minSize = 0): Promise<number> {
+  const { rows } = await session.query(
+    "SHOW STATUS WHERE Variable_name IN ('wsrep_local_state_comment', 'wsrep_cluster_size')",
+  );
+  const status = new Map(rows.map(([name, value]) => [name, value]));
+  const state = status.get('wsrep_local_state_comment') ?? 'not set';
+  const size = Number(status.get('wsrep_cluster_size'));
+  if (state !== 'Synced') throw new Error(`wsrep_local_state_comment is ${state}, expected Synced`);
+  if (size < minSize) throw new Error(`wsrep_cluster_size is ${size}, expected ${minSize}`);
+  return size;
+}
