@@ -112,9 +112,7 @@ export async function concludeRun(
     logs: isNotRecovered(verdict) ? tails : undefined,
     fixedLeader: findModeTarget(plan.mode?.name, context).fixedLeader,
     untested:
-      verdict.valid === true
-        ? listUntestedFaults(plan, runRecord.faults, context.capabilities)
-        : undefined,
+      verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,
   });
   const needsReplay =
     verdict.valid === false &&

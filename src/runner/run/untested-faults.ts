@@ -1,15 +1,19 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
+import { ownsNodes } from '../../base/deployment-facts.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
 import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
+import { findModeTarget, hasDynamicQuorum, type PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Capabilities } from '../../cluster/system.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 /** Returns the supported or owed kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(
-  { services, owedFaults = [] }: Plan,
+  plan: Plan,
   faults: readonly FaultRecord[],
-  capabilities: Capabilities,
+  context: PlanContext,
 ): string[] {
+  const { services, owedFaults = [] } = plan;
+  const { capabilities } = context;
   const effective = faults.filter(({ bitten }) => bitten);
   const kinds = FAULT_KINDS.filter(
     (kind) =>
@@ -23,5 +27,29 @@ export function listUntestedFaults(
   const neverRestarted = (services?.groups ?? [])
     .filter((group) => restarted.length > 0 && !group.some((node) => restarted.includes(node)))
     .flat();
-  return [...neverRestarted.map((node) => `restart of ${node}`), ...kinds];
+  const hasLinks = capabilities.partition === true && (services?.aimed ?? plan.nodes).length > 1;
+  const hasDelay =
+    plan.regions !== undefined || effective.some(({ fault }) => fault.shape === 'delay');
+  return [
+    ...neverRestarted.map((node) => `restart of ${node}`),
+    ...kinds,
+    ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
+    ...listUndeclared(plan, context),
+  ];
+}
+
+/** Returns what the user's own target would gain by further declarations. They matter only if hermes starts its nodes. */
+function listUndeclared(plan: Plan, context: PlanContext): string[] {
+  const { survives, knobs } = findModeTarget(plan.mode?.name, context);
+  if (plan.target === undefined || plan.workload.isTest || plan.services || !ownsNodes(context))
+    return [];
+  const mayCrashAll = hasHandovers(plan.faults) && !hasDynamicQuorum(plan.mode?.name, context);
+  return [
+    ...(survives === undefined && mayCrashAll
+      ? ['kill:all (declare "survives" if the data is on disk)']
+      : []),
+    ...(knobs === undefined
+      ? ['other server settings (declare "knobs", which a hunt varies)']
+      : []),
+  ];
 }

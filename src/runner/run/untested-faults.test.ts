@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import type { Target } from '../../cluster/target.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { FaultRecord } from './fault-record.ts';
+import { listHandovers, planWithHandovers } from './handovers.case.ts';
+import { listUntestedFaults } from './untested-faults.ts';
+
+const OWN = { target: { path: 'mine.ts', sha256: '' } };
+const DELAYED = ['partition:majority', 'link:delay'];
+
+function list(shapes: readonly string[], more: Partial<Plan> = {}, target: Partial<Target> = {}) {
+  const faults = shapes.map((text) => {
+    const [kind, shape] = text.split(':');
+    return { fault: { kind, shape }, nodes: [], counters: {}, bitten: true };
+  });
+  const context = { runtime: 'netns', capabilities: { partition: true }, subject: { target } };
+  const plan = { ...planWithHandovers(listHandovers(1)), ...more };
+  return listUntestedFaults(plan, faults as unknown as FaultRecord[], context as PlanContext);
+}
+
+test('a missing delay is listed if the nodes have links', () => {
+  expect(list(['partition:majority'])).toEqual(['link:delay']);
+  expect(list(['partition:majority'], { nodes: ['n1'] })).toEqual([]);
+  expect(list(DELAYED)).toEqual([]);
+});
+
+test("the user's own target learns which declarations would test more", () => {
+  const knobs = () => ({});
+  expect(list(DELAYED, OWN)).toEqual([
+    expect.stringContaining('"survives"'),
+    expect.stringContaining('"knobs"'),
+  ]);
+  expect(list(DELAYED, OWN, { survives: { data: 'memory' }, knobs })).toEqual([]);
+  expect(list(DELAYED, OWN, { dynamicQuorum: true, knobs })).toEqual([]);
+  expect(list(DELAYED, { ...OWN, faults: [] }, { knobs })).toEqual([]);
+});
