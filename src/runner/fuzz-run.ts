@@ -13,6 +13,7 @@ import type { TestSetup } from './setup/test-setup.ts';
 import { detectDynamicQuorum } from './setup/detect-quorum.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
+import { warnOfSchedule } from './plan/schedule-warnings.ts';
 
 import { concludeRun } from './conclude-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
@@ -52,9 +53,7 @@ async function startRun(
     options.directory ??
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   await writePlan(directory, plan);
-  const warnings = collectWarnings(plan, setup);
-  if (options.plan === undefined)
-    warnings.push(...warnOfBugFlags(setup.request, setup.context.subject));
+  const warnings = collectWarnings(plan, setup, options);
   const { extensions } = setup;
   observer.onPlan?.(plan, directory, extensions.some((each) => each.findsClients) ? [] : warnings);
   // A simulated node writes the virtual time into each line itself, and a run elsewhere watches its own logs.
@@ -92,8 +91,17 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
   }
 }
 
-function collectWarnings(plan: Plan, { context }: TestSetup): string[] {
-  return [...(context.warnings ?? []), ...listWarnings(plan, context.subject)];
+function collectWarnings(
+  plan: Plan,
+  { request, context }: TestSetup,
+  options: FuzzRunOptions,
+): string[] {
+  const { warnings = [], subject } = context;
+  const ofFlags =
+    options.plan === undefined
+      ? [...warnOfBugFlags(request, subject), ...warnOfSchedule(request, plan, context)]
+      : [];
+  return [...warnings, ...listWarnings(plan, subject), ...ofFlags];
 }
 
 function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
@@ -120,10 +128,11 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
   if (dynamicQuorum)
     notes.push('the quorum follows the membership, so all nodes rejoin between handovers');
   if (services === context.services && !dynamicQuorum) return run;
-  const plan = makePlan(request, run.plan.seed, { ...context, services, dynamicQuorum });
+  const setup = { ...run.setup, context: { ...context, services, dynamicQuorum } };
+  const plan = makePlan(request, run.plan.seed, setup.context);
   await writePlan(run.directory, plan);
   const changes = notes.filter((note) => note !== undefined);
-  return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, run.setup)] };
+  return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, setup, run.options)] };
 }
 
 /** Changes the stored plan too, so that a replay waits at least as long. */

@@ -13,6 +13,7 @@ import { type ShardInfo, shardInfo } from '../../runner/setup/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
+import { warnOfSchedule } from '../../runner/plan/schedule-warnings.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
@@ -62,7 +63,8 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
     if (label !== '') options.print(label);
     const plan = makePlan(setup.request, seeds[0] as number, setup.context);
     for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
-    for (const warning of listWarnings(plan, setup.context.subject))
+    const ofFlags = warnOfSchedule(setup.request, plan, setup.context);
+    for (const warning of [...listWarnings(plan, setup.context.subject), ...ofFlags])
       options.print(warningLine(warning));
     for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
     if (plan.faults.length === 0) options.print('  no faults');

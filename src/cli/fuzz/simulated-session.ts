@@ -1,9 +1,11 @@
 /** Runs many simulated seeds and prints their progress and results. */
 import { makePlan } from '../../runner/plan/make-plan.ts';
+import { warnOfSchedule } from '../../runner/plan/schedule-warnings.ts';
 import { type SimulatedBatch, runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { formatBatchProgress, summarizeBatch } from './batch-text.ts';
 import { headline } from './headline.ts';
+import { warningLine } from './plain-view.ts';
 import type { Signals } from './signals.ts';
 
 export interface SimulatedSessionOptions {
@@ -29,7 +31,10 @@ export async function simulateSeeds(
   const log = silent ? (): void => {} : options.note;
   const [first = 0] = seeds;
   const range = `seeds ${first}..${seeds.at(-1)}`;
-  log(headline(makePlan(setup.request, first, setup.context), range));
+  const plan = makePlan(setup.request, first, setup.context);
+  log(headline(plan, range));
+  for (const warning of warnOfSchedule(setup.request, plan, setup.context))
+    log(warningLine(warning));
   let lastPrintMs = performance.now();
   const batch = await runSimulatedBatch(seeds, {
     request: setup.request,

@@ -85,6 +85,16 @@ export function planBursts(
 }
 
 /**
+ * Returns evenly spaced faults, as many as the operations can give bursts to. A schedule of handovers has so many that a
+ * short load would otherwise end before the first one.
+ */
+export function sampleFaults(faults: readonly Fault[], ops: number, nodes: number): Fault[] {
+  // Each fault gets two bursts, in which the clients of each node invoke at least two operations.
+  const stride = Math.ceil(faults.length / Math.max(1, Math.floor(ops / (4 * nodes))));
+  return faults.filter((_, i) => i % stride === Math.floor(stride / 2));
+}
+
+/**
  * Places one burst inside each fault, a quarter of them near the start or end of a fault, and the rest evenly over the
  * schedule.
  */

@@ -138,3 +138,9 @@ test.each<[PlanRequest, Partial<PlanContext>]>([
   const kills = faults.filter(({ kind }) => kind === 'kill');
   expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
 });
+
+test('a custom workload gets the handovers, but keeps its own load', async () => {
+  const { faults, clients } = await plan({ workload: 'examples/new/workload.ts' });
+  expect(hasHandovers(faults)).toBe(true);
+  expect(clients).toMatchObject({ count: 5, pacing: 'bursts' });
+});

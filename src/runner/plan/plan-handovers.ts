@@ -1,4 +1,5 @@
 /** Decides whether a run hands the majority over, and which faults and load may go with that. */
+import { given } from '../../base/given.ts';
 import { isSimulated, isThirdParty, ownsNodes } from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { listDataNodes, type NodeGroups } from '../../nemesis/groups.ts';
@@ -27,10 +28,11 @@ export function planHandovers(
   { context, bugs, nodes }: FaultPlanning,
 ): HandoverOptions | undefined {
   const { subject, services, capabilities } = context;
-  const replicas = services === undefined ? nodes : findReplicas(services);
-  const hasOwnFaults = bugs.some(({ run }) => run?.nemesis !== undefined);
-  const isPossible = replicas.length >= 3 && capabilities.partition === true;
-  if (!isPossible || hasOwnFaults || isClassic(request, context)) return undefined;
+  const replicas = findReplicas(nodes, services);
+  const isClassic =
+    listClassicScheduleFlags(request, context, bugs).length > 0 ||
+    context.extensions.some((each) => each.isClassic);
+  if (isClassic || replicas.length < 3 || capabilities.partition !== true) return undefined;
   const declared = findModeTarget(request.mode, context).survives?.data;
   const dynamicQuorum = hasDynamicQuorum(request.mode, context);
   // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly. The
@@ -57,11 +59,27 @@ export function planHandovers(
 
 /** Returns whether hermes may choose between the workload's reads and updates, and retire its keys early. */
 export function canSteerLoad(request: PlanRequest, context: PlanContext): boolean {
-  const { workload, subject } = context;
+  return listClassicLoadFlags(request).length === 0 && isSteerable(context);
+}
+
+/** A custom workload may depend on choosing every operation and key itself. */
+export function isSteerable(context: PlanContext): boolean {
+  const { workload, subject, module } = context;
   const { opsPerKey } = { ...subject.target.defaults, ...workload.defaults };
-  const settings = [request.mix, request.rate, request.opsPerKey, opsPerKey];
-  const isFree = settings.every((setting) => setting === undefined) && request.races !== true;
-  return isFree && workload.checks.includes('linearizable') && hasReads(request, context);
+  const isFree = module === undefined && opsPerKey === undefined;
+  return isFree && workload.checks.includes('linearizable') && hasReads({}, context);
+}
+
+/** Returns the flags with which the user has chosen the operations or their times. */
+export function listClassicLoadFlags({ mix, rate, opsPerKey, races }: PlanRequest): string[] {
+  return Object.keys(
+    given({
+      '--mix': mix,
+      '--rate': rate,
+      '--ops-per-key': opsPerKey,
+      '--races': races || undefined,
+    }),
+  );
 }
 
 /** Returns whether `--nemesis` is absent, or lists only kinds without shapes, of which one is `partition`. */
@@ -71,28 +89,37 @@ export function allowsHandovers(nemesis: PlanRequest['nemesis'] = ['partition'])
   return words.includes('partition') && words.every((word) => kinds.includes(word));
 }
 
-/** Returns whether a flag or a file of the user depends on faults that have their own times. */
-function isClassic(request: PlanRequest, context: PlanContext): boolean {
-  const { nemesis, maxOutageS, nemesisIntervalS, nemesisAfter, adaptive } = request;
-  const { upgrade, module, extensions, services } = context;
-  const settings = [
-    maxOutageS,
-    nemesisIntervalS,
-    nemesisAfter,
-    upgrade,
-    module,
-    services?.kubernetes,
-  ];
-  return (
-    !allowsHandovers(nemesis) ||
-    settings.some((setting) => setting !== undefined) ||
-    adaptive === true ||
-    extensions.some((each) => each.isClassic)
+/** Returns the flags that depend on faults that have their own times. */
+export function listClassicScheduleFlags(
+  request: PlanRequest,
+  { upgrade, services }: PlanContext,
+  bugs: FaultPlanning['bugs'],
+): string[] {
+  const { nemesis, kubernetes, selector, namespace, context } = request;
+  const [cluster = 'kubernetes'] = Object.keys(given({ kubernetes, selector, namespace, context }));
+  return Object.keys(
+    given({
+      [`--nemesis ${nemesis?.join(',')}`]: allowsHandovers(nemesis) ? undefined : nemesis,
+      '--max-outage': request.maxOutageS,
+      '--nemesis-interval': request.nemesisIntervalS,
+      '--nemesis-after': request.nemesisAfter,
+      '--adaptive': request.adaptive || undefined,
+      '--upgrade-to': upgrade,
+      '--exact': request.exact || undefined,
+      '--suite': request.suite || undefined,
+      '--assertions': request.assertions || undefined,
+      [`--${cluster}`]: services?.kubernetes,
+      '--bug': bugs.find(({ run }) => run?.nemesis !== undefined),
+    }),
   );
 }
 
-/** Returns the largest group of services that presumably store the data. */
-function findReplicas(services: NodeGroups): readonly NodeName[] {
+/** Returns the nodes, or else the largest group of services that presumably store the data. */
+export function findReplicas(
+  nodes: readonly NodeName[],
+  services: NodeGroups | undefined,
+): readonly NodeName[] {
+  if (services === undefined) return nodes;
   const data = listDataNodes(services);
   const groups = services.groups.filter((group) => group.every((node) => data.includes(node)));
   return groups.toSorted((a, b) => b.length - a.length)[0] ?? [];

@@ -122,3 +122,19 @@ test.each([
   expect(second.startNs - first.stopNs).toBe(settleNs ?? 600e6);
   expect(second.counters).toHaveProperty('takeoverMs');
 });
+
+test('the few operations of a custom workload reach the later handovers', async () => {
+  const faults = listHandovers(40).map((fault) => ({ ...fault, deadlineNs: 24e9 }));
+  const { workload, ...plan } = planWithHandovers(faults);
+  const { history } = await runPlan(
+    {
+      ...plan,
+      workload: { ...workload, module: 'mine.ts' },
+      clients: { count: 3, timeoutMs: 1500, pacing: 'bursts' },
+      ops: 60,
+    },
+    new ElectingMap(),
+  );
+  const invocations = history.events.filter(({ type }) => type === 'invoke');
+  expect(invocations[59]?.time).toBeGreaterThan(10e9);
+});

@@ -4,7 +4,7 @@ import { random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { scheduleEndNs } from '../../nemesis/fault.ts';
+import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import {
   type Adapter,
   adaptCounters,
@@ -14,6 +14,7 @@ import {
 import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { KeyPool } from '../clients/key-pool.ts';
+import { sampleFaults } from '../clients/pacing.ts';
 import { type Access, type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -86,7 +87,7 @@ export class Load {
       clients: plan.clients.count,
       ops: plan.operations?.length ?? plan.ops,
       operations: plan.operations,
-      faults: plan.faults,
+      faults: listBurstFaults(plan),
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => this.#take(event, invocation),
@@ -145,6 +146,12 @@ export class Load {
     const template = writeTemplate(this.#createAdapter?.().request(op) ?? op);
     if (template !== undefined) this.#write = { f, template };
   }
+}
+
+/** The built-in workloads keep a burst for every fault, so that their stored plans replay unchanged. */
+function listBurstFaults({ faults, workload, ops, nodes }: Plan): Plan['faults'] {
+  const isSampled = workload.module !== undefined && hasHandovers(faults);
+  return isSampled ? sampleFaults(faults, ops, nodes.length) : faults;
 }
 
 function selectWorkload(

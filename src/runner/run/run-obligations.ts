@@ -129,7 +129,7 @@ function checkHandovers(
   if (hasHandovers !== true || canFailOver !== true || countHandovers(faults) > 0) return undefined;
   return describeShortfall(
     'no majority served an update and a read while the other nodes were cut off',
-    'set --failover to the time that the system needs, and allow for it in --time-limit',
+    'set --failover to the time that the system needs, and allow for it in --time-limit and --ops',
   );
 }
 
