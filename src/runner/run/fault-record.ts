@@ -29,6 +29,8 @@ export interface FaultRecord {
   readonly error: string | undefined;
   /** Whether the faults ended here, because nodes that outlive the run did not recover. */
   readonly unrecovered?: boolean;
+  /** Set if the nodes that a handover cut off may have served a client. */
+  readonly servedCutOff?: true;
 }
 
 /** Formats a fault with the nodes, the links and the step that it actually affected. */

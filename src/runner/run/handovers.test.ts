@@ -1,6 +1,7 @@
 /** The order of handovers and their companions in a run, in virtual time. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../nemesis/fault.ts';
+import { MapSystem } from '../clients/map-system.case.ts';
 import type { FaultRecord } from './fault-record.ts';
 import {
   ElectingMap,
@@ -21,7 +22,11 @@ function accompany({ handover: _, ...fault }: Fault, delayNs: number, forNs = 3e
   return { ...fault, kind: 'kill', shape: 'one', atNs, forNs, accompanies: true };
 }
 
-async function run(faults: readonly Fault[], timeLimitMs = 60_000, system = new ElectingMap()) {
+async function run(
+  faults: readonly Fault[],
+  timeLimitMs = 60_000,
+  system: MapSystem = new ElectingMap(),
+) {
   const { record } = await runPlan(
     { ...planWithHandovers(faults), ops: 1000, timeLimitMs },
     system,
@@ -99,13 +104,17 @@ test.each([
 });
 
 test('a handover does not count if the leader stayed cut off', async () => {
-  const listTakeovers = async (leader: (nowNs: number) => string) => {
-    const system = new ElectingMap();
+  const listTakeovers = async (
+    leader: (nowNs: number) => string,
+    system = new MapSystem({ seed: 1, nodes: 3 }),
+  ) => {
     Object.assign(system, { leader: async () => leader(system.nowNs()) });
     const records = await run(listHandovers(2, { minNs: 1.5e9 }), 60_000, system);
     return records.map(({ counters }) => 'takeoverMs' in counters);
   };
   expect(await listTakeovers(() => 'n1')).toEqual([false, true]);
+  // A leader that served no client cannot have served the takeover.
+  expect(await listTakeovers(() => 'n1', new ElectingMap())).toEqual([true, true]);
   // A deposed leader may claim its role until it is reconnected.
   expect(await listTakeovers((nowNs) => (nowNs < 2.5e9 ? 'n1' : 'n3'))).toEqual([true, true]);
 });

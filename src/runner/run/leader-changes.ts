@@ -51,8 +51,8 @@ export class LeaderPoll {
 
   /**
    * Removes the takeover from a handover during which the leader stayed cut off. A partition does not separate the clients
-   * from the leader, so those of every node may have used it. A deposed leader may claim its role until it is reconnected,
-   * so the first sample after the handover must confirm it.
+   * from the leader, so those of every node may have used it. The samples may miss a brief leader or name a deposed one, so
+   * the cut-off side must also have served a client, and the first sample after the handover must still name it.
    */
   refuteTakeover(record: FaultRecord): FaultRecord {
     const { nodes, startNs = 0, stopNs = Infinity } = record;
@@ -61,6 +61,8 @@ export class LeaderPoll {
     const last = this.#samples.findIndex(({ timeNs }) => timeNs > stopNs);
     const around = this.#samples.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
     const hasStayed = around.length > 0 && around.every(({ leader }) => nodes.includes(leader));
-    return takeoverMs !== undefined && hasStayed ? { ...record, counters } : record;
+    return takeoverMs !== undefined && record.servedCutOff && hasStayed
+      ? { ...record, counters }
+      : record;
   }
 }

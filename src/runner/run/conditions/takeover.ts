@@ -38,6 +38,7 @@ export function whenTakenOver(
       if (type === 'invoke') invoked.add(process);
       if (isMet || type === 'invoke' || !invoked.delete(process) || type !== 'ok') return;
       servesCutOff ||= cutOff.includes(node) && access === 'update';
+      if (servesCutOff || cutOff.includes(node)) entry.servedCutOff = true;
       if (cutOff.includes(node)) return;
       silent.delete(node);
       if (access === 'update') updates += 1;
