@@ -154,8 +154,10 @@ export class MachineLoop {
   enqueue(input: QueuedInput): void {
     // A disconnection must not overtake its request.
     const isLate = input.kind === 'request' ? input.command.f !== 'get' : input.kind === 'gone';
-    if (input.kind === 'gone') this.#effects.writeWindow.cancel(input.id);
-    else if (isLate && !this.#effects.writeWindow.admit(input as ClientRequest)) return this.wake();
+    if (input.kind === 'gone') {
+      if (!this.#effects.writeWindow.cancel(input.id)) return;
+    } else if (isLate && !this.#effects.writeWindow.admit(input as ClientRequest))
+      return this.wake();
     this.#push(input, isLate && this.#protocol.inPlace !== undefined);
   }
 

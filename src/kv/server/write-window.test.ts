@@ -78,12 +78,11 @@ test('a full window admits small updates, and rejects a large one after a timeou
   expect(release(window)).toEqual({ submitted: [], rejected: [1] });
 });
 
-test('a disconnection frees the space of an admitted update, and discards a waiting one', () => {
+test('a disconnection frees the space of an admitted update, and keeps a waiting one', () => {
   const window = new WriteWindow(TIMEOUT_MS, () => 0);
   for (const id of [1, 2, 3, 4]) window.admit(createWrite(id, 1e6));
-  window.cancel(1);
-  window.cancel(2);
-  expect(release(window).submitted).toEqual([3]);
+  expect([window.cancel(1), window.cancel(2)]).toEqual([true, false]);
+  expect(release(window).submitted).toEqual([2]);
   window.clear();
   expect(window.admit(createWrite(5, 1e6))).toBe(true);
 });

@@ -60,10 +60,13 @@ export class WriteWindow {
     if (isSuccess) this.#recentBytes = this.#decay() + bytes;
   }
 
-  /** Forgets the request of a client that has disconnected. */
-  cancel(id: number): void {
-    this.#waiting.delete(id);
+  /**
+   * Records that the client of a request has disconnected. Returns false if the request is waiting, in which case it keeps its
+   * place: as in Redis, a client need not wait for the response.
+   */
+  cancel(id: number): boolean {
     this.complete(id, false);
+    return !this.#waiting.has(id);
   }
 
   /** Forgets all requests, after the host has failed them. */
