@@ -1,7 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { expect, test } from 'vitest';
-import { startReplicas } from '../../src/kv/server/replicas.case.ts';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { eventually, startReplicas } from '../../src/kv/server/replicas.case.ts';
 import {
   createFilePath,
   execute,
@@ -47,6 +50,7 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   await execute(n1, WRITES);
   const before = await execute(n1, READS);
   expect(await runDocumented(EXPORT, n2, file)).toBe(`Exported 507 keys to ${file}\n`);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
 
   await reset(cluster);
   await runDocumented(PROBE, n1);
@@ -58,4 +62,17 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   await expect(runDocumented(EXPORT, n1, file)).rejects.toThrow('The export failed');
   expect(readdirSync(dirname(file))).toEqual(['keys.resp']);
   expect(readFileSync(file, 'latin1')).toBe(contents);
+});
+
+test('an interrupted export leaves no file', async () => {
+  await using silent = createServer((socket) => socket.on('error', () => {}).resume());
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const file = createFilePath();
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'export.ts'), address, file]);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await eventually(async () => readdirSync(dirname(file)).length > 0);
+  child.kill('SIGINT');
+  expect(await once(child, 'exit')).toEqual([null, 'SIGINT']);
+  expect(readdirSync(dirname(file))).toEqual([]);
 });

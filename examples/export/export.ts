@@ -4,7 +4,7 @@
  *
  *     npx node examples/export/export.ts 127.0.0.1:7401 keys.resp
  */
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, rmSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { Redis } from 'ioredis';
@@ -38,8 +38,15 @@ redis.on('error', (error: Error) => console.error(error.message));
 
 let keyCount = 0;
 const temporary = `${path}.${process.pid}.partial`;
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.once(signal, () => {
+    rmSync(temporary, { force: true });
+    process.kill(process.pid, signal);
+  });
 try {
-  await pipeline(exportPages, createWriteStream(temporary, { encoding: 'latin1', flush: true }));
+  // The file holds all data, and may replace one that only its owner can read.
+  const file = createWriteStream(temporary, { encoding: 'latin1', flush: true, mode: 0o600 });
+  await pipeline(exportPages, file);
   await rename(temporary, path);
   console.log(`Exported ${keyCount} keys to ${path}`);
 } catch (error) {
