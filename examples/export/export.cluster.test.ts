@@ -26,7 +26,7 @@ const WRITES = [
   ['DEL', 'deleted'],
   ['MSET', ...range(500, (i) => [`k${i}`, `v${i}`]).flat()],
   ['RPUSH', `list${BINARY}`, '', BINARY, ...range(2500, (i) => String(i % 7))],
-  ['SADD', 'set', '', BINARY],
+  ['SADD', 'set', '', BINARY, ...range(1000, String)],
   ['HSET', 'hash', BINARY, '', '__proto__', BINARY],
   ['ZADD', 'zset', '-inf', BINARY, '0.1', 'nx', '1e300', '', '5e-324', 'a', 'inf', 'b'],
   ['XADD', 'stream', '5-3', BINARY, BINARY, 'f', '1', 'f', '2'],
@@ -51,6 +51,7 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   const before = await execute(n1, READS);
   expect(await runDocumented(EXPORT, n2, file)).toBe(`Exported 507 keys to ${file}\n`);
   expect(statSync(file).mode & 0o777).toBe(0o600);
+  expect(readFileSync(file, 'latin1')).toContain('EXISTS\r\n$3\r\nset\r\n');
 
   await reset(cluster);
   await runDocumented(PROBE, n1);

@@ -160,6 +160,8 @@ function toBatches(name: string, key: string, elements: readonly string[][]): Co
     if (isLarge) limit = Math.min(limit, (elements.length - start) / 8);
     let bytes = sizes[end++] as number;
     while (end - start < limit && (bytes += sizes[end] as number) <= MAX_BATCH_BYTES) end++;
+    // A replica executes consecutive changes of a key in one step, which could outlast its lease. A read separates them.
+    if (name !== 'RPUSH' && start > 0) commands.push(['EXISTS', key]);
     commands.push([name, key, ...elements.slice(start, end).flat()]);
   }
   return commands;
