@@ -122,6 +122,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly ordersReads?: boolean;
   /** Reports whether a read of the key would complete at once. The server admits it even if other commands are blocked. */
   isKeyIdle?(s: S, key: KeyLike): boolean;
+  /** Returns the size of a key's value, if every update replicates the whole value. It may be called during a step. */
+  countValueBytes?(s: S, key: string): number;
   /** Whether the server writes the replies to a deep pipeline together. That helps Hermes, but slows down ZAB and CRAQ. */
   readonly delaysResponses?: boolean;
   /** The most writes that the server offers in the `pipeline` of a request. By default, it offers none. */

@@ -23,6 +23,8 @@ export interface HostEffectsOptions {
   readonly codec: MachineCodec;
   readonly links: PeerLinks;
   readonly opTimeoutMs: number;
+  /** See `Protocol.countValueBytes`. */
+  readonly countValueBytes: (key: string) => number;
   /** Delivers the result of a request or an admin command. */
   readonly onReply: (id: number, result: Result) => void;
   readonly onValue: (id: number, value: BorrowedResult) => void;
@@ -52,7 +54,7 @@ export class HostEffects implements Effects<unknown, unknown> {
     this.#log = options.log;
     this.#codec = options.codec;
     this.#links = options.links;
-    this.writeWindow = new WriteWindow(options.opTimeoutMs);
+    this.writeWindow = new WriteWindow(options.opTimeoutMs, options.countValueBytes);
   }
 
   /** Prepares for steps at this local time. */

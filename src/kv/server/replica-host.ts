@@ -112,6 +112,7 @@ export class ReplicaHost implements Replica {
       codec: this.#codec,
       links: this.#links,
       opTimeoutMs: options.opTimeoutMs,
+      countValueBytes: (key) => protocol.countValueBytes?.(this.#loop.state, key) ?? 0,
       onReply: (id, result) =>
         id > 0 ? this.#clients.reply(id, result) : this.#adminCommands.complete(id, result),
       onValue: (id, value) => this.#clients.replyValue(id, value),

@@ -24,7 +24,11 @@ function simulate(bytesPerMs: number, bytes: number, clients: number) {
   let nowMs = 0;
   let freeMs = 0;
   let lastId = 0;
-  const window = new WriteWindow(TIMEOUT_MS, () => nowMs);
+  const window = new WriteWindow(
+    TIMEOUT_MS,
+    () => 0,
+    () => nowMs,
+  );
   const template = createWrite(0, bytes);
   const responses: { id: number; atMs: number; isSuccess: boolean }[] = [];
   const counts = { succeeded: 0, timedOut: 0, rejected: 0 };
@@ -70,7 +74,11 @@ test('a fast link is filled, and no update is rejected', () => {
 
 test('a full window admits small updates, and rejects a large one after a timeout', () => {
   let nowMs = 0;
-  const window = new WriteWindow(TIMEOUT_MS, () => nowMs);
+  const window = new WriteWindow(
+    TIMEOUT_MS,
+    () => 0,
+    () => nowMs,
+  );
   const admitted = [8e6, 2000, 100].map((bytes, id) => window.admit(createWrite(id, bytes)));
   expect(admitted).toEqual([true, false, true]);
   expect(release(window)).toEqual({ submitted: [], rejected: [] });
@@ -79,10 +87,22 @@ test('a full window admits small updates, and rejects a large one after a timeou
 });
 
 test('a disconnection frees the space of an admitted update, and keeps a waiting one', () => {
-  const window = new WriteWindow(TIMEOUT_MS, () => 0);
+  const window = new WriteWindow(
+    TIMEOUT_MS,
+    () => 0,
+    () => 0,
+  );
   for (const id of [1, 2, 3, 4]) window.admit(createWrite(id, 1e6));
   expect([window.cancel(1), window.cancel(2)]).toEqual([true, false]);
   expect(release(window).submitted).toEqual([2]);
   window.clear();
   expect(window.admit(createWrite(5, 1e6))).toBe(true);
+});
+
+test.each(['edit', 'append'] as const)('a small %s counts as the value that it replicates', (f) => {
+  const window = new WriteWindow(TIMEOUT_MS, (key) => (key === 'large' ? 1e6 : 0));
+  const admitted = ['large', 'large', 'small'].map((key, id) =>
+    window.admit({ ...createWrite(id, 0), command: { f, key, value: new Uint8Array(10) } }),
+  );
+  expect(admitted).toEqual([true, false, true]);
 });

@@ -13,11 +13,12 @@ const MIN_WINDOW_BYTES = 256 * 1024;
 
 export class WriteWindow {
   readonly #timeoutMs: number;
+  readonly #countValueBytes: (key: string) => number;
   readonly #nowMs: () => number;
   /** The updates that wait for space, by id and in the order of arrival. */
   readonly #waiting = new Map<
     number,
-    { readonly request: ClientRequest; readonly sinceMs: number }
+    { readonly request: ClientRequest; readonly bytes: number; readonly sinceMs: number }
   >();
   /** The size of each admitted update, by id. */
   readonly #inFlight = new Map<number, number>();
@@ -26,25 +27,31 @@ export class WriteWindow {
   #recentBytes = 0;
   #decayedMs = 0;
 
-  constructor(timeoutMs: number, nowMs = (): number => performance.now()) {
+  constructor(
+    timeoutMs: number,
+    countValueBytes: (key: string) => number,
+    nowMs = (): number => performance.now(),
+  ) {
     this.#timeoutMs = timeoutMs;
+    this.#countValueBytes = countValueBytes;
     this.#nowMs = nowMs;
   }
 
   /** Returns false if the update must wait, in which case `release` passes it on later. */
   admit(request: ClientRequest): boolean {
-    if (countBytes(request) < MIN_UPDATE_BYTES) return true;
-    if (this.#waiting.size === 0 && this.#tryReserve(request)) return true;
-    this.#waiting.set(request.id, { request, sinceMs: this.#nowMs() });
+    const bytes = this.#countBytes(request);
+    if (bytes < MIN_UPDATE_BYTES) return true;
+    if (this.#waiting.size === 0 && this.#tryReserve(request.id, bytes)) return true;
+    this.#waiting.set(request.id, { request, bytes, sinceMs: this.#nowMs() });
     return false;
   }
 
   /** Submits the waiting updates for which there is space, and rejects those that have waited for a whole timeout. */
   release(submit: (request: ClientRequest) => void, reject: (id: number) => void): void {
     if (this.#waiting.size === 0) return;
-    for (const [id, { request, sinceMs }] of this.#waiting) {
+    for (const [id, { request, bytes, sinceMs }] of this.#waiting) {
       const isExpired = this.#nowMs() - sinceMs >= this.#timeoutMs;
-      if (!isExpired && !this.#tryReserve(request)) return;
+      if (!isExpired && !this.#tryReserve(id, bytes)) return;
       this.#waiting.delete(id);
       if (isExpired) reject(id);
       else submit(request);
@@ -77,10 +84,9 @@ export class WriteWindow {
   }
 
   /** The last update may exceed the window, so that one of any size is admitted. */
-  #tryReserve(request: ClientRequest): boolean {
+  #tryReserve(id: number, bytes: number): boolean {
     if (this.#inFlightBytes >= MIN_WINDOW_BYTES + this.#decay()) return false;
-    const bytes = countBytes(request);
-    this.#inFlight.set(request.id, bytes);
+    this.#inFlight.set(id, bytes);
     this.#inFlightBytes += bytes;
     return true;
   }
@@ -91,10 +97,12 @@ export class WriteWindow {
     this.#decayedMs = nowMs;
     return this.#recentBytes;
   }
-}
 
-/** The first write of a pipeline stands for the others, so that small writes need no loop. */
-function countBytes({ command, pipeline }: ClientRequest): number {
-  if (command.f === 'get' || command.f === 'add' || command.f === 'delete') return 0;
-  return command.value.length * (pipeline?.length ?? 1);
+  /** The first write of a pipeline stands for the others, so that small writes need no loop. */
+  #countBytes({ command, pipeline }: ClientRequest): number {
+    if (command.f === 'get' || command.f === 'add' || command.f === 'delete') return 0;
+    if (command.f === 'edit' || command.f === 'append')
+      return command.value.length + this.#countValueBytes(command.key);
+    return command.value.length * (pipeline?.length ?? 1);
+  }
 }

@@ -50,6 +50,7 @@ const COMMON = {
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
+  countValueBytes: ({ core }: CraqState, key: string) => cleanVersion(core, key).value?.length ?? 0,
   keyTable: ({ core }: CraqState) => core.store,
   peek({ core }: CraqState, key: string) {
     const { version, value } = cleanVersion(core, key);

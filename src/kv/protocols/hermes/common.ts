@@ -43,6 +43,7 @@ export const COMMON = {
     const keyRecord = core.keys.borrow(key);
     return keyRecord === undefined || isIdle(keyRecord);
   },
+  countValueBytes: ({ core }: CoreHolder, key: Key) => core.keys.peek(key)?.value?.length ?? 0,
   keyTable: (s: CoreHolder) => s.core.keys,
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
