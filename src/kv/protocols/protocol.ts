@@ -150,6 +150,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   show(message: M): string;
   /** Returns the line to log for an event at the default level, or undefined to log nothing. */
   notice?(event: ProtocolEvent): string | undefined;
+  /** Reports whether that line describes a problem that needs an operator. */
+  isWarning?(event: ProtocolEvent): boolean;
   /** Returns the trace annotation for an event, or undefined to omit it from traces. */
   annotate?(event: ProtocolEvent): Annotation | undefined;
   /** Explains an invariant violation in plain language, without a final full stop, given the violation message. */

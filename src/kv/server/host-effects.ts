@@ -147,8 +147,9 @@ export class HostEffects implements Effects<unknown, unknown> {
 
   event(event: ProtocolEvent): void {
     this.trace?.machine.event(event);
-    const line = this.#options.protocol.notice?.(event);
-    if (line !== undefined) this.#log.info(line);
+    const { protocol } = this.#options;
+    const line = protocol.notice?.(event);
+    if (line !== undefined) this.#log[protocol.isWarning?.(event) ? 'warn' : 'info'](line);
     if (this.#log.verbosity > 0)
       this.#log.debug(`machine ${event.type}`, { ...event, type: undefined });
   }

@@ -34,7 +34,7 @@ test.each(REPLICATED)(
 
 test.each([
   ['evict-last-copies', 151, /could not be read/],
-  ['ignore-slow-member', 8, /^stall/],
+  ['ignore-slow-member', 33, /^stall/],
   ['trust-unsteady-member', 197, /^eviction/],
   ['majority-of-acceptors', 101, /could not be read/],
 ])('the liveness test detects the bug %s', async (bug, seed, violation) => {
@@ -115,9 +115,35 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
     },
   );
 
-  test('logs and counts an eviction that would leave too few copies', async () => {
-    const changes = [{ shape: 'leave', node: 'n3', stops: false }] as const;
+  const changes = [{ shape: 'join' }, { shape: 'join' }] as const;
+
+  test('stops counting evicted replicas that have been shut down (V-6)', async () => {
     const trial = new FaultTrial({ protocol, size: 3, seed: 1, changes });
+    const faults = ['n4', 'n5'].flatMap((node) => [
+      { ...deaf(node, ['n1', 'n2', 'n3']), fromMs: 0 },
+      { ...dead(node), fromMs: 3000 },
+    ]);
+    await trial.run([...faults, { ...dead('n3'), fromMs: 6500 }], 9000);
+    expect(trial.measureStallMs(6500, 9000)).toBeLessThan(1500);
+  });
+
+  test('counts replicas again that have returned but cannot be admitted (V-6)', async () => {
+    const trial = new FaultTrial({ protocol, size: 3, seed: 1, changes });
+    const faults = [
+      ...['n4', 'n5'].flatMap((node) => [
+        { ...dead(node), fromMs: 0, untilMs: 2000 },
+        { ...isolated(node, ['n1', 'n2']), fromMs: 0, untilMs: 8000 },
+      ]),
+      { ...isolated('n3', ['n1', 'n2']), fromMs: 6000, untilMs: 8000 },
+      ...['n1', 'n2'].map((node) => ({ ...dead(node), fromMs: 8000, untilMs: 8500 })),
+    ];
+    await trial.run(faults, 11_000);
+    expect(trial.failure ?? trial.findAnomaly()).toBeUndefined();
+  });
+
+  test('logs and counts an eviction that would leave too few copies', async () => {
+    const leave = { shape: 'leave', node: 'n3', stops: false } as const;
+    const trial = new FaultTrial({ protocol, size: 3, seed: 1, changes: [leave] });
     await trial.run([{ ...deaf('n2', ['n1', 'n3']), fromMs: 0 }], 3000);
     expect(trial.log.match(/\S+ writes wait for \w+/g)).toEqual(['n1 writes wait for n2']);
     expect(trial.readStatus('n1')?.counters).toMatchObject({ withheldEvictions: 1 });

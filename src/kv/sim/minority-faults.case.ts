@@ -104,12 +104,26 @@ export function drawMinorityFaults(minority: Minority, random: Random): TimedFau
     for (let ms = random.below(1500); ms < minority.settledMs; ms += random.between(200, 2500))
       starts.push(ms);
     starts.push(minority.settledMs);
-    return starts.flatMap((ms, i) =>
-      random.chance(1, 6)
-        ? []
-        : drawPhase(minority, node, [ms, starts[i + 1] ?? minority.endMs], random),
-    );
+    const lasting = minority.faulty.length === 1 && drawLasting(minority, random.split('lasting'));
+    return starts.flatMap((ms, i) => {
+      const untilMs = starts[i + 1] ?? minority.endMs;
+      if (lasting && ms === minority.settledMs) return [{ ...lasting, fromMs: ms, untilMs }];
+      return random.chance(1, 6) ? [] : drawPhase(minority, node, [ms, untilMs], random);
+    });
   });
+}
+
+/** Often draws one of the faults with which a node stays a member, or keeps returning, because these cause no long outage. */
+function drawLasting({ nodes, faulty }: Minority, random: Random): Untimed | undefined {
+  const node = faulty[0] as NodeName;
+  const peers = nodes.filter((other) => other !== node);
+  const params = { delayMs: random.between(140, 185), jitterMs: 0 };
+  const faults = [
+    SIMPLE_FAULTS.slowDisk(node, peers, random),
+    { ...slow(node, peers, random), params },
+    crashLoop(node, random.pick([0, 80, 400])),
+  ];
+  return random.chance(1, 3) ? random.pick(faults) : undefined;
 }
 
 /**

@@ -23,7 +23,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '3491547858756277',
     '1105eeb00ac2e3c5',
     '1105eeb00ac2e3c5',
-    '1afc784da5f532be',
+    '7f1af1ab128dff9c',
   ],
   abd: ['c87bc7594cc5c079'],
   craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be', '60cce41cf26fd2be'],

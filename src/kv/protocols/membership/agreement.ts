@@ -8,7 +8,7 @@ import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
 import { trackViewChange } from './admission.ts';
-import { chooseView, createObserver } from './choose-view.ts';
+import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
 import type { AcceptorRecord } from './codec.ts';
 import { shouldDeferPromise } from './dead-views.ts';
 import { pruneGrants, refKey, stopLease } from './lease.ts';
@@ -250,7 +250,10 @@ export function onPromised(
     from,
     m.accepted,
     step.s.quorum,
-    () => chooseView(createObserver(step)) ?? findSweepEnd(step.s, step.nowUs),
+    () =>
+      chooseView(createObserver(step)) ??
+      findSweepEnd(step.s, step.nowUs) ??
+      findRecordUpdate(step),
   );
   if (phase === 'begun') sendProposal(step);
   else if (phase === 'idle') step.s.proposal = null;

@@ -9,8 +9,11 @@ import { admitNodes, admitReplacements } from './admission.ts';
 import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
 import { type Assessment, assessMembers, hasCopy, retainMembers } from './eviction.ts';
-import { isLeaving } from './replicas.ts';
+import { isRecordOutdated, listStaying, takeCensus } from './replicas.ts';
 import type { MembershipStep } from './state.ts';
+
+/** This multiple of `stableUs` exceeds the first probation, so that an ordinary return needs no view of its own. */
+const RECORD_DELAY = 2;
 
 export function createObserver({ s, nowUs }: MembershipStep): Observer {
   const { chosen, acceptors, quorum, detector } = s;
@@ -32,8 +35,18 @@ export function chooseView(
   const admitted = (assessment.lacksCopies ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);
-  const staying = assessment.replicas.filter((id) => !isLeaving(o, id));
-  return isUnchanged ? undefined : nextView(chosen, full, shadow, staying);
+  return isUnchanged ? undefined : nextView(chosen, full, shadow, listStaying(o, assessment));
+}
+
+/** V-6: returns a view with the same members, if its record of the other replicas has been outdated for some time. */
+export function findRecordUpdate(step: MembershipStep): View | undefined {
+  const { chosen, outdatedBeats, config } = step.s;
+  const { heartbeatUs, stableUs } = config.timing;
+  if (outdatedBeats * heartbeatUs < RECORD_DELAY * stableUs) return undefined;
+  const o = createObserver(step);
+  const census = takeCensus(o);
+  if (!isRecordOutdated(o, census)) return undefined;
+  return nextView(chosen, chosen.full, chosen.shadow, listStaying(o, census));
 }
 
 /** Chooses the first view, which requires all initial members to be fully connected and to know of no earlier view. */

@@ -3,7 +3,7 @@
  * is still running is evicted only if enough copies remain, and only in favour of members with steady links.
  */
 import { MAX_NODES } from '../../../base/node-name.ts';
-import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import type { NodeRef } from '../../../base/operation.ts';
 import { majority } from '../paxos/proposer.ts';
 import { findHeaviestClique } from './clique.ts';
 import {
@@ -15,15 +15,14 @@ import {
   reportsFlag,
 } from './connectivity.ts';
 import { isSteady } from './link-quality.ts';
-import { takeCensus } from './replicas.ts';
+import { type Census, takeCensus } from './replicas.ts';
 
 /** How long a node without steady links waits for another to propose an eviction, as a multiple of `stableUs`. */
 const UNSTEADY_WAIT = 3;
 /** Each criterion of a clique outweighs the next one for any number of nodes. */
 const RANK = MAX_NODES + 1;
 
-export interface Assessment {
-  readonly replicas: readonly NodeId[];
+export interface Assessment extends Census {
   /** The members that may still hold their data. */
   readonly running: readonly NodeRef[];
   /** The best set of running members that could replicate among themselves. */
@@ -48,7 +47,7 @@ export function assessMembers(o: Observer): Assessment {
   const dispensable = running.filter(
     (ref) => isKnown && !clique.includes(ref) && !(lacksCopies && isOrHasSource(ref)),
   );
-  return { replicas, running, clique, lacksCopies, dispensable };
+  return { replicas, isInformed, running, clique, lacksCopies, dispensable };
 }
 
 /** Records since when some member has been dispensable. It must be called on every heartbeat. */

@@ -4,13 +4,14 @@ import { type View, includesRef, isMember, listMemberIds } from '../membership.t
 import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './admission.ts';
-import { chooseView, createObserver } from './choose-view.ts';
+import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
 import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
 import { type Assessment, assessMembers, listWithheld, trackEviction } from './eviction.ts';
 import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
+import { isRecordOutdated } from './replicas.ts';
 import { type MembershipStep, hasBug } from './state.ts';
 import { driveSweep, findSweepEnd } from './sweep.ts';
 
@@ -41,7 +42,9 @@ export function sendHeartbeats(step: MembershipStep): void {
   checkLeaseExpiry(step);
   checkDataLoss(step);
   if (s.sweep !== undefined) driveSweep(step, s.sweep);
-  const assessment = assessMembers(createObserver(step));
+  const observer = createObserver(step);
+  const assessment = assessMembers(observer);
+  s.outdatedBeats = isRecordOutdated(observer, assessment) ? s.outdatedBeats + 1 : 0;
   checkWithheld(step, assessment);
   if (s.acceptor !== null) considerProposal(step, s.acceptor, assessment);
 }
@@ -158,7 +161,8 @@ export function considerProposal(
   const needsProposal =
     acceptor.accepted !== null ||
     chooseView(observer, assessment) !== undefined ||
-    findSweepEnd(s, nowUs) !== undefined;
+    findSweepEnd(s, nowUs) !== undefined ||
+    findRecordUpdate(step) !== undefined;
   if (!needsProposal) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
   if (s.wantSinceUs !== null && mayProposeNow(step, s.wantSinceUs)) propose(step);

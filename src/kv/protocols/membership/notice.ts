@@ -9,6 +9,10 @@ export function formatNotice(event: ProtocolEvent): string | undefined {
   return NOTICES[event.type]?.(event.detail as Detail);
 }
 
+export function isWarning({ type }: ProtocolEvent): boolean {
+  return type === 'eviction-withheld' || type.startsWith('sweep-');
+}
+
 interface Detail {
   readonly self: NodeRef;
   readonly view: View;
@@ -26,7 +30,7 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   },
   leave: ({ view }) => `${printView(view)}: removed from the view, discarded all data`,
   'eviction-withheld': ({ nodes, replicas }) =>
-    `writes wait for ${formatNodes(nodes)}, because an eviction would leave the data on no majority of ${formatNodes(replicas)}: repair the links, or restart or add a replica`,
+    `writes wait for ${formatNodes(nodes)}, because an eviction would leave the data on no majority of ${formatNodes(replicas)}: restart them or repair their links`,
   'sweep-failed': ({ nodes, agoUs }) =>
     `a sweep failed after it had held back writes for ${Math.round(agoUs / 1000)} ms${nodes.length === 0 ? '' : `: ${formatNodes(nodes)} had not drained`}`,
   'sweep-blocked': ({ nodes }) =>

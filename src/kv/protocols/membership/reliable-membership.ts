@@ -151,6 +151,7 @@ function recoverState(
     sweep: undefined,
     diskHealthyUntilUs: 0,
     withheldBeats: 0,
+    outdatedBeats: 0,
     counters: { withheldEvictions: 0, failedSweeps: 0 },
   };
 }

@@ -31,8 +31,30 @@ export function takeCensus(o: Observer): Census {
   return { replicas: isInformed ? known.filter((id) => isHeard(o, id)) : known, isInformed };
 }
 
+/** Lists the replicas that the next view must record if they are not its members. */
+export function listStaying(o: Observer, { replicas }: Census): NodeId[] {
+  return replicas.filter((id) => !isLeaving(o, id));
+}
+
+/**
+ * Reports whether the view records a replica that has since stopped or left, or omits one that has returned. Only a node
+ * that hears the latter knows whether it has left.
+ */
+export function isRecordOutdated(o: Observer, census: Census): boolean {
+  const { evicted = [] } = o.chosen;
+  const recorded = [...listMemberIds(o.chosen), ...evicted];
+  const staying = listStaying(o, census);
+  const hasReturned = (id: NodeId): boolean =>
+    !recorded.includes(id) && findHeartbeat(o, id) !== undefined;
+  return (
+    census.isInformed &&
+    !o.bugs.has('majority-of-acceptors') &&
+    (evicted.some((id) => !staying.includes(id)) || staying.some(hasReturned))
+  );
+}
+
 /** Reports whether the node has left or was about to, when this node last heard it. */
-export function isLeaving({ detector }: Observer, id: NodeId): boolean {
+function isLeaving({ detector }: Observer, id: NodeId): boolean {
   return detector.peers.get(id)?.last.leaving === true;
 }
 

@@ -52,7 +52,10 @@ const PEERS: Codec<Map<NodeId, Peer>> = {
   read: (r) => new Map(PEER_LIST.read(r).map((peer) => [peer.ref.id, peer])),
 };
 
-type Additions = Pick<MembershipState, 'diskHealthyUntilUs' | 'withheldBeats' | 'counters'>;
+type Additions = Pick<
+  MembershipState,
+  'diskHealthyUntilUs' | 'withheldBeats' | 'outdatedBeats' | 'counters'
+>;
 
 const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep' | keyof Additions>>({
   acceptors: IDS,
@@ -115,6 +118,7 @@ const ADDITIONS = struct<Additions & { readonly sweeps: boolean }>({
   sweeps: BOOL,
   diskHealthyUntilUs: UINT,
   withheldBeats: UINT,
+  outdatedBeats: UINT,
   counters: struct<Additions['counters']>({ withheldEvictions: UINT, failedSweeps: UINT }),
 });
 
@@ -132,7 +136,7 @@ export function loadMembership(r: Reader, config: Config<MembershipTiming>): Mem
   const { sweeps, ...additions } =
     r.at < r.end
       ? ADDITIONS.read(r)
-      : { sweeps: true, diskHealthyUntilUs: 0, withheldBeats: 0, counters };
+      : { sweeps: true, diskHealthyUntilUs: 0, withheldBeats: 0, outdatedBeats: 0, counters };
   const quorum = majority(s.acceptors.length);
   return { ...s, ...additions, sweep: sweeps ? sweep : undefined, config, quorum };
 }

@@ -101,6 +101,8 @@ export interface MembershipState {
   diskHealthyUntilUs: number;
   /** The number of consecutive heartbeats at which an eviction was withheld. */
   withheldBeats: number;
+  /** The number of consecutive heartbeats at which the view's record of the evicted replicas was outdated. */
+  outdatedBeats: number;
   readonly counters: { withheldEvictions: number; failedSweeps: number };
 }
 

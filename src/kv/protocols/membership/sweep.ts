@@ -135,13 +135,17 @@ export function findSweepEnd(
 }
 
 /** D-6: forgets the sweep of the current epoch, which `view` ends, and pauses so that updates wait for only a small share of the time. */
-export function resetSweep({ s, nowUs, out }: MembershipStep, sweep: Sweep, view: View): void {
+export function resetSweep(step: MembershipStep, sweep: Sweep, view: View): void {
+  const { s, nowUs, out } = step;
   const heldUs = nowUs - (sweep.heldSinceUs ?? nowUs);
   const pauseUs = PAUSE_FACTOR * Math.min(heldUs, DRAIN_LEASES * s.config.timing.leaseUs);
   s.sweep = newSweep(nowUs + pauseUs);
   if (sweep.heldSinceUs === null) return;
   if (!isSweep(view) && isHolding(sweep.phases.get(s.self.id))) {
-    const nodes = listMemberIds(s.chosen).filter((id) => sweep.phases.get(id) !== 'drained');
+    // A member that is cut off keeps all others from draining, so it is named alone.
+    const busy = listMemberIds(s.chosen).filter((id) => sweep.phases.get(id) !== 'drained');
+    const cutOff = busy.filter((id) => !isConnected(createObserver(step), s.self.id, id));
+    const nodes = cutOff.length > 0 ? cutOff : busy;
     s.counters.failedSweeps++;
     out.event({ type: 'sweep-failed', detail: { nodes, agoUs: heldUs } });
   }

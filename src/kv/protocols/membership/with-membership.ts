@@ -11,12 +11,20 @@ import {
   membershipMessages,
 } from './codec.ts';
 import { type MembershipMessage, formatMembershipMessage } from './messages.ts';
-import { formatNotice } from './notice.ts';
+import { formatNotice, isWarning } from './notice.ts';
 import type { MembershipCommand } from './state.ts';
 
 type Shared<M> = Pick<
   Protocol<never, M | MembershipMessage, AcceptorRecord, MembershipCommand>,
-  'messages' | 'records' | 'notice' | 'show' | 'admin' | 'members' | 'adminHelp' | 'firstUrgentKind'
+  | 'messages'
+  | 'records'
+  | 'notice'
+  | 'isWarning'
+  | 'show'
+  | 'admin'
+  | 'members'
+  | 'adminHelp'
+  | 'firstUrgentKind'
 >;
 
 /**
@@ -42,6 +50,7 @@ export function withMembership<M extends { readonly kind: string }>(
     firstUrgentKind: FIRST_MEMBERSHIP_KIND,
     records: acceptorRecords,
     notice: formatNotice,
+    isWarning,
     show: (m) => (isData(m) ? show(m) : formatMembershipMessage(m)),
     admin(words) {
       const f = words[0]?.toLowerCase();
