@@ -1,9 +1,8 @@
 /** Reads the membership of a Galera cluster, whose quorum is a majority of its last primary component. */
 import type { SqlSession } from '../sql/connection.ts';
 
-export async function isGalera(session: SqlSession): Promise<boolean> {
-  const { rows } = await session.query("SHOW VARIABLES LIKE 'wsrep_on'");
-  return rows[0]?.[1] === 'ON';
+export function isGalera(session: SqlSession): Promise<boolean> {
+  return isOn(session, 'wsrep_on');
 }
 
 /**
@@ -17,7 +16,15 @@ export async function assertSynced(session: SqlSession, minSize = 0): Promise<nu
   const status = new Map(rows.map(([name, value]) => [name, value]));
   const state = status.get('wsrep_local_state_comment') ?? 'not set';
   const size = Number(status.get('wsrep_cluster_size'));
-  if (state !== 'Synced') throw new Error(`wsrep_local_state_comment is ${state}, expected Synced`);
+  // A node that an operator has desynced, as for a backup, stays a member but never reports `Synced`.
+  const isDesynced = state === 'Donor/Desynced' && (await isOn(session, 'wsrep_desync'));
+  if (state !== 'Synced' && !isDesynced)
+    throw new Error(`wsrep_local_state_comment is ${state}, expected Synced`);
   if (size < minSize) throw new Error(`wsrep_cluster_size is ${size}, expected ${minSize}`);
   return size;
+}
+
+async function isOn(session: SqlSession, variable: string): Promise<boolean> {
+  const { rows } = await session.query(`SHOW VARIABLES LIKE '${variable}'`);
+  return rows[0]?.[1] === 'ON';
 }
