@@ -117,3 +117,14 @@ test('the operations last for all handovers, and the rest are spent soon afterwa
     expect(events.findLast(isUpdate)?.time).toBeLessThan(healedNs + 3e9);
   }
 });
+
+test('with a dynamic quorum, a node gets updates again once its partition has healed', async () => {
+  const plan = planWithHandovers(listHandovers(HANDOVERS, { settleNs: 30e9 }));
+  const { record, history } = await runPlan(plan, new ElectingMap());
+  const updates = (history.events as HistoryEvent[]).filter(isUpdate);
+  const rejoined = record.faults.slice(0, -1).filter(({ nodes, stopNs = NaN }, i) => {
+    const nextNs = record.faults[i + 1]?.startNs ?? NaN;
+    return updates.some(({ node, time }) => node === nodes[0] && time > stopNs && time < nextNs);
+  });
+  expect(rejoined.length).toBeGreaterThanOrEqual(HANDOVERS / 2);
+});

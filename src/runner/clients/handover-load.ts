@@ -119,9 +119,11 @@ export class HandoverLoad implements Pacer {
 
   onFault({ handover }: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
     if (handover === undefined || this.#cancelTick === undefined) return;
-    if (phase === 'start') this.#handOver(nodes, handover);
-    // If only the leader serves and no other node has replaced it, the load must return to it after its partition.
-    else if (this.#options.search !== undefined && handover === this.#handover) this.#cutOff = [];
+    if (phase === 'start') return this.#handOver(nodes, handover);
+    // If only the leader serves and no other node has replaced it, the load must return to it after its partition. With a
+    // dynamic quorum, the network stays healed for a while, and the nodes that were cut off may have the only clients.
+    const returns = this.#options.search !== undefined || handover.settleNs !== undefined;
+    if (returns && handover === this.#handover) this.#cutOff = [];
   }
 
   #handOver(cutOff: readonly NodeName[], handover: Handover): void {
