@@ -24,6 +24,18 @@ export async function assertSynced(session: SqlSession, minSize = 0): Promise<nu
   return size;
 }
 
+/** Returns `assertSynced` for a cluster whose size is not known. */
+export function createMembershipCheck(): (session: SqlSession) => Promise<void> {
+  // The addresses may be those of proxies, so only the largest component so far shows the number of members.
+  let members = 0;
+  return async (session) => {
+    // An address may also be that of an asynchronous replica, which is not a member.
+    if (!(await isGalera(session))) return;
+    const size = await assertSynced(session, members);
+    members = Math.max(members, size);
+  };
+}
+
 async function isOn(session: SqlSession, variable: string): Promise<boolean> {
   const { rows } = await session.query(`SHOW VARIABLES LIKE '${variable}'`);
   return rows[0]?.[1] === 'ON';

@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os';
 import { type Target, type UrlSettings, UserError } from '../../src/cluster/target-api.ts';
 import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
-import { assertSynced, isGalera } from '../mysql/galera-membership.ts';
+import { createMembershipCheck, isGalera } from '../mysql/galera-membership.ts';
 import { verifyDeadlocks } from '../mysql/galera-session.ts';
 import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
@@ -36,8 +36,6 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     database: path,
     tls: resolveTls(SSL_MODES, given['ssl-mode'] ?? given.sslMode, tls),
   };
-  // The addresses may be those of proxies, so only the largest component so far shows the number of members.
-  let members = 0;
   return sqlUrlTarget({
     name: 'mysql',
     // SERIALIZABLE is not the default, because neither Galera nor Group Replication provides it across writable nodes.
@@ -60,13 +58,7 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     readOnlyQuery: 'SELECT @@read_only, @@innodb_read_only',
     isReplica,
     checkNodes: rejectPossibleReplicas,
-    membership: {
-      isDynamic: isGalera,
-      async assertComplete(session) {
-        const size = await assertSynced(session, members);
-        members = Math.max(members, size);
-      },
-    },
+    membership: { isDynamic: isGalera, assertComplete: createMembershipCheck() },
     tableOptions: 'ENGINE = InnoDB', // The default engine might not support transactions.
     dialect: () => MYSQL_DIALECT,
     prepare,
