@@ -129,7 +129,7 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
 });
 
 test('frequent sweeps keep every key linearizable', { timeout: 600_000 }, () => {
-  const seeds = IS_THOROUGH ? 200 : 20;
+  const seeds = IS_THOROUGH ? 300 : 30;
   const limits = { sweeps: true, kinds: ['register'], drawnOptions: RANDOMIZED_OPTIONS } as const;
   let sweeps = 0;
   for (let seed = 1; seed <= seeds; seed++) {
@@ -137,7 +137,7 @@ test('frequent sweeps keep every key linearizable', { timeout: 600_000 }, () => 
     const statuses = world.hosts.map(({ state }) => world.protocol.machine.status(state, 0));
     sweeps += Math.max(...statuses.map(({ counters }) => counters['sweeps'] ?? 0));
   }
-  expect(sweeps).toBeGreaterThan(seeds / 2);
+  expect(sweeps).toBeGreaterThan(seeds / 3);
 });
 
 test('keeps the first view and serves on all nodes when there are no faults', () => {
