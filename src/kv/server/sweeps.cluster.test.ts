@@ -54,7 +54,7 @@ test('a member without sweeps is named in the log and delays no write, and sweep
   expect(await client.command('SET b 1')).toBe('OK');
   expect(await status(n1)).toMatchObject({ epoch, counters: { sweeps: 0 } });
   await restart(n3);
-  await eventually(async () => (await status(n3)).counters['freedRecords'] === 1);
+  await eventually(async () => (await status(n1)).counters['freedRecords'] === 1);
   expect(await client.command('MGET a b')).toBe('[nil 1]');
 }, 120_000);
 
