@@ -104,6 +104,17 @@ test('values that exceed the limits of one command are loaded in parts', async (
   expect(await hashReplies(node, reads)).toEqual(before);
 }, 300_000);
 
+test('a single replica keeps its lease during a load that lasts much longer', async () => {
+  await using cluster = await startReplicas(1, ['--time-scale', '2']);
+  const node = cluster.nodes[0]!;
+  const file = createFilePath();
+  for (const batch of range(300, (i) => range(100, (j) => `member ${i} ${j}`)))
+    await execute(node, [['SADD', 'set', ...batch]]);
+  await runDocumented(EXPORT, node, file);
+  await runDocumented(LOAD, node, file);
+  expect((await execute(node, [['SCARD', 'set']])).map(show)).toEqual([':30000']);
+}, 300_000);
+
 test('an export whose replica stops leaves no file', async () => {
   await using cluster = await startReplicas(1, SLOW_TIMERS);
   const file = createFilePath();

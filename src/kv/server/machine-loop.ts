@@ -34,8 +34,9 @@ interface ReusableInput {
 
 /** A group is large enough to overlap the cache misses of its lookups, and small enough to stay in the cache. */
 const GROUP_SIZE = 64;
-/** A batch stops resuming connections after this many inputs, so that deep pipelines cannot delay timers and peers. */
+/** A batch stops resuming connections at either limit, so that deep or slow pipelines cannot delay timers and peers. */
 const MAX_RESUMED_INPUTS = 2048;
+const MAX_RESUMED_US = 20_000;
 
 export interface MachineLoopOptions {
   readonly protocol: Protocol;
@@ -210,11 +211,17 @@ export class MachineLoop {
   #applyPipelines(): void {
     this.#appliedCount = 0;
     this.#options.resume();
+    let untilUs: number | undefined;
     do {
       if (this.#inputs.length > 0) this.#applyEarly();
       else this.#applyAll();
       this.#options.resume();
-    } while (this.#hasInputs() && this.#appliedCount < MAX_RESUMED_INPUTS);
+      untilUs ??= this.#effects.nowUs + MAX_RESUMED_US;
+    } while (
+      this.#hasInputs() &&
+      this.#appliedCount < MAX_RESUMED_INPUTS &&
+      this.#effects.nowUs < untilUs
+    );
     if (this.#hasInputs()) this.#applyAll();
   }
 
