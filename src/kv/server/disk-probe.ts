@@ -58,7 +58,7 @@ export class DiskProbe {
 
   async #write(): Promise<void> {
     const { dataDir, timeScale, getInjectedFault } = this.#options;
-    // An injected fault also affects the probe, but its counters and its crashes are those of the log.
+    // The probe gets its own copy of an injected fault, so that it neither changes the log's counters nor crashes the process.
     const disk = new FaultyDisk(openLogFile, () => Promise.reject(new Error('the write was lost')));
     const fault = getInjectedFault();
     if (fault !== undefined) disk.begin(fault);

@@ -38,7 +38,7 @@ export async function checkLiveness(
   const { initial, running } = trial.layout;
   const faulty = drawFaultyNodes(trial, rng);
   const isHealthy = (node: NodeName): boolean => running.includes(node) && !faulty.includes(node);
-  // The protocols that can mend a vote have fixed acceptors. Without a majority of those, only the data must survive.
+  // A protocol that supports HERMES MEND has fixed acceptors. Without a majority of those, only the data must survive.
   const mustServe =
     protocol.members?.mend === undefined || 2 * initial.filter(isHealthy).length > size;
   const isAlone = mustServe && faulty.length === 1;

@@ -3,7 +3,7 @@
  * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember, isSweep } from '../membership.ts';
+import { type View, includesRef, isMember, isSweep, listMemberIds } from '../membership.ts';
 import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
@@ -305,6 +305,5 @@ export function backOff({ s, nowUs }: MembershipStep): void {
 
 /** Returns every node that may need to learn of a view: acceptors, members and nodes that have sent heartbeats. */
 export function knownIds({ s }: MembershipStep): Set<NodeId> {
-  const refs: readonly NodeRef[] = [...s.chosen.full, ...s.chosen.shadow];
-  return new Set([...s.acceptors, ...refs.map((ref) => ref.id), ...s.detector.peers.keys()]);
+  return new Set([...s.acceptors, ...listMemberIds(s.chosen), ...s.detector.peers.keys()]);
 }

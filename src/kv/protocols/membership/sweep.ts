@@ -144,7 +144,8 @@ export function resetSweep(step: MembershipStep, sweep: Sweep, view: View): void
   if (!isSweep(view) && isHolding(sweep.phases.get(s.self.id))) {
     // A member that is cut off keeps all others from draining, so it is named alone.
     const busy = listMemberIds(s.chosen).filter((id) => sweep.phases.get(id) !== 'drained');
-    const cutOff = busy.filter((id) => !isConnected(createObserver(step), s.self.id, id));
+    const o = createObserver(step);
+    const cutOff = busy.filter((id) => !isConnected(o, o.self, id));
     const nodes = cutOff.length > 0 ? cutOff : busy;
     s.counters.failedSweeps++;
     out.event({ type: 'sweep-failed', detail: { nodes, agoUs: heldUs } });
