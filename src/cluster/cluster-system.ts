@@ -21,6 +21,7 @@ import {
 } from './supervisor/supervisor-client.ts';
 import { awaitRecovery } from './await-recovery.ts';
 import { clientNodes, findNode } from './find-node.ts';
+import { watchWrites } from './local/watch-writes.ts';
 import { type LoginOptions, Logins } from './logins.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';
@@ -185,6 +186,13 @@ export class ClusterSystem implements System {
       nodes.map((node) => untilReady(this.#options.target, findNode(this.infos, node), deadline)),
     );
     return nodes.filter((_, i) => results[i]?.status === 'rejected');
+  }
+
+  /** A plan relies on this only if the nodes' directories are on this machine. */
+  onDiskWrite(node: NodeName, fn: () => void): () => void {
+    const cancel = watchWrites(findNode(this.infos, node).dataDir, fn);
+    this.#timers.add(cancel);
+    return cancel;
   }
 
   onEvent(fn: (event: SystemEvent) => void): void {

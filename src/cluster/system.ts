@@ -41,6 +41,8 @@ export interface System {
    * that cancels the call. Only simulated systems have it.
    */
   onMessage?(trigger: MessageTrigger, fn: (target: NodeName) => void): () => void;
+  /** Calls `fn` whenever the node writes to its data directory, until the returned function is called. */
+  onDiskWrite?(node: NodeName, fn: () => void): () => void;
   /** Readmits the nodes that the system evicted to make room for a node that a fault added. */
   rejoinEvicted?(): void;
   /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */

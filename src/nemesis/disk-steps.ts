@@ -21,6 +21,8 @@ export interface Trap extends Omit<StepTrigger, 'inRecovery'> {
 }
 
 export const ANY_SYNC = 'sync';
+/** The changes within this time count as one write, because no message can have made a round trip in between. */
+export const SAME_WRITE_MS = 8;
 
 export function matchesStep(wanted: StepTrigger['step'], step: string): boolean {
   if (wanted === ANY_SYNC) return /^(?:first )?sync of /.test(step);

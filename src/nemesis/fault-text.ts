@@ -1,8 +1,9 @@
 /** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
+import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatStepTrigger } from './disk-steps.ts';
 import { parseDistribution } from './distribution.ts';
-import { type Fault, type Schedule, scheduleEndNs } from './fault.ts';
+import { type CoverageGoal, type Fault, type Schedule, scheduleEndNs } from './fault.ts';
 import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
@@ -22,7 +23,7 @@ export function formatFault(
 
 /** Returns one line per fault and one per skipped kind. The handovers come last, because they have no times of their own. */
 export function formatSchedule(
-  { faults, skipped }: Schedule,
+  { faults, skipped, coverage }: Schedule,
   nodes: readonly NodeName[],
 ): string[] {
   const isTimed = ({ handover, accompanies }: Fault): boolean => !handover && !accompanies;
@@ -32,21 +33,34 @@ export function formatSchedule(
       const period = formatPeriod(fault.atNs, fault.atNs + fault.forNs);
       return `${period}  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
     }),
-    ...formatHandovers(untimed, nodes),
+    ...formatHandovers(untimed, nodes, coverage),
     ...skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`),
   ];
 }
 
-function formatHandovers(faults: readonly Fault[], nodes: readonly NodeName[]): string[] {
+function formatHandovers(
+  faults: readonly Fault[],
+  nodes: readonly NodeName[],
+  coverage: CoverageGoal | undefined,
+): string[] {
   if (faults[0] === undefined) return [];
   const period = formatPeriod(faults[0].atNs, scheduleEndNs(faults));
   let count = 0;
   const lines = faults.map((fault) => {
     const label = fault.handover === undefined ? '' : `handover ${++count}`;
-    return `${label.padStart(period.length)}  ${formatFault(fault, nodes)}`;
+    return `${label.padStart(period.length)}  ${formatFault(fault, nodes)}${formatMove(fault)}`;
   });
-  const rule = 'as many handovers as fit; each partition lasts until the majority takes over';
-  return [`${period}  ${rule}`, ...lines];
+  const length =
+    coverage === undefined
+      ? 'as many handovers as fit'
+      : `handovers until ${coverage.handovers} have been attempted and ${plural(coverage.updates, 'update')} acknowledged`;
+  return [`${period}  ${length}; each partition lasts until the majority takes over`, ...lines];
+}
+
+function formatMove({ handover, afterWrites }: Fault): string {
+  if (afterWrites !== undefined) return `, after ${plural(afterWrites.count, 'disk write')}`;
+  const updates = handover?.updates === 0 ? ', without updates' : '';
+  return `${updates}${handover?.completes === undefined ? '' : `, which ends "${handover.completes}"`}`;
 }
 
 function formatPeriod(fromNs: number, toNs: number): string {
@@ -63,7 +77,8 @@ export function formatMoment({
     .join(' ');
 }
 
-function formatTrigger({ after, onMessage, atStep }: Fault): string {
+function formatTrigger({ after, onMessage, atStep, untilLast }: Fault): string {
+  if (untilLast) return ', or until the handovers end';
   if (atStep !== undefined) return atStep.inRecovery ? ', in the recovery' : '';
   if (onMessage !== undefined)
     return `, moved to the ${onMessage.target} of the next ${onMessage.type}`;
@@ -80,6 +95,7 @@ function formatParams(params: Fault['params']): string {
     kbit: (x) => `${x} kbit/s`,
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
+    trapped: () => '',
     watchMs: () => '',
     leaderLast: () => '(leader last)',
     byType: (x) => (x === 1 ? 'by type' : ''),

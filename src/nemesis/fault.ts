@@ -58,13 +58,17 @@ export interface Fault extends FaultFields {
   readonly handover?: Handover;
   /** If set, the fault keeps its planned distance from the start of the handover before it, and ends with it at the latest. */
   readonly accompanies?: true;
+  /** If set, this companion crashes its node after some writes to its disk, and the crash ends the handover. */
+  readonly afterWrites?: WriteTrigger;
+  /** If set, the fault lasts until all those without this field have ended, and `forNs` is only an estimate. */
+  readonly untilLast?: true;
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
   readonly messageTypes?: readonly string[];
 }
 
 /** What the connected nodes must do after a handover, before it ends. */
 export interface Handover {
-  /** The number of updates that they must acknowledge. */
+  /** The number of updates that they must acknowledge. If it is 0, their clients only read. */
   readonly updates: number;
   readonly awaitsRead?: true;
   /** If set, each of them must serve an operation, which shows that it has copied the data. */
@@ -74,6 +78,40 @@ export interface Handover {
   readonly holdNs: number;
   /** If set, the previous handover is healed first, and this one waits up to this long for the system to settle. */
   readonly settleNs?: number;
+  /** If set, the next handover starts this long after all nodes have restarted, even without a takeover. */
+  readonly maxNs?: number;
+  /** If set, the nodes have only this long after their takeover to acknowledge the remaining updates. */
+  readonly updatesNs?: number;
+  /** The name of the sequence of moves that ends with this handover. */
+  readonly completes?: string;
+}
+
+export interface WriteTrigger {
+  readonly count: number;
+  /** The time between the last write and the crash. The default is 0. */
+  readonly delayNs?: number;
+  /** If set, the file system stalls the next sync, and the crash occurs after this long. */
+  readonly stallMs?: number;
+}
+
+/** A series of handovers that brings the nodes into a state which a single one cannot. */
+export interface MoveSequence {
+  readonly name: string;
+  /** The reason why the run cannot make these moves, if there is one. */
+  readonly obstacle?: string;
+}
+
+/** What a run must have done before its handovers end. */
+export interface CoverageGoal {
+  /** The number of handovers to attempt. These include the sequences of moves. */
+  readonly handovers: number;
+  /** The number of updates that must be acknowledged during the faults. */
+  readonly updates: number;
+  /** The least duration of the schedule, and the limit after which no handover starts. */
+  readonly minNs: number;
+  readonly limitNs: number;
+  /** The expected duration of one handover. */
+  readonly handoverNs: number;
 }
 
 /** Returns the kind of a fault or, for a custom one, its name. Each name must take effect in a run. */
@@ -109,11 +147,17 @@ export function stretchFaults(faults: readonly Fault[], factor: number): readonl
   }));
 }
 
-/** Returns the end of the last fault, relative to the first operation. A handover usually ends long before its limit. */
+/** Returns the end of the last fault, relative to the first operation. Handovers usually end long before their own limits, but follow each other until their deadline. */
 export function scheduleEndNs(faults: readonly Fault[]): number {
-  const findEnd = ({ atNs, forNs, handover, accompanies }: Fault): number =>
-    atNs + (accompanies ? 0 : (handover?.holdNs ?? forNs));
+  const findEnd = ({ atNs, forNs, handover, accompanies, deadlineNs = 0 }: Fault): number =>
+    handover ? Math.max(atNs + handover.holdNs, deadlineNs) : atNs + (accompanies ? 0 : forNs);
   return Math.max(0, ...faults.map(findEnd));
+}
+
+/** Returns the expected end of a schedule that ends by coverage. */
+export function expectEndNs(faults: readonly Fault[], goal: CoverageGoal): number {
+  const fromNs = faults.find(({ handover }) => handover)?.atNs ?? 0;
+  return Math.max(goal.minNs, fromNs + goal.handovers * goal.handoverNs);
 }
 
 /** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */
@@ -130,6 +174,10 @@ export interface Schedule {
   readonly faults: readonly Fault[];
   /** The kinds that were selected but not scheduled, each with the reason. */
   readonly skipped: readonly { readonly kind: FaultKind; readonly reason: string }[];
+  /** The sequences of moves that apply to the system, if the schedule has handovers. */
+  readonly sequences?: readonly MoveSequence[];
+  /** If set, the handovers end once the run has this coverage, instead of at a fixed time. */
+  readonly coverage?: CoverageGoal;
 }
 
 /** The measured effect of a fault, reported when it is injected and again when it is healed. */

@@ -154,6 +154,7 @@ function decideVerdict(
       context.workload.needsContention === true &&
       (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
     hasHandovers: hasHandovers(plan.faults),
+    schedule: plan,
     canFailOver:
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,

@@ -20,11 +20,12 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
       : plural(listNodes(plan.services).length, 'service');
   const end =
     plan.upgrade === undefined
-      ? plan.untilHealed
+      ? plan.untilHealed || plan.coverage
         ? 'the faults end'
         : 'the time limit'
       : `the upgrade to ${plan.upgrade.version ?? plan.upgrade.path} ends`;
-  const limit = plan.ops >= 1_000_000 ? `operations until ${end}` : `${count(plan.ops)} operations`;
+  const isOpen = plan.ops >= 1_000_000 || plan.minOps !== undefined;
+  const limit = isOpen ? `operations until ${end}` : `${count(plan.ops)} operations`;
   return [
     'hermes fuzz',
     seeds,

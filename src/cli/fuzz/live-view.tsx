@@ -191,7 +191,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
     plan.upgrade === undefined && plan.untilHealed === undefined
       ? Math.max(tally.invoked / plan.ops, progress.timeNs / 1e6 / plan.timeLimitMs)
       : healedFaults / progress.faults.length;
-  const percent = Math.min(100, Math.floor(100 * share));
+  const percent = Math.min(100, Math.floor(100 * (progress.coverage?.share ?? share)));
   const bar = drawBar(percent);
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress)) ?? '';

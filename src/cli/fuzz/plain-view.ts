@@ -5,7 +5,8 @@
 import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
-import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { type CoverageGoal, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import type { CoverageProgress } from '../../runner/run/coverage.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
 import { formatFaultRecord } from '../../runner/run/fault-record.ts';
@@ -110,6 +111,14 @@ function hasNoCommands({ suite }: Plan, { tally }: Progress): boolean {
   return suite?.mode === 'commands' && tally.invoked === 0;
 }
 
+/** Formats the count that the run is waiting for, which is that of the handovers at first. */
+function formatCoverage(done: CoverageProgress, goal: CoverageGoal): string {
+  if (done.handovers < goal.handovers) return `${done.handovers} of ${goal.handovers} handovers`;
+  const handovers = plural(done.handovers, 'handover');
+  if (done.updates >= goal.updates) return handovers;
+  return `${handovers}, ${done.updates} of ${goal.updates} updates`;
+}
+
 export function formatOpening({
   name,
   done,
@@ -126,8 +135,9 @@ export function formatOpening({
  */
 export function runLeftMs(
   { ops, faults, timeLimitMs, upgrade, untilHealed }: Plan,
-  { phase, timeNs, tally }: Progress,
+  { phase, timeNs, tally, coverage }: Progress,
 ): number | undefined {
+  if (coverage !== undefined) return phase === 'working' ? coverage.leftNs / 1e6 : undefined;
   const nowMs = timeNs / 1e6;
   // The outages of handovers hold the operations back, so their rate says little about the time that is left.
   const isScheduled = hasHandovers(faults) && nowMs < scheduleEndNs(faults) / 1e6;
@@ -196,7 +206,9 @@ export function activeFaults({ faults }: Progress): Progress['faults'] {
 export function formatInvoked(plan: Plan, progress: Progress): string {
   if (hasNoCommands(plan, progress)) return 'no commands';
   const { ops, upgrade, untilHealed, suite } = plan;
-  const { tally } = progress;
+  const { tally, coverage } = progress;
+  if (plan.coverage !== undefined && coverage !== undefined)
+    return `${count(tally.invoked)} invoked, ${formatCoverage(coverage, plan.coverage)}`;
   const endsWithFaults = upgrade !== undefined || untilHealed !== undefined;
   const isCounted = !endsWithFaults && ops !== UNLIMITED_OPS && suite?.mode !== 'commands';
   return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;

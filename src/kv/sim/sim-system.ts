@@ -288,6 +288,10 @@ export class SimSystem implements System {
     return this.#triggers.add(trigger, fn);
   }
 
+  onDiskWrite(node: NodeName, fn: () => void): () => void {
+    return this.#nodes.onWrite(node, () => this.#defer(fn));
+  }
+
   rejoinEvicted(): void {
     this.#members.rejoinEvicted(this.nodes);
   }

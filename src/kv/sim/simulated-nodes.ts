@@ -51,6 +51,7 @@ interface Node {
   readonly diskCounters: Record<string, number>;
   /** The clock jumps to revert, in µs by fault id. */
   readonly jumped: Map<number, number>;
+  readonly writeListeners: Set<() => void>;
 }
 
 /** The maximum number of log lines to keep. */
@@ -221,6 +222,13 @@ export class SimulatedNodes {
     if ('atOnce' in effect && effect.atOnce) this.#probe(node);
   }
 
+  /** Calls `fn` for each log write, before its fsync, until the returned function is called. */
+  onWrite(name: NodeName, fn: () => void): () => void {
+    const { writeListeners } = this.#getNode(name);
+    writeListeners.add(fn);
+    return () => void writeListeners.delete(fn);
+  }
+
   /** Returns the effect counters of the node's disk faults. */
   diskCounters(name: NodeName): Readonly<Record<string, number>> {
     return this.#getNode(name).diskCounters;
@@ -292,6 +300,7 @@ export class SimulatedNodes {
         return this.#diskFails(node, 'full', 'writesFailed');
       if (hasFault((effect) => effect.disk === 'eio' && !effect.onSync))
         return this.#diskFails(node, 'eio', 'writesFailed');
+      for (const listener of node.writeListeners) listener();
       const stall = [...node.disks.values()].find((effect) => 'delayMs' in effect);
       const delayMs = stall !== undefined && 'delayMs' in stall ? (stall.delayMs ?? 0) : 0;
       scheduleAfter(drawSpan(random, conditions.fsyncUs) + delayMs * 1000, () => {
@@ -390,6 +399,7 @@ function newNode(id: NodeId): Node {
     disks: new Map(),
     diskCounters: {},
     jumped: new Map(),
+    writeListeners: new Set(),
   };
 }
 

@@ -1,7 +1,8 @@
 /** Power loss, which kills nodes and discards what they had not synced. A kill alone leaves the page cache intact. */
 import { GROUPS } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import { cutPower } from '../node-disks.ts';
+import { cutPower, requireDisks } from '../node-disks.ts';
+import { all } from '../work.ts';
 
 export const power: FaultKindSpec = {
   needs: 'mountedDisks',
@@ -19,10 +20,17 @@ export const power: FaultKindSpec = {
   costs: () => 'memory',
   // A durable system may have nothing to lose, but then it must at least have written to the disk.
   proof: { bytesDropped: 1, entriesDropped: 1, bytesWritten: 1 },
-  begin(active, site, coordinator) {
+  *begin(active, site, coordinator) {
     const { shape, params } = active.fault;
     const dataLoss = params['torn'] === 1 ? 'torn' : 'unsynced';
-    return cutPower(active, site, coordinator, shape === 'entries' ? 'entries' : dataLoss);
+    yield* cutPower(active, site, coordinator, shape === 'entries' ? 'entries' : dataLoss);
+    // The trap that has timed the fault must be gone before the node restarts.
+    if (params['trapped'] === 1)
+      yield* all(
+        active.nodes.map((node) =>
+          requireDisks(site).request(node, { op: 'trap', wasKilled: true }),
+        ),
+      );
   },
   shapes: {
     one: { draw: GROUPS.one },

@@ -131,7 +131,8 @@ function drawHandovers(...[random, endpoints, spec]: Parameters<Generator>): Sch
   const kinds = own.filter((kind) => spec.usable.some((choice) => choice.kind === kind));
   const later = buildHandoverSchedule(random.split('handovers'), kinds, period, handovers);
   return {
-    faults: [...first.faults, ...later],
+    ...later,
+    faults: [...first.faults, ...later.faults],
     // Handovers draw no shapes, so they do not miss one that the system lacks, such as `partition:leader`.
     skipped: first.skipped.filter(({ kind }) => hasOtherGroups || !kinds.includes(kind)),
   };

@@ -5,6 +5,7 @@ import { nodeSelection } from '../draw.ts';
 import type { Fault } from '../fault.ts';
 import { type FaultKind, getSelector } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
+import { isBrief, type Move, type Sides } from './handover-moves.ts';
 
 export interface CompanionOptions {
   /** The nodes among which the majority moves. */
@@ -16,13 +17,9 @@ export interface CompanionOptions {
 }
 
 /** One handover. */
-interface Turn {
+interface Turn extends Sides {
   readonly index: number;
-  /** Whether it waits for several updates. Only such a handover has time for a crash. */
-  readonly isBusy: boolean;
-  readonly cutOff: readonly NodeName[];
-  /** The node that belongs to the majorities before and after it. */
-  readonly shared: NodeName;
+  readonly move: Move;
   readonly forNs: number;
 }
 
@@ -33,6 +30,10 @@ const BRIEF_NS = 30e6;
 /** Syncs stall for this long before the crash that discards them, so that an early acknowledgement can reach a client. */
 const STALL_MS = 250;
 const STALLED_CRASH_NS = 350e6;
+/** The stall of the sync in which a move's crash occurs. It lasts several round trips, but less than an election. */
+const MOVE_STALL_MS = 120;
+/** A kill follows the write by this time, in which the node can sync and respond, but not receive the next request. */
+const AFTER_WRITE_NS = 8e6;
 
 export class Companions {
   /** The kinds that accompany the first handovers, one each. Only the first is certain to find the data on every node. */
@@ -68,7 +69,10 @@ export class Companions {
   }
 
   #chooseStop(turn: Turn): Untimed | undefined {
-    const { index, isBusy, cutOff, forNs } = turn;
+    const { index, move, cutOff, forNs } = turn;
+    if (isBrief(move) || move.keepsRunning) return this.#interrupt(turn);
+    // Only a handover that waits for several updates has time for a crash.
+    const isBusy = move.updates === 'many';
     const first = this.firstTurns[index];
     if (first === 'kill') return this.#killCutOff(turn);
     const crash =
@@ -79,6 +83,22 @@ export class Companions {
       crash ??
       (pauses ? { ...nodeSelection(cutOff), kind: 'pause', shape: 'minority', forNs } : undefined)
     );
+  }
+
+  /** Returns the crash of a move. If possible, the node also loses the write that it is about to sync. */
+  #interrupt({ move: { crashesAfter: count }, nextShared, forNs }: Turn): Untimed | undefined {
+    if (count === undefined) return undefined;
+    const crash = { ...nodeSelection([nextShared]), shape: 'one', forNs };
+    if (this.#kinds.includes('power')) {
+      const afterWrites = { count, stallMs: MOVE_STALL_MS };
+      return { ...crash, kind: 'power', params: { trapped: 1 }, afterWrites };
+    }
+    if (this.#options.crashAll === 'disk') {
+      const params = { delayMs: MOVE_STALL_MS };
+      return { ...crash, kind: 'disk', shape: 'lose-unsynced', params, afterWrites: { count } };
+    }
+    const afterWrites = { count: Math.max(1, count), delayNs: AFTER_WRITE_NS };
+    return { ...crash, kind: 'kill', afterWrites };
   }
 
   #chooseCrash(turn: Turn): Untimed | undefined {

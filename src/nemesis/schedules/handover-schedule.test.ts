@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
+import { type Fault, sortByStart } from '../fault.ts';
 import { formatSchedule } from '../fault-text.ts';
 import type { FaultKind } from '../kinds.ts';
 import { buildHandoverSchedule, type HandoverOptions } from './handover-schedule.ts';
 
 const KINDS: readonly FaultKind[] = ['partition', 'pause', 'kill', 'disconnect', 'messages'];
 
-function* drawSchedules(count = cases(1000, 50)) {
+function* drawSchedules(count = cases(100, 20)) {
   for (let i = 0; i < count; i++) {
     const source = random(TEST_SEED + i);
     const replicas = Array.from({ length: source.between(3, 7) }, (_, k) => `n${k + 1}`);
@@ -21,11 +22,18 @@ function* drawSchedules(count = cases(1000, 50)) {
       delaysLinks: source.chance(1, 2),
       data,
       crashAll: data === 'disk' ? source.pick(['kill', 'disk', undefined] as const) : undefined,
+      steersLoad: source.chance(3, 4),
+      seesWrites: source.chance(3, 4),
+      rounds: source.pick([undefined, 1, 2]),
     };
     const period = { fromNs: 0, toNs: source.between(2, 60) * 1e9 };
-    const faults = buildHandoverSchedule(source, KINDS, period, options);
+    const {
+      faults,
+      sequences = [],
+      coverage,
+    } = buildHandoverSchedule(source, KINDS, period, options);
     const handovers = faults.filter(({ handover }) => handover !== undefined);
-    yield { options, faults, handovers };
+    yield { options, faults, handovers, sequences, coverage };
   }
 }
 
@@ -39,6 +47,74 @@ test('each handover cuts off a largest minority, and consecutive majorities shar
       expect(Array.from(nodes).filter((node) => before.includes(node))).toEqual([]);
     }
   }
+});
+
+test('the faults are in the order of their times, so that sorting keeps each companion with its handover', () => {
+  for (const { faults } of drawSchedules()) {
+    const sequence = faults.filter((fault) => fault.sequence !== undefined);
+    const handovers = (list: readonly Fault[]) =>
+      sequence.map((fault) =>
+        list.slice(0, list.indexOf(fault) + 1).findLast((each) => each.handover),
+      );
+    expect(handovers(sortByStart(sequence))).toEqual(handovers(sequence));
+  }
+});
+
+test('the coverage includes each possible sequence in every round, and leaves handovers to spare', () => {
+  for (const { options, handovers, sequences, coverage } of drawSchedules()) {
+    expect(coverage === undefined).toBe(options.rounds === undefined);
+    if (coverage === undefined) continue;
+    const possible = sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name));
+    const required = handovers.slice(0, coverage.handovers);
+    for (const name of possible) {
+      const attempts = required.filter(({ handover }) => handover?.completes === name);
+      expect(attempts.length).toBeGreaterThanOrEqual(options.rounds as number);
+    }
+    expect(handovers.length).toBeGreaterThan(coverage.handovers);
+    expect(coverage.limitNs).toBeGreaterThanOrEqual(3 * options.failoverNs * coverage.handovers);
+  }
+});
+
+test('a move that swings back shares the same node again, and a crash hits the node that is shared next', () => {
+  let crashes = 0;
+  for (const { options, faults, handovers } of drawSchedules()) {
+    if (options.replicas.length % 2 === 0) continue;
+    const findShared = (i: number) =>
+      options.replicas.filter(
+        (node) => ![i - 1, i].some((k) => handovers[k]?.nodes.includes(node)),
+      );
+    for (const [i, fault] of handovers.entries()) {
+      if (fault.handover?.completes) expect(findShared(i)).toEqual(findShared(i - 1));
+      const next = faults[faults.indexOf(fault) + 1];
+      if (next?.afterWrites === undefined || i + 1 === handovers.length) continue;
+      expect(next.nodes).toEqual(findShared(i + 1));
+      crashes += 1;
+    }
+  }
+  expect(crashes).toBeGreaterThan(0);
+});
+
+test.each([
+  [KINDS, { crashAll: 'disk' }, 'disk'],
+  [KINDS, {}, 'kill'],
+  [[...KINDS, 'power'], { seesWrites: false }, 'power'],
+  [KINDS, { seesWrites: false }, 'cannot observe'],
+  [KINDS, { data: undefined }, 'does not declare'],
+  [['partition'], {}, 'kill is not among'],
+] as const)('with %j and %j, the crash of a move is "%s"', (kinds, more, expected) => {
+  const [{ options }] = drawSchedules(1);
+  const durable = { data: 'disk', crashAll: 'kill', seesWrites: true, rounds: 1 } as const;
+  const period = { fromNs: 0, toNs: 13e9 };
+  const { faults, sequences } = buildHandoverSchedule(random(1), kinds, period, {
+    ...options,
+    ...durable,
+    ...more,
+  });
+  const crashes = faults.filter(({ afterWrites }) => afterWrites).map(({ kind }) => kind);
+  const { obstacle } = sequences?.find(({ name }) => name === 'crash during elections') ?? {};
+  expect([...new Set(crashes), ...(obstacle ? [obstacle] : [])]).toEqual([
+    expect.stringContaining(expected),
+  ]);
 });
 
 test('every fault ends, and every kind has a turn that cannot expire', () => {

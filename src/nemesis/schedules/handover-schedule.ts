@@ -5,12 +5,23 @@
  * majorities thus share as few nodes as possible. The shared node alone has the newest writes, so it usually becomes the
  * leader. It is always in the next minority, so the schedule follows the leader without asking for it.
  */
+import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { allLinks, cut, inOrder, linkSelection, minority } from '../draw.ts';
-import type { Fault, Handover } from '../fault.ts';
+import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
+import type { CoverageGoal, Fault, Handover, MoveSequence, Schedule } from '../fault.ts';
 import type { FaultKind } from '../kinds.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
+import {
+  drawRound,
+  isBrief,
+  listPlainMoves,
+  listSequences,
+  listSides,
+  type Move,
+  ROUND_MOVES,
+  type Sides,
+} from './handover-moves.ts';
 
 export interface HandoverOptions extends CompanionOptions {
   /** The nodes other than the replicas that lose their links to a replica that is cut off. */
@@ -22,6 +33,14 @@ export interface HandoverOptions extends CompanionOptions {
   readonly delaysLinks: boolean;
   /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
   readonly dynamicQuorum?: boolean;
+  /** Whether hermes chooses when the clients read and when they update. */
+  readonly steersLoad?: boolean;
+  /** Whether hermes can observe a node's writes without mounting its disk. */
+  readonly seesWrites?: boolean;
+  /** If set, the handovers end by coverage, which includes each sequence of moves this many times. */
+  readonly rounds?: number | undefined;
+  /** The operations of the run, if the user has limited them. */
+  readonly ops?: number | undefined;
 }
 
 /** The part of a run that the handovers fill. */
@@ -41,8 +60,25 @@ const MIN_SETTLE_NS = 30e9;
 const LEAD_NS = 300e6;
 /** The share of the period that has message loss but no partition. */
 const OPENING_SHARE = 0.2;
-/** Every third handover waits for up to this many updates, so that the next one interrupts a burst. */
-const MAX_UPDATES = 20;
+/** A busy handover waits for up to this many updates, but for at most one failover. The next one then interrupts a burst. */
+const MAX_UPDATES = 100;
+/** The limit of a brief move, in failovers. It leaves time for a second round of an election. */
+const BRIEF_FAILOVERS = 2;
+/** A brief move also waits for the restarts of earlier crashes, for up to this long. */
+const RESTART_NS = 10e9;
+/** The coverage of a run: its updates, and its handovers if the system allows no moves. */
+const GOAL_UPDATES = 200;
+const GOAL_HANDOVERS = 6;
+/** A handover needs about this many operations, and this share of all operations are acknowledged updates. */
+const OPS_PER_HANDOVER = 40;
+const UPDATE_SHARE = 0.05;
+/** The limit of a run that ends by coverage allows for this many failovers per handover. */
+const LIMIT_FAILOVERS = 4;
+const MIN_LIMIT_NS = 60e9;
+/** The handovers beyond the goal, which a run uses only if it lacks updates. */
+const SPARE_HANDOVERS = 24;
+/** These moves follow the goal, because they add the most updates. */
+const BUSY_MOVES: readonly Move[] = Array(3).fill({ updates: 'many' });
 
 /** Returns the kinds that the handovers inject themselves. The others need a schedule of their own. */
 export function listHandoverKinds({ data }: HandoverOptions): FaultKind[] {
@@ -55,7 +91,7 @@ export function buildHandoverSchedule(
   kinds: readonly FaultKind[],
   { fromNs, toNs }: Period,
   options: HandoverOptions,
-): Fault[] {
+): Omit<Schedule, 'skipped'> {
   const hasMessages = kinds.includes('messages');
   const leadNs = fromNs + Math.round(Math.min(LEAD_NS, (toNs - fromNs) / 10));
   const startNs = hasMessages ? fromNs + Math.round(OPENING_SHARE * (toNs - fromNs)) : leadNs;
@@ -74,6 +110,7 @@ export function buildHandoverSchedule(
     params: { ...params, seed: random.next() },
     atNs,
     forNs: endNs - atNs,
+    ...(endNs === toNs && options.rounds !== undefined && { untilLast: true }),
   });
   // A copy of a message may then arrive after its sender has been deposed.
   const staleMs = Math.round((2 * options.failoverNs) / 1e6);
@@ -86,65 +123,89 @@ export function buildHandoverSchedule(
   ];
   const delay = onLinks('link', 'delay', { delayMs: 8, jitterMs: 8 }, middleNs, toNs);
   const companions = new Companions(kinds, options);
-  return [
+  const sequences = selectSequences(kinds, options);
+  const period = { fromNs: startNs, toNs };
+  const { handovers, coverage } = drawHandovers(random, companions, sequences, period, options);
+  const faults = [
     ...(hasMessages ? messages : []),
     ...(options.delaysLinks ? [delay] : []),
     ...companions
       .listPreceding()
       .map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: SEQUENCE })),
-    ...drawHandovers(random, companions, { fromNs: startNs, toNs }, options),
+    ...handovers,
   ];
+  return { faults, sequences, ...given({ coverage }) };
 }
 
-/** Draws more handovers than can usually start in the period. The others expire at its end. */
+/** A system that must copy its data or restore its quorum after each handover gets only complete ones. */
+function selectSequences(kinds: readonly FaultKind[], options: HandoverOptions): MoveSequence[] {
+  if (options.data === 'memory' || options.dynamicQuorum) return [];
+  const withholding = options.steersLoad ? undefined : 'the classic load cannot withhold updates';
+  return listSequences({ withholding, crash: findCrashObstacle(kinds, options) });
+}
+
+function findCrashObstacle(
+  kinds: readonly FaultKind[],
+  { data, seesWrites }: HandoverOptions,
+): string | undefined {
+  if (data !== 'disk') return 'the target does not declare that its data is on disk';
+  if (kinds.includes('power')) return undefined;
+  if (!kinds.includes('kill')) return 'kill is not among the faults';
+  return seesWrites ? undefined : "hermes cannot observe the nodes' disk writes in this runtime";
+}
+
+/** Draws more handovers than a run usually needs. The others expire at the end of the period, or with the coverage. */
 function drawHandovers(
   random: Random,
   companions: Companions,
+  sequences: readonly MoveSequence[],
   { fromNs, toNs }: Period,
-  { replicas, bystanders, failoverNs, outlastNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
-): Fault[] {
-  const ring = random.shuffle(replicas);
-  const size = minority(ring.length);
-  const at = (position: number): NodeName => ring[position % ring.length] as NodeName;
+  options: HandoverOptions,
+): { handovers: Fault[]; coverage: CoverageGoal | undefined } {
+  const { replicas, bystanders, failoverNs, outlastNs, rounds } = options;
   const minNs = Math.round(MIN_FAILOVERS * failoverNs);
   const longNs = Math.round(1.2 * outlastNs);
   const limitNs = Math.round(Math.max(MAX_FAILOVERS * failoverNs, longNs + failoverNs));
-  const deadlineNs = Math.round(toNs - failoverNs / 2);
+  const endNs = Math.round(toNs - failoverNs / 2);
   // The first handovers give each kind its turn, so they share even a short period and never expire.
   const required = Math.max(1, companions.firstTurns.length);
-  const shareNs = Math.round((toNs - fromNs) / required);
+  const shareNs = rounds === undefined ? Math.round((toNs - fromNs) / required) : Infinity;
   // From the third handover on, the leader is among the nodes that are cut off.
   const longIndex = shareNs > 2 * longNs ? 3 : required - 1;
-  const length = Math.max(required, Math.ceil((deadlineNs - fromNs) / minNs));
-  return Array.from({ length }, (_, i) => {
-    const cutOff = inOrder(
-      Array.from({ length: size }, (_, k) => at(i * size + k)),
-      replicas,
-    );
+  const opening = Math.max(required, longNs > 0 ? longIndex + 1 : 0);
+  const source = random.split('moves');
+  const round = drawRound(source, sequences);
+  // If some sequences are impossible, the others are repeated in their place.
+  const repeated = Math.floor(((rounds ?? 0) * ROUND_MOVES) / round.length) * round.length;
+  const goal = round.length > 0 ? opening + repeated : GOAL_HANDOVERS;
+  const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
+  // Brief moves have no least duration, so more of them fit into the period.
+  const stepNs = round.length > 0 ? Math.round(minNs / 2) : minNs;
+  const fitting = Math.ceil((endNs - fromNs) / stepNs);
+  const length = Math.max(required, fitting, coverage === undefined ? 0 : goal + SPARE_HANDOVERS);
+  const moves = [...listPlainMoves(round.length > 0 ? opening : length), ...round];
+  while (moves.length < length)
+    moves.push(...(moves.length === goal ? BUSY_MOVES : drawRound(source, sequences)));
+  const sides = listSides(random.shuffle(replicas), moves);
+  const handovers = moves.slice(0, length).flatMap((move, i) => {
+    const cutOff = inOrder((sides[i] as Sides).cutOff, replicas);
     const others = [...replicas.filter((node) => !cutOff.includes(node)), ...bystanders];
-    const isBusy = i % 3 === 2;
-    const handover: Handover = {
-      // After a single update, the nodes that are cut off can have the longer logs.
-      updates: isBusy ? random.between(2, MAX_UPDATES) : 1,
-      ...(awaitsRead && { awaitsRead }),
-      ...(data === 'memory' && { awaitsCopies: true }),
-      minNs: Math.max(minNs, i === longIndex ? longNs : 0),
-      holdNs: Math.round(HOLD_FAILOVERS * failoverNs),
-      ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
-    };
-    const forNs = i < required ? Math.min(limitNs, shareNs) : limitNs;
+    const leastNs = Math.max(minNs, i === longIndex ? longNs : 0);
+    const handover = describeMove(random, move, { leastNs, limitNs }, options);
+    const usualNs = i < required ? Math.min(limitNs, shareNs) : limitNs;
+    const forNs = isBrief(move) ? limitNs + RESTART_NS : usualNs;
     const timing = {
       id: 0,
-      atNs: fromNs + i * minNs,
+      atNs: fromNs + i * stepNs,
       sequence: SEQUENCE,
-      ...(i >= required && { deadlineNs }),
+      ...(i >= required && { deadlineNs: coverage?.limitNs ?? endNs }),
     };
     const partition = {
       ...linkSelection(cut(cutOff, others), cutOff),
       kind: 'partition',
       shape: 'majority',
     } as const;
-    const turn = { index: i, isBusy, cutOff, shared: at((i + 1) * size), forNs };
+    const turn = { ...(sides[i] as Sides), index: i, move, cutOff, forNs };
     return [
       { ...partition, ...timing, forNs, handover, ...(i >= required && { recoveryNs: limitNs }) },
       ...companions.draw(random, turn).map((fault): Fault => {
@@ -153,5 +214,47 @@ function drawHandovers(
         return { ...fault, ...timing, atNs: timing.atNs + delayNs, accompanies: true };
       }),
     ];
-  }).flat();
+  });
+  return { handovers, coverage };
+}
+
+function describeMove(
+  random: Random,
+  move: Move,
+  { leastNs, limitNs }: Record<'leastNs' | 'limitNs', number>,
+  { failoverNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
+): Handover {
+  return {
+    // After a single update, the nodes that are cut off can have the longer logs.
+    updates: move.updates === 'none' ? 0 : 1,
+    ...(move.updates === 'many' && {
+      updates: random.between(2, MAX_UPDATES),
+      updatesNs: failoverNs,
+    }),
+    ...(awaitsRead && { awaitsRead }),
+    ...(data === 'memory' && { awaitsCopies: true }),
+    minNs: leastNs,
+    holdNs: Math.round(HOLD_FAILOVERS * failoverNs),
+    ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
+    ...(isBrief(move) && { minNs: 0, maxNs: Math.round(BRIEF_FAILOVERS * failoverNs) }),
+    ...given({ completes: move.completes }),
+  };
+}
+
+/** A load of few operations can serve only a part of the handovers. */
+function planCoverage(
+  goal: number,
+  fromNs: number,
+  minNs: number,
+  { failoverNs, dynamicQuorum, ops = Infinity }: HandoverOptions,
+): CoverageGoal {
+  const handovers = Math.min(goal, Math.ceil(ops / OPS_PER_HANDOVER));
+  const allowedNs = handovers * (LIMIT_FAILOVERS * failoverNs + (dynamicQuorum ? RESTART_NS : 0));
+  return {
+    handovers,
+    updates: Math.min(GOAL_UPDATES, Math.floor(ops * UPDATE_SHARE)),
+    minNs,
+    limitNs: Math.round(Math.max(MIN_LIMIT_NS, 2 * minNs, fromNs + allowedNs)),
+    handoverNs: failoverNs,
+  };
 }

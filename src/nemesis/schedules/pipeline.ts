@@ -45,7 +45,7 @@ export function drawSchedule(
     );
   faults = sortByStart(faults).map((fault) => withTrigger(fault, spec));
   if (upgrade !== undefined) faults = addUpgradeSteps(faults, upgrade);
-  return { faults: numberFaults(faults), skipped: generated.skipped };
+  return { ...generated, faults: numberFaults(faults) };
 }
 
 /** File damage is permanent, so damage to different minorities would add up to a majority. */

@@ -28,7 +28,7 @@ export function runFigure({ plan, history, samples }: ChartInput): string {
     bugs.length > 0 ? `${system} with ${bugs.join(', ')}` : system,
     `${plural(nodes.length, 'node')}, ${runtime}`,
     `${workload.name} on ${plural(workload.keys, 'key')}`,
-    `${plural(clients.count, 'client')}, ${count(ops)} operations`,
+    `${plural(clients.count, 'client')}, ${plan.minOps === undefined ? '' : 'up to '}${count(ops)} operations`,
     `seed ${seed}`,
   ].join(' · ');
   return throughputFigure({ history, samples, subtitle });

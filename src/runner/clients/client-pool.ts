@@ -13,13 +13,14 @@ import { LeaderSearch } from './leader-search.ts';
 import {
   paceAsPlanned,
   paceAtRate,
+  paceByProgress,
   paceInBursts,
   type Pacer,
   type PacerContext,
   type PlannedOperation,
   runClosedLoop,
 } from './pacers.ts';
-import { type Pacing, planBursts } from './pacing.ts';
+import { type Estimate, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
@@ -38,7 +39,10 @@ export interface ClientPoolOptions<S = unknown> {
   /** The number of clients. Client w connects to node w mod n and starts as process w. */
   readonly clients: number;
   readonly ops: number;
+  /** If set, the load ends with the faults once it has this many operations. */
+  readonly minOps?: number | undefined;
   readonly pacing: Pacing;
+  readonly burstKeys?: number | undefined;
   /** How long a client waits for a response. Only the pacing `handovers` needs it. */
   readonly timeoutMs?: number;
   /** Whether only the leader serves, so that the other nodes get few requests. */
@@ -56,6 +60,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly faults: readonly Fault[];
   /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
   readonly endNs: number;
+  /** If set, `endNs` is only the expected end, and the load follows this estimate. */
+  readonly estimate?: Estimate | undefined;
   readonly random: Random;
   /** If `operations` is set, exactly these operations run, in time order, and the workload and pacing are ignored. */
   readonly operations?: readonly PlannedOperation[] | undefined;
@@ -138,6 +144,13 @@ export class ClientPool<S = unknown> implements WorkerPool {
     await work();
     this.#remaining = remaining;
     this.#workloadStartNs = this.system.nowNs();
+  }
+
+  onFaultsDone(): void {
+    const { ops, minOps = ops } = this.#options;
+    this.#remaining -= Math.max(0, ops - minOps);
+    this.pacer.onFaultsDone?.();
+    this.#checkDone();
   }
 
   /** Starts a race now, if the run has races. */
@@ -249,7 +262,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   #createPacer(): Pacer {
-    const { operations, pacing, random, faults, endNs, ops, slots, keys } = this.#options;
+    const { operations, pacing, random, faults, endNs, estimate, ops, slots, keys } = this.#options;
     const pool: PacerContext = {
       workers: this.workers,
       nowNs: () => this.system.nowNs() - this.#startNs,
@@ -268,9 +281,11 @@ export class ClientPool<S = unknown> implements WorkerPool {
       nodes: this.system.nodes.length,
       ops,
       keys: slots,
+      isDense: estimate !== undefined,
       pickSlot: keys.pickSlot,
     });
-    return paceInBursts(pool, bursts, endNs);
+    if (estimate === undefined) return paceInBursts(pool, bursts, endNs);
+    return paceByProgress(pool, bursts, () => estimate().share * endNs);
   }
 
   #createHandoverLoad({ workers, countRemaining }: PacerContext): Pacer {

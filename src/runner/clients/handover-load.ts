@@ -15,6 +15,7 @@ import type { Fault, Handover } from '../../nemesis/fault.ts';
 import type { KeyPool } from './key-pool.ts';
 import { FOLLOWER_INTERVAL_NS, type LeaderSearch } from './leader-search.ts';
 import type { Pacer } from './pacers.ts';
+import type { Estimate } from './pacing.ts';
 import type { Classify } from './updates.ts';
 import type { Worker } from './worker.ts';
 
@@ -29,6 +30,10 @@ export interface HandoverLoadOptions {
   readonly ops: number;
   /** The time over which the operations are spread. */
   readonly lengthNs: number;
+  /** If set, the load follows this estimate instead of that time. */
+  readonly estimate?: Estimate | undefined;
+  /** If set, a burst has all its writers, on up to this many keys. Older plans lack it. */
+  readonly burstKeys?: number | undefined;
   readonly timeoutNs: number;
   readonly countRemaining: () => number;
   /** Returns the operation that the workload chooses. */
@@ -66,8 +71,6 @@ export class HandoverLoad implements Pacer {
   readonly skipsBackoff = true;
   readonly #options: HandoverLoadOptions;
   readonly #nodes: readonly NodeClients[];
-  /** The delay before a retry, at which the retries of all nodes stay within the run's operations. */
-  readonly #retryNs: number;
   #startNs = 0;
   /** The keys with acknowledged updates, the newest last. */
   #written: number[] = [];
@@ -85,7 +88,7 @@ export class HandoverLoad implements Pacer {
   #cancelTick: (() => void) | undefined;
 
   constructor(options: HandoverLoadOptions) {
-    const { workers, system, ops, lengthNs } = options;
+    const { workers, system } = options;
     this.#options = options;
     this.#nodes = system.nodes.map((node) => {
       const own = workers.filter((worker) => worker.node === node);
@@ -93,7 +96,6 @@ export class HandoverLoad implements Pacer {
       const writers = own.length > 1 ? own.slice(readers.length) : own;
       return { node, readers, writers, awaitedKey: undefined, keys: [], retryNs: 0 };
     });
-    this.#retryNs = Math.max(MIN_RETRY_NS, (system.nodes.length * lengthNs) / ops);
   }
 
   start(): void {
@@ -130,6 +132,7 @@ export class HandoverLoad implements Pacer {
     const { keys, random, search } = this.#options;
     // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
     const floods = this.#isQuiet && handover.updates === 1 && !this.#hasFlooded;
+    const isBrief = handover.maxNs !== undefined;
     this.#hasFlooded = floods;
     this.#cutOff = cutOff;
     this.#handover = handover;
@@ -137,7 +140,8 @@ export class HandoverLoad implements Pacer {
     this.#nextUpdateNs = 0;
     this.#burst.clear();
     this.#recent.clear();
-    if (random.chance(1, 2)) for (const slot of this.#hotSlots) keys.renew(slot);
+    // During a brief move, nothing may overwrite what the two sides disagree about.
+    if (random.chance(1, 2) || isBrief) for (const slot of this.#hotSlots) keys.renew(slot);
     const earlier = [4, 16].flatMap((count) =>
       random.shuffle(this.#written.slice(-count)).slice(0, 1),
     );
@@ -148,6 +152,10 @@ export class HandoverLoad implements Pacer {
       if (search !== undefined) clients.retryNs = 0;
       const idle = isCutOff ? clients.writers.filter((worker) => worker.idle) : [];
       for (const worker of floods ? idle : idle.slice(0, 1)) this.#update(worker);
+      // A leader may acknowledge its own client's update before any other node serves.
+      const writer = clients.writers.find((worker) => worker.idle);
+      if (isBrief && handover.updates > 0 && !isCutOff && writer !== undefined)
+        this.#update(writer);
     }
     this.#dispatch();
   }
@@ -173,9 +181,16 @@ export class HandoverLoad implements Pacer {
     this.#dispatch();
   }
 
+  /** The delay before a retry. With an estimate, the retries of all nodes leave half of the remaining operations for bursts. */
+  get #retryNs(): number {
+    const { system, ops, lengthNs, estimate, countRemaining } = this.#options;
+    const [spanNs, budget] = estimate ? [estimate().leftNs, countRemaining() / 2] : [lengthNs, ops];
+    return Math.max(MIN_RETRY_NS, (system.nodes.length * spanNs) / Math.max(1, budget));
+  }
+
   /** Whether the handover ends with its first update, so that a burst would only lengthen the new leader's log. */
   get #isQuiet(): boolean {
-    return this.#handover?.updates === 1;
+    return this.#handover !== undefined && this.#handover.updates <= 1;
   }
 
   #isFollower(node: NodeName): boolean {
@@ -205,9 +220,10 @@ export class HandoverLoad implements Pacer {
 
   /** Returns the share of the run's operations by which the load is behind its pace. */
   #measureCredit(): number {
-    const { system, ops, lengthNs, countRemaining } = this.#options;
+    const { system, ops, lengthNs, estimate, countRemaining } = this.#options;
     if (this.#isFinishing) return 1;
-    const due = Math.min(1, (system.nowNs() - this.#startNs) / lengthNs) ** PACE_EXPONENT;
+    const share = estimate?.().share ?? Math.min(1, (system.nowNs() - this.#startNs) / lengthNs);
+    const due = share ** PACE_EXPONENT;
     return (1 - 2 * RESERVE_SHARE) * due - (ops - countRemaining()) / ops;
   }
 
@@ -220,7 +236,8 @@ export class HandoverLoad implements Pacer {
     const connected = this.#listUpdated();
     const mayBurst = !this.#awaitsUpdate && !this.#isQuiet && credit > BURST_SHARE;
     if (mayBurst && nowNs >= this.#nextBurstNs) this.#startBurst(connected, nowNs);
-    if (this.#burst.size === 0 && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
+    const mayProbe = this.#burst.size === 0 && this.#handover?.updates !== 0;
+    if (mayProbe && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
     for (const worker of this.#burst) if (worker.idle) this.#submit(worker, this.#generate(worker));
   }
 
@@ -256,18 +273,19 @@ export class HandoverLoad implements Pacer {
   }
 
   #startBurst(connected: readonly NodeClients[], nowNs: number): void {
-    const { random } = this.#options;
+    const { random, burstKeys } = this.#options;
     this.#nextBurstNs = nowNs + BURST_NS;
     this.#pickHotSlots();
     // The next handover may block every client of the burst, so one writer of each node stays out.
     const all = connected.flatMap(({ writers }) => writers.slice(writers.length > 2 ? 1 : 0));
-    const count = random.chance(1, 2) ? all.length : random.between(2, Math.max(2, all.length));
+    const takesAll = burstKeys !== undefined || random.chance(1, 2);
+    const count = takesAll ? all.length : random.between(2, Math.max(2, all.length));
     this.#burst = new Set(random.shuffle(all).slice(0, count));
   }
 
   #pickHotSlots(): void {
-    const { keys, random } = this.#options;
-    this.#hotSlots = Array.from({ length: random.between(1, MAX_HOT_KEYS) }, () =>
+    const { keys, random, burstKeys = MAX_HOT_KEYS } = this.#options;
+    this.#hotSlots = Array.from({ length: random.between(1, burstKeys) }, () =>
       keys.pickSlot(random),
     );
   }

@@ -35,6 +35,7 @@ export interface PlannedOperation extends Op {
 }
 
 const MIN_TICK_NS = 1e6;
+const PROGRESS_TICK_NS = 10e6;
 
 export function runClosedLoop(workers: readonly Worker[]): void {
   for (const worker of workers) worker.due = Number.POSITIVE_INFINITY;
@@ -77,6 +78,33 @@ export function paceInBursts(pool: PacerContext, bursts: readonly Burst[], endNs
       });
     },
     pickSlot: ({ random }) => (hotSlots.length > 0 ? random.pick(hotSlots) : undefined),
+  };
+}
+
+/** Stretches the bursts over a schedule of unknown length. `measureNs` returns the planned time that it has reached. */
+export function paceByProgress(
+  pool: PacerContext,
+  bursts: readonly Burst[],
+  measureNs: () => number,
+): Pacer {
+  const timers: { readonly ns: number; readonly fn: () => void }[] = [];
+  const at = (ns: number, fn: () => void): void => {
+    const index = timers.findLastIndex((timer) => timer.ns <= ns);
+    timers.splice(index + 1, 0, { ns, fn });
+  };
+  const inner = paceInBursts({ ...pool, at }, bursts, Infinity);
+  const tick = (): void => {
+    const nowNs = measureNs();
+    while ((timers[0]?.ns ?? Infinity) <= nowNs) timers.shift()?.fn();
+    pool.at(pool.nowNs() + PROGRESS_TICK_NS, tick);
+  };
+  return {
+    ...inner,
+    start() {
+      inner.start();
+      tick();
+    },
+    onFaultsDone: () => timers.splice(0).at(-1)?.fn(),
   };
 }
 

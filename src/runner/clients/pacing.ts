@@ -11,6 +11,9 @@ import type { Fault } from '../../nemesis/fault.ts';
 /** The strategy for spreading a run's operations over time. */
 export type Pacing = 'bursts' | 'handovers' | 'max' | { readonly opsPerSecond: number };
 
+/** Returns the share of a schedule of unknown length that is over, and the time that is probably left. */
+export type Estimate = () => { readonly share: number; readonly leftNs: number };
+
 /** A burst of operations, which starts `atNs` after the first operation of the run. */
 export interface Burst {
   readonly atNs: number;
@@ -39,6 +42,8 @@ export interface BurstOptions {
   readonly nodes: number;
   readonly ops: number;
   readonly keys: number;
+  /** If set, there are as many bursts as the operations allow, because the faults wait for them. */
+  readonly isDense?: boolean;
   /** Picks a random key slot according to the key distribution. */
   pickSlot(random: Random): number;
 }
@@ -54,7 +59,8 @@ export function planBursts(
   options: BurstOptions,
 ): Burst[] {
   const { clients, nodes, ops } = options;
-  const count = Math.max(Math.ceil(ops / (MEAN_BURST_OPS * clients)), 2 * faults.length, 1);
+  const least = options.isDense ? Math.floor(ops / (2 * nodes)) : 2 * faults.length;
+  const count = Math.max(Math.ceil(ops / (MEAN_BURST_OPS * clients)), least, 1);
   const times = burstTimes(random.split('times'), faults, endNs, count);
   const participants = Math.min(
     clients,

@@ -14,7 +14,7 @@ import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
-import { planOps, planTimeLimit } from './plan-limits.ts';
+import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
@@ -87,12 +87,14 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     workload: planWorkload(request, context, mix),
     clients: planClients(request, context, { count, pacing }, scale),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
+    ...planMinOps(request, nemesis, pacing),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),
     ...planMaxOutage(request),
     ...planOutlast(request, context),
     nemesis: nemesis.words,
     faults,
+    ...given({ sequences: nemesis.sequences, coverage: nemesis.coverage }),
     ...(nemesis.owed.length > 0 && { owedFaults: nemesis.owed }),
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
     skipped: nemesis.skipped,

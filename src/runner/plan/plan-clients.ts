@@ -14,6 +14,8 @@ import type { PlanRequest } from './plan-request.ts';
 const DEFAULT_CLIENTS = 5;
 /** Outages block most clients, so each node needs several readers and writers during handovers. */
 const HANDOVER_CLIENTS = '6n';
+/** A lost message blocks its key until it is retransmitted, so further keys give further chances in the same time. */
+const BURST_KEYS = 10;
 const CLIENT_TIMEOUT_MS = 1500;
 const MAX_CLIENT_TIMEOUT_MS = 5000;
 /** The operation rate of a long run with faults, at which every fault overlaps some operations. */
@@ -26,7 +28,8 @@ export function planClients(
   scale: number,
 ): Plan['clients'] {
   const timeoutMs = Math.round(planClientTimeout(request, context) * scale);
-  return { count, timeoutMs, pacing, ...(request.races && { races: true }) };
+  const bursts = pacing === 'handovers' && { burstKeys: BURST_KEYS };
+  return { count, timeoutMs, pacing, ...bursts, ...(request.races && { races: true }) };
 }
 
 export function planClientCount(

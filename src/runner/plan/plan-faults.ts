@@ -39,7 +39,7 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const isDefault = usesDefaultFaults(request.nemesis);
   if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
     remaining.push(...oweUnsupportedPartition(context));
-  return { words, faults, owed: remaining, skipped: schedule.skipped, untilHealed };
+  return { ...schedule, words, faults, owed: remaining, untilHealed };
 }
 
 /**

@@ -1,6 +1,11 @@
 /** Decides whether a run hands the majority over, and which faults and load may go with that. */
 import { given } from '../../base/given.ts';
-import { isSimulated, isThirdParty, ownsNodes } from '../../base/deployment-facts.ts';
+import {
+  isSimulated,
+  isThirdParty,
+  ownsNodes,
+  seesDiskWrites,
+} from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { listDataNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import { FAULT_KINDS, findFaultCaveat } from '../../nemesis/kinds.ts';
@@ -21,6 +26,8 @@ import { planMix, usesTransactions } from './plan-workload.ts';
 
 /** With a smaller share of reads, a handover would mostly wait for the workload to choose one. */
 const MIN_READ_SHARE = 0.1;
+/** A third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
+const FAST_FAILOVER_MS = 2000;
 
 /** Returns undefined if the run keeps the classic schedule, which heals the network after each fault. */
 export function planHandovers(
@@ -42,10 +49,12 @@ export function planHandovers(
   const isPlain = request.nemesis === undefined;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
+  const failoverMs = planFittedFailover(request, context);
+  const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
   return {
     replicas,
     bystanders: services?.groups.flat().filter((node) => !replicas.includes(node)) ?? [],
-    failoverNs: planFittedFailover(request, context) * 1e6,
+    failoverNs: failoverMs * 1e6,
     outlastNs: hasLeases
       ? (planFailover(request, context) ?? ASSUMED_FAILOVER_MS.thirdParty) * 1e6
       : 0,
@@ -54,6 +63,11 @@ export function planHandovers(
     awaitsRead: hasReads(request, context),
     delaysLinks: isPlain && canDelay && context.regions === undefined,
     crashAll: isPlain && data === 'disk' ? chooseCrash(request, context) : undefined,
+    steersLoad: canSteerLoad(request, context),
+    seesWrites: seesDiskWrites(context),
+    // At the highest rate, the load cannot wait for the faults.
+    rounds: request.timeLimitS === undefined && request.rate !== 'max' ? rounds : undefined,
+    ops: request.ops,
   };
 }
 

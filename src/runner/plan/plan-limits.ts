@@ -1,14 +1,18 @@
 /** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
 import type { Pacing } from '../clients/pacing.ts';
-import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { OPS_PER_SECOND } from './plan-clients.ts';
+import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlannedFaults } from './plan-faults.ts';
 import { requireInteger, requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const DEFAULT_OPS = 2000;
+/** The mean rate of the handover load, most of which goes to its bursts, and the time for which it is planned at most. */
+const HANDOVER_OPS_PER_SECOND = 400;
+const MAX_HANDOVER_SECONDS = 40;
 /** The operation count of a run that its time limit or its last fault ends first. */
 export const UNLIMITED_OPS = 1_000_000;
 /** The time allowed for the operations that remain after the last fault. */
@@ -20,7 +24,7 @@ const NODE_RECOVERY_MS = 60_000;
 export function planOps(
   request: PlanRequest,
   context: PlanContext,
-  { faults, untilHealed }: PlannedFaults,
+  { faults, untilHealed, coverage }: PlannedFaults,
   pacing: Pacing,
   userLimitS = 0,
 ): number {
@@ -35,16 +39,29 @@ export function planOps(
   }
   // Operations take longer across regions, and would otherwise continue long after the last fault.
   const slowdown = regionTimeScale(context.regions);
-  if (faults.length > 0)
-    return Math.ceil(Math.max(DEFAULT_OPS, OPS_PER_SECOND * userLimitS) / slowdown);
+  const expectedS = coverage && Math.min(MAX_HANDOVER_SECONDS, expectEndNs(faults, coverage) / 1e9);
+  // Payloads would fill the store at the higher rate.
+  const isFast = pacing === 'handovers' && !request.valueBytes;
+  const planned = (isFast ? HANDOVER_OPS_PER_SECOND : OPS_PER_SECOND) * (expectedS ?? userLimitS);
+  if (faults.length > 0) return Math.ceil(Math.max(DEFAULT_OPS, planned) / slowdown);
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
+}
+
+/** Without `--ops`, a run that ends by coverage plans more operations than it must have. */
+export function planMinOps(
+  { ops }: PlanRequest,
+  { coverage }: PlannedFaults,
+  pacing: Pacing,
+): Pick<Plan, 'minOps'> {
+  if (ops !== undefined || coverage === undefined) return {};
+  return { minOps: typeof pacing === 'object' ? 0 : DEFAULT_OPS };
 }
 
 /** Returns the time limit in milliseconds. `--time-limit` does not apply to a rolling upgrade, which must finish. */
 export function planTimeLimit(
   { timeLimitS, ops }: PlanRequest,
   { upgrade }: PlanContext,
-  { faults, untilHealed }: PlannedFaults,
+  { faults, untilHealed, coverage }: PlannedFaults,
 ): number {
   const awaited = faults.filter(({ kind }) => kind === 'upgrade' || untilHealed);
   const recoveryMs = NODE_RECOVERY_MS * awaited.flatMap((fault) => fault.nodes).length;
@@ -53,6 +70,6 @@ export function planTimeLimit(
   const endMs = Math.ceil(scheduleEndNs(faults) / 1e6);
   const remainderMs = endMs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
   // The schedule is as long as the requested operations need, but the outages of handovers hold most of them back.
-  const heldBackMs = ops !== undefined && hasHandovers(faults) ? endMs : 0;
+  const heldBackMs = ops !== undefined && hasHandovers(faults) && !coverage ? endMs : 0;
   return recoveryMs + endMs + heldBackMs + remainderMs;
 }

@@ -10,7 +10,7 @@ import type { Build, Upgrade } from '../../cluster/runtime.ts';
 import type { PlannedOperation } from '../clients/pacers.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
-import type { Fault, Schedule } from '../../nemesis/fault.ts';
+import type { CoverageGoal, Fault, MoveSequence, Schedule } from '../../nemesis/fault.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
 import type { Regions } from '../../cluster/regions/regions.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -133,6 +133,8 @@ export interface Plan {
     readonly pacing: Pacing;
     /** If set, several clients periodically update one key at the same moment. */
     readonly races?: true;
+    /** If set, a burst between handovers has all its writers, on up to this many keys. */
+    readonly burstKeys?: number;
     /** If set, the load is arranged to make operations collide with each other and with faults. */
     readonly colliding?: true;
     /** If set, each kind of operation is first tried alone, on a key outside of the history. */
@@ -174,6 +176,8 @@ export interface Plan {
     readonly schedules?: readonly StepSchedule[];
   };
   readonly ops: number;
+  /** If set, the load ends with the faults once it has this many operations. */
+  readonly minOps?: number;
   readonly timeLimitMs: number;
   /** If set, the load ends shortly after the last fault has been healed. */
   readonly untilHealed?: true;
@@ -184,6 +188,10 @@ export interface Plan {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
+  /** The sequences of moves that the handovers attempt, or cannot. */
+  readonly sequences?: readonly MoveSequence[];
+  /** If set, the handovers end once the run has this coverage. */
+  readonly coverage?: CoverageGoal;
   /** The faults that must take effect, including those that did not fit into `faults`. Older plans lack them. */
   readonly owedFaults?: readonly OwedFault[];
   /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */

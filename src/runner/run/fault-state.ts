@@ -1,4 +1,5 @@
 /** The state of each fault while a schedule is executed. */
+import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultRecord } from './fault-record.ts';
 
@@ -14,6 +15,8 @@ export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } 
   cutShort: boolean;
   /** Whether the next fault in the sequence has been scheduled. */
   continued: boolean;
+  /** Set once a handover has met an end condition other than its limit. */
+  isHandedOver?: true;
 };
 
 export function initialState(fault: Fault): FaultState {
@@ -37,6 +40,12 @@ export function initialState(fault: Fault): FaultState {
 
 export function isActive({ state }: FaultState): boolean {
   return state !== 'planned' && state !== 'off';
+}
+
+/** Returns whether an active fault may have crashed a node, or a particular one, that has not restarted yet. */
+export function isCrashed({ fault, nodes }: FaultState, node?: NodeName): boolean {
+  const crashes = ['kill', 'power', 'disk'].includes(fault.kind);
+  return crashes && (node === undefined || nodes.includes(node));
 }
 
 /**

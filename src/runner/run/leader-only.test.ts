@@ -83,7 +83,9 @@ function plan(seed: number, clients: Partial<Plan['clients']>, more: Partial<Pla
     nodes: NODES,
     leaderOnly: true,
     ops: 2000,
-    faults: numberFaults(buildHandoverSchedule(random(seed), ['partition'], period, options)),
+    faults: numberFaults(
+      buildHandoverSchedule(random(seed), ['partition'], period, options).faults,
+    ),
     clients: { count: 30, timeoutMs: 1500, pacing: 'handovers', ...clients },
     ...more,
   });

@@ -4,7 +4,7 @@ import { random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import {
   type Adapter,
   adaptCounters,
@@ -14,7 +14,7 @@ import {
 import { ClientPool, type ClientPoolOptions } from '../clients/client-pool.ts';
 import { guardWorkload } from '../clients/guard-workload.ts';
 import { KeyPool } from '../clients/key-pool.ts';
-import { sampleFaults } from '../clients/pacing.ts';
+import { type Estimate, sampleFaults } from '../clients/pacing.ts';
 import { type Access, type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -23,6 +23,7 @@ import type { OwnLoad, RunExtension } from './run-extension.ts';
 import { Tally } from './tally.ts';
 
 export interface LoadOptions extends Required<Pick<ClientPoolOptions, 'onDone' | 'isFaulty'>> {
+  readonly estimate?: Estimate;
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
@@ -88,7 +89,9 @@ export class Load {
       ops: plan.operations?.length ?? plan.ops,
       operations: plan.operations,
       faults: listBurstFaults(plan),
-      endNs: scheduleEndNs(plan.faults),
+      minOps: plan.operations === undefined ? plan.minOps : undefined,
+      endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : scheduleEndNs(plan.faults),
+      estimate: plan.coverage && options.estimate,
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => this.#take(event, invocation),
     });
@@ -149,7 +152,9 @@ export class Load {
 }
 
 /** The built-in workloads keep a burst for every fault, so that their stored plans replay unchanged. */
-function listBurstFaults({ faults, workload, ops, nodes }: Plan): Plan['faults'] {
+function listBurstFaults({ faults, workload, ops, nodes, coverage }: Plan): Plan['faults'] {
+  // The planned times of the handovers say nothing about a run that ends by coverage.
+  if (coverage !== undefined) return [];
   const isSampled = workload.module !== undefined && hasHandovers(faults);
   return isSampled ? sampleFaults(faults, ops, nodes.length) : faults;
 }

@@ -1,5 +1,5 @@
 /** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
-import { count, duration, plural } from '../../base/format.ts';
+import { count, duration, joinList, plural } from '../../base/format.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
@@ -7,6 +7,7 @@ import { findUnmet, type Obligation } from '../obligations/obligation.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
 import type { Plan } from '../plan/plan.ts';
 import { measureFaultMs } from './fault-record.ts';
+import { listUntried } from './coverage.ts';
 import { countHandovers } from './conditions/takeover.ts';
 import type { RunEvents } from './unknown-reasons.ts';
 
@@ -24,6 +25,8 @@ export interface Requirements {
   /** Whether another node can take over from the leader. */
   readonly canFailOver?: boolean | undefined;
   readonly hasHandovers?: boolean | undefined;
+  /** The schedule, and the coverage that was to end it. */
+  readonly schedule?: Pick<Plan, 'faults' | 'coverage'>;
 }
 
 /** Fewer updates than this, or a smaller share of those that got a response, rarely expose a bug. */
@@ -31,6 +34,7 @@ const MIN_UPDATES = 20;
 const MIN_SHARE = 0.05;
 const MIN_CONTENDED = 5;
 const MIN_FAILED_UPDATES = 20;
+const MIN_HANDOVERS = 3;
 
 export function listUnmet(run: RunEvents, requirements: Requirements): Obligation[] {
   const planned = run.faults.map(({ fault }) => fault);
@@ -43,6 +47,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   const exercise = [
     checkVacuity(run, requirements) ?? checkUpdates(run, requirements) ?? checkLastUpdates(run),
     checkHandovers(run, requirements) ??
+      checkCoverage(run, requirements) ??
       checkFaultLength(run, requirements) ??
       checkFailover(run, requirements),
   ];
@@ -126,11 +131,34 @@ function checkHandovers(
   { faults }: RunEvents,
   { canFailOver, hasHandovers }: Requirements,
 ): Obligation | undefined {
-  if (hasHandovers !== true || canFailOver !== true || countHandovers(faults) > 0) return undefined;
+  const handovers = countHandovers(faults);
+  if (hasHandovers !== true || canFailOver !== true || handovers >= MIN_HANDOVERS) return undefined;
   return describeShortfall(
-    'no majority served an update and a read while the other nodes were cut off',
+    handovers === 0
+      ? 'no majority served an update and a read while the other nodes were cut off'
+      : `only ${plural(handovers, 'handover')} succeeded`,
     'set --failover to the time that the system needs, and allow for it in --time-limit and --ops',
   );
+}
+
+function checkCoverage(
+  { faults, interrupted }: RunEvents,
+  { schedule }: Requirements,
+): Obligation | undefined {
+  if (schedule?.coverage === undefined) return undefined;
+  const { handovers, limitNs } = schedule.coverage;
+  const required = schedule.faults.filter(({ handover }) => handover).slice(0, handovers);
+  const names = required.flatMap(({ handover }) => handover?.completes ?? []);
+  const untried = listUntried(names, faults).map((name) => `"${name}"`);
+  if (untried.length === 0) return undefined;
+  const moves = `the moves ${joinList(untried)}`;
+  if (interrupted) return describeShortfall(`the run ended before ${moves}`, 'let it finish');
+  return faults.some(({ stopNs = 0 }) => stopNs >= limitNs)
+    ? describeShortfall(
+        `the faults reached their limit of ${duration(Math.round(limitNs / 1e6))} before ${moves}`,
+        'raise --failover, with which the limit grows',
+      )
+    : describeShortfall(`the load ended before ${moves}`, 'raise --ops');
 }
 
 function checkFailover(

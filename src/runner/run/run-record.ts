@@ -6,6 +6,7 @@ import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import type { Reaction, SystemEvent } from '../../cluster/system.ts';
 import type { NotRecovered } from './await-serving.ts';
+import type { CoverageProgress } from './coverage.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
 import type { LostHost } from './lost-hosts.ts';
@@ -55,6 +56,8 @@ export interface Progress {
   readonly timeNs: number;
   readonly tally: Tally;
   readonly faults: readonly FaultRecord[];
+  /** It is set if the faults end by coverage. */
+  readonly coverage?: CoverageProgress | undefined;
   readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
   /** The progress of the phase that precedes the load, while that lasts. `name` is the plural of its unit. */
   readonly opening?:

@@ -107,7 +107,11 @@ export class Runner {
       extensions,
       isFaulty: () => this.#isFaulty(),
       onEvent: (event, access, invocation) => this.#onOperation(event, access, invocation),
-      onDone: () => this.#onWorkDone('clients'),
+      estimate: () => this.#nemesis.coverage?.measure() ?? { share: 1, leftNs: 0 },
+      onDone: () => {
+        this.#nemesis.onLoadDone?.();
+        this.#onWorkDone('clients');
+      },
       onMistake: (error) => this.#abort(error),
     });
     const { system } = options;
@@ -357,13 +361,14 @@ export class Runner {
       undo,
       recorder,
       faults: plan.faults,
+      coverage: plan.coverage,
       earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
         if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
-        this.#load.clients.pacer.onFaultsDone?.();
+        this.#load.clients.onFaultsDone();
         this.#onWorkDone('nemesis');
       },
     });
@@ -467,6 +472,7 @@ export class Runner {
       timeNs: clock.nowNs(),
       tally: this.#load.tally,
       faults: this.#nemesis.records,
+      coverage: this.#nemesis.coverage?.measure(),
       status: this.#monitor.status,
       opening: this.#extensions.find((each) => each.open)?.describeOpening?.(),
       followed: onlineChecker?.idle === false ? onlineChecker.progress : undefined,

@@ -48,6 +48,15 @@ export class Sequences {
     return end < 0 ? later : later.slice(0, end);
   }
 
+  /** Returns the handover that a fault accompanies, or else the fault itself. */
+  findHandover(entry: FaultState): FaultState {
+    const { entries } = this.#run;
+    if (!entry.fault.accompanies) return entry;
+    return (
+      entries.slice(0, entries.indexOf(entry)).findLast(({ fault }) => fault.handover) ?? entry
+    );
+  }
+
   /** Schedules the companions of a handover that has just been injected. */
   scheduleCompanions(entry: FaultState): void {
     for (const companion of this.listCompanions(entry))

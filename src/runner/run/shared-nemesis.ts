@@ -13,6 +13,9 @@ export interface RunNemesis extends Pick<
   ready?(): Promise<void>;
   /** Only a run that has the cluster to itself can suspend the faults. */
   suspend?: NemesisRun['suspend'];
+  /** Only such a run ends by coverage. */
+  readonly coverage?: NemesisRun['coverage'];
+  onLoadDone?: NemesisRun['onLoadDone'];
   /** Whether another run observes the cluster on behalf of this one. */
   readonly isFollower?: boolean;
 }

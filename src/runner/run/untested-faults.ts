@@ -1,9 +1,11 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
 import { ownsNodes } from '../../base/deployment-facts.ts';
+import { joinList } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
 import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
 import { findModeTarget, hasDynamicQuorum, type PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
+import { listUntried } from './coverage.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 /** Returns the supported or owed kinds that never took effect, after the services that never restarted although others did. */
@@ -34,7 +36,28 @@ export function listUntestedFaults(
     ...neverRestarted.map((node) => `restart of ${node}`),
     ...kinds,
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
+    ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
     ...listUndeclared(plan, context),
+  ];
+}
+
+/** Returns the sequences of moves that were impossible or did not fit, and their crash if it never took effect. */
+function listUntestedMoves(
+  { sequences = [], faults: planned }: Plan,
+  faults: readonly FaultRecord[],
+): string[] {
+  const untried = sequences.filter(({ name }) => listUntried([name], faults).length > 0);
+  const groups = Map.groupBy(untried, ({ obstacle }) => obstacle ?? 'the run was too short');
+  const lacksCrash =
+    !untried.some(({ obstacle }) => obstacle === undefined) &&
+    planned.some(({ afterWrites }) => afterWrites) &&
+    !faults.some(({ fault, bitten }) => fault.afterWrites && bitten);
+  return [
+    ...Array.from(groups, ([reason, group]) => {
+      const names = joinList(group.map(({ name }) => `"${name}"`));
+      return `the moves ${names} (${reason})`;
+    }),
+    ...(lacksCrash ? ['a crash after a disk write (none was observed in the data directory)'] : []),
   ];
 }
 

@@ -7,7 +7,7 @@ import { getSignature } from '../../checkers/signature.ts';
 import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Target } from '../../cluster/target.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
@@ -21,7 +21,8 @@ export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'kn
 }
 
 export function cutRun(run: RunToCut): CutRun[] {
-  const { plan, history, target, knobs, logPatterns } = run;
+  const { history, target, knobs, logPatterns } = run;
+  const plan = withFixedLength(run.plan, history);
   const recorded = readSteps(plan, history.nemesis);
   const schedule = hasHandovers(plan.faults) ? plan.faults : undefined;
   const steps = schedule === undefined ? recorded : summarizeHandovers(recorded);
@@ -48,6 +49,21 @@ export function cutRun(run: RunToCut): CutRun[] {
       signatures: [...new Set([anomaly, ...anomalies].map(getSignature))],
     };
   });
+}
+
+/** A trial has a fixed budget, so a schedule that ends by coverage gets the time that it took in the run. */
+function withFixedLength(original: Plan, { nemesis }: History): Plan {
+  const { coverage, minOps: _, sequences: __, ...plan } = original;
+  if (coverage === undefined) return plan;
+  const endNs = Math.max(expectEndNs(plan.faults, coverage), nemesis.at(-1)?.time ?? 0);
+  const faults = plan.faults.map(({ untilLast, ...fault }) => ({
+    ...fault,
+    ...(untilLast && { forNs: endNs - fault.atNs }),
+    ...(fault.deadlineNs !== undefined && { deadlineNs: endNs }),
+  }));
+  // A steady rate has operations for the whole limit.
+  const share = typeof plan.clients.pacing === 'object' ? endNs / coverage.limitNs : 1;
+  return { ...plan, faults, ops: Math.ceil(plan.ops * share) };
 }
 
 /**

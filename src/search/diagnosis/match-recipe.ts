@@ -43,8 +43,9 @@ function covers(step: Step, needed: Step | undefined): boolean {
   return hasKind && (step.shape === needed.shape || isWider) && hasMoment(step, needed);
 }
 
-function hasMoment({ atStep, maintenance }: Step, needed: Step): boolean {
+function hasMoment({ atStep, maintenance, afterWrites }: Step, needed: Step): boolean {
   return (
+    (needed.afterWrites === undefined || afterWrites !== undefined) &&
     (needed.atStep === undefined || needed.atStep.step === atStep?.step) &&
     (needed.maintenance === undefined || needed.maintenance === maintenance)
   );

@@ -33,7 +33,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
   // The end of the run may have cut the fault short.
   const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
-  const { awaitsRestart, awaitsServices, checksRecovery } = planned ?? {};
+  const { awaitsRestart, awaitsServices, checksRecovery, afterWrites } = planned ?? {};
   const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
@@ -47,7 +47,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     atNs: start.time,
     forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
-    ...given({ awaitsRestart, awaitsServices, checksRecovery }),
+    ...given({ awaitsRestart, awaitsServices, checksRecovery, afterWrites }),
     ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover }),
     ...given({ atStep: readTrigger(start, planned), maintenance }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),

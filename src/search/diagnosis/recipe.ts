@@ -58,8 +58,9 @@ export interface CutRun {
 }
 
 /** Returns a name such as `kill:one`. */
-export function nameShape({ kind, shape, handover }: Fault): string {
+export function nameShape({ kind, shape, handover, afterWrites }: Fault): string {
   if (handover !== undefined) return 'handovers';
+  if (afterWrites !== undefined) return `${kind}:${shape} after a disk write`;
   return kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
 }
 

@@ -36,6 +36,8 @@ const CONTENDED = {
 };
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
+const PLAIN_ROUND_S = 18;
+const PLAIN_FAILOVERS = 8;
 const PLAIN_FAULTS = ['partition', 'kill', 'pause'];
 const BASIC_FAULTS = [...PLAIN_FAULTS, 'power'];
 const OPENING_FAULTS = ['kill', 'partition', 'pause'];
@@ -93,14 +95,28 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
 }
 
 /** Returns the run of a plain `hermes fuzz`, if it has handovers and the default mode tolerates its faults. */
-function listPlainRounds({ fixed, workloads, nodeCounts, plainWorkload }: SearchSpace): Round[] {
+function listPlainRounds(space: SearchSpace): Round[] {
+  const { fixed, workloads, nodeCounts, plainWorkload, failoverMs } = space;
   const workload = workloads.find(({ name }) => name === plainWorkload);
   const [mode] = workload?.modes ?? [];
   const tolerated = PLAIN_FAULTS.filter((kind) => mode?.faults.includes(kind));
   const { nemesis = tolerated.length < PLAIN_FAULTS.length ? tolerated : undefined } = fixed;
   if (mode === undefined || isHeavy(fixed) || !allowsHandovers(nemesis)) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
-  return [[given({ mode: mode.name, nodes, ...given(fixed), workload: plainWorkload, nemesis })]];
+  // A round has a fixed budget, so it does not end by coverage.
+  const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil((PLAIN_FAILOVERS * failoverMs) / 1000));
+  return [
+    [
+      given({
+        mode: mode.name,
+        nodes,
+        timeLimitS,
+        ...given(fixed),
+        workload: plainWorkload,
+        nemesis,
+      }),
+    ],
+  ];
 }
 
 export function hasFaults([{ nemesis }]: Round): boolean {

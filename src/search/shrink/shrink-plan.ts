@@ -33,7 +33,7 @@ export interface ShrinkPlanOptions {
  * move whenever operations are removed.
  */
 export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
-  const { adaptive, ...rest } = plan;
+  const { adaptive, coverage: _, sequences: __, minOps: ___, ...rest } = plan;
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
   if (!isAdaptive && !hasHandovers(plan.faults)) return plan;
   const faults = plan.faults.flatMap(

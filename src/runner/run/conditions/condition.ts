@@ -19,9 +19,18 @@ export interface Condition {
 export interface ConditionContext {
   readonly system: Pick<
     System,
-    'nodes' | 'nowNs' | 'at' | 'onMessage' | 'leader' | 'listLeaders' | 'settled'
+    | 'nodes'
+    | 'nowNs'
+    | 'at'
+    | 'onMessage'
+    | 'onDiskWrite'
+    | 'disks'
+    | 'leader'
+    | 'listLeaders'
+    | 'settled'
   >;
   readonly entries: readonly FaultState[];
+  listActive(): FaultState[];
   nowNs(): number;
   /** Sets a timer, which is cancelled when the faults stop. */
   at(ns: number, fn: () => void): void;

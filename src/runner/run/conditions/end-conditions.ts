@@ -1,18 +1,24 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
-import type { FaultState } from '../fault-state.ts';
+import { type FaultState, isCrashed } from '../fault-state.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 import type { Reactions } from './reactions.ts';
 import { whenTakenOver } from './takeover.ts';
 
-/** `handOver` starts the next handover before it heals this one. */
+/** A handover continues for this long after a crash, so that the last messages of the node arrive. */
+const IN_FLIGHT_NS = 40e6;
+const RESTART_POLL_NS = 50e6;
+
+/** `handOver` starts the next handover before it heals this one, or the one that the fault accompanies. */
 export function createEndConditions(
   entry: FaultState,
   run: ConditionContext,
   reactions: Reactions,
   { heal, handOver }: Record<'heal' | 'handOver', () => void>,
 ): Condition[] {
-  const { adaptive, handover } = entry.fault;
+  const { adaptive, handover, afterWrites } = entry.fault;
   const conditions = [whenElapsed(entry, run, heal)];
+  if (afterWrites !== undefined) conditions.push(whenCrashed(entry, run, handOver));
+  if (handover?.maxNs !== undefined) conditions.push(whenBriefElapsed(entry, run, handOver));
   if (adaptive !== undefined) conditions.push(whenReacted(entry, reactions, heal));
   if (handover !== undefined) conditions.push(whenTakenOver(entry, run, handOver));
   return conditions;
@@ -21,12 +27,35 @@ export function createEndConditions(
 /** A fault that starts on schedule also ends on schedule, and any other one keeps its length. */
 function whenElapsed(entry: FaultState, run: ConditionContext, heal: () => void): Condition {
   const arm = (startNs: number): void => {
-    const { after, sequence, atNs, forNs } = entry.fault;
+    const { after, sequence, atNs, forNs, untilLast } = entry.fault;
     const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
     if (entry.cutShort) heal();
-    else run.at((isOnSchedule ? atNs : startNs) + forNs, heal);
+    else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, heal);
   };
   return { arm };
+}
+
+/** No election can succeed while a node of the majority restarts, so that time does not count. */
+function whenBriefElapsed(entry: FaultState, run: ConditionContext, end: () => void): Condition {
+  const arm = (fromNs: number): void => {
+    if (entry.state !== 'on') return;
+    const isRestarting = run
+      .listActive()
+      .some((each) => each.state === 'stopping' && isCrashed(each));
+    if (isRestarting) run.at(run.nowNs() + RESTART_POLL_NS, () => arm(run.nowNs()));
+    else run.at(fromNs + (entry.fault.handover?.maxNs as number), end);
+  };
+  return { arm };
+}
+
+/** A disk fault crashes its node only at the next sync, which the clients see as a lost connection. */
+function whenCrashed(entry: FaultState, run: ConditionContext, end: () => void): Condition {
+  if (entry.fault.kind !== 'disk') return { arm: () => run.at(run.nowNs() + IN_FLIGHT_NS, end) };
+  return {
+    observe({ node = '', error }) {
+      if (entry.nodes.includes(node) && error === 'connection lost') run.at(run.nowNs(), end);
+    },
+  };
 }
 
 function whenReacted(entry: FaultState, reactions: Reactions, heal: () => void): Condition {

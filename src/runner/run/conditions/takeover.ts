@@ -24,13 +24,18 @@ export function whenTakenOver(
   let hasRead = handover.awaitsRead !== true;
   // Behind a proxy, a response does not show which side has served it.
   let servesCutOff = connected.length === run.system.nodes.length;
+  let takeoverNs = Infinity;
   let isMet = false;
   const check = (elapsedNs: number): void => {
-    if (updates > 0 && hasRead)
+    if (updates > 0 && hasRead && takeoverNs === Infinity) {
+      takeoverNs = elapsedNs;
       entry.counters = { takeoverMs: Math.round(elapsedNs / 1e6), ...entry.counters };
+    }
+    const isLate = elapsedNs - takeoverNs >= (handover.updatesNs ?? Infinity);
+    const hasUpdates = updates >= handover.updates || isLate;
     // If the old leader may have acknowledged every update, the other nodes get the time to replace it.
     const minNs = Math.max(handover.minNs, servesCutOff ? handover.holdNs : 0);
-    isMet = hasRead && updates >= handover.updates && silent.size === 0 && elapsedNs >= minNs;
+    isMet = hasRead && hasUpdates && silent.size === 0 && elapsedNs >= minNs;
     if (isMet) run.at(run.nowNs() + LAST_READS_NS, end);
   };
   return {

@@ -1,0 +1,91 @@
+/** Measures how far a run has come towards the coverage that ends its faults, and estimates the rest. */
+import type { HistoryEvent } from '../../history/event.ts';
+import type { CoverageGoal, Fault } from '../../nemesis/fault.ts';
+import type { Access } from '../clients/updates.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+export interface CoverageProgress {
+  /** The handovers that have ended, and the updates that were acknowledged since the first fault began. */
+  readonly handovers: number;
+  readonly updates: number;
+  readonly leftNs: number;
+  /** The estimated share of the faults that is over. It never decreases. */
+  readonly share: number;
+}
+
+/** The planned duration of a handover counts like this many measured ones, so that the estimate does not jump. */
+const PRIOR_WEIGHT = 6;
+
+/** Returns those of the sequences whose last move has never begun. */
+export function listUntried(names: readonly string[], faults: readonly FaultRecord[]): string[] {
+  const isTried = (name: string): boolean =>
+    faults.some(
+      ({ fault, startNs }) => fault.handover?.completes === name && startNs !== undefined,
+    );
+  return [...new Set(names)].filter((name) => !isTried(name));
+}
+
+export class Coverage {
+  readonly #goal: CoverageGoal;
+  readonly #nowNs: () => number;
+  /** The planned start of the first handover. */
+  readonly #fromNs: number;
+  #hasBegun = false;
+  #handovers = 0;
+  #lastEndNs: number;
+  #updates = 0;
+  #share = 0;
+  #measuredNs = 0;
+
+  /** `nowNs` returns the time since the start of the schedule. */
+  constructor(goal: CoverageGoal, faults: readonly Fault[], nowNs: () => number) {
+    this.#goal = goal;
+    this.#nowNs = nowNs;
+    this.#fromNs = this.#lastEndNs = faults.find(({ handover }) => handover)?.atNs ?? 0;
+  }
+
+  get isReached(): boolean {
+    const { handovers, updates, minNs } = this.#goal;
+    return this.#handovers >= handovers && this.#updates >= updates && this.#nowNs() >= minNs;
+  }
+
+  onFaultStart(): void {
+    this.#hasBegun = true;
+  }
+
+  onHandoverEnd(): void {
+    this.#handovers += 1;
+    this.#lastEndNs = this.#nowNs();
+  }
+
+  observe({ type }: HistoryEvent, access: Access): void {
+    if (this.#hasBegun && type === 'ok' && access === 'update') this.#updates += 1;
+  }
+
+  /** Called when the faults have ended. */
+  finish(): void {
+    this.#share = 1;
+  }
+
+  measure(): CoverageProgress {
+    const nowNs = this.#nowNs();
+    const leftNs = this.#share === 1 ? 0 : this.#estimateLeftNs(nowNs);
+    const stepNs = nowNs - this.#measuredNs;
+    if (stepNs > 0) this.#share += ((1 - this.#share) * stepNs) / (leftNs + stepNs);
+    this.#measuredNs = nowNs;
+    return { handovers: this.#handovers, updates: this.#updates, leftNs, share: this.#share };
+  }
+
+  #estimateLeftNs(nowNs: number): number {
+    const { handovers, updates, minNs, handoverNs, limitNs } = this.#goal;
+    const spentNs = this.#lastEndNs - this.#fromNs;
+    const meanNs = (PRIOR_WEIGHT * handoverNs + spentNs) / (PRIOR_WEIGHT + this.#handovers);
+    // The updates of the first handovers are too few to predict from, because most handovers end with their first.
+    const isRateKnown = this.#handovers >= handovers / 2;
+    const forUpdates = isRateKnown ? (this.#handovers * updates) / Math.max(1, this.#updates) : 0;
+    const remaining = Math.max(1, Math.max(handovers, forUpdates) - this.#handovers);
+    const currentNs = Math.min(nowNs - this.#lastEndNs, meanNs / 2);
+    const leftNs = Math.max(remaining * meanNs - currentNs, minNs - nowNs);
+    return Math.min(leftNs, Math.max(meanNs / 2, limitNs - nowNs));
+  }
+}
