@@ -20,6 +20,7 @@ import {
   type OwnedSupervisor,
 } from './supervisor/supervisor-client.ts';
 import { awaitRecovery } from './await-recovery.ts';
+import { findDataMembers } from './data-members.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { watchWrites } from './local/watch-writes.ts';
 import { type LoginOptions, Logins } from './logins.ts';
@@ -73,6 +74,8 @@ export class ClusterSystem implements System {
   readonly #startedAt = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
   readonly #activeFaults = new Map<number, Fault>();
+  /** The members outside `--address` that `settled` also checks. */
+  #dataMembers: readonly NodeInfo[] = [];
   #stopped: Promise<{ left: readonly string[] }> | undefined;
   /** Cancels the wait for a node that never recovers, which would otherwise keep this process alive. */
   readonly #stopping = new AbortController();
@@ -115,6 +118,16 @@ export class ClusterSystem implements System {
 
   listLeaders(): Promise<NodeName[]> {
     return listLeaders(this.#options.target, this.infos, this.#options.client);
+  }
+
+  async includeDataMembers(ms: number): Promise<void> {
+    const { target, client } = this.#options;
+    const { signal } = this.#stopping;
+    const { reached, skipped } = await findDataMembers(target, this.infos, client, ms, signal);
+    this.#dataMembers = reached;
+    if (skipped.length === 0) return;
+    const text = `handovers do not wait for ${skipped.join(', ')}, which the client could not query`;
+    this.#emit({ type: 'note', text });
   }
 
   nowNs(): number {
@@ -352,7 +365,7 @@ export class ClusterSystem implements System {
     // The run may have ended before the last fault's wait for recovery did.
     const recovery = this.#awaitRecovery(ms);
     const signal = AbortSignal.any([abortAfter(ms), this.#stopping.signal]);
-    untilSettled(this.#options.target, this.infos, signal).then(
+    untilSettled(this.#options.target, [...this.infos, ...this.#dataMembers], signal).then(
       async () => done(await recovery),
       (error: Error) => done(error.message),
     );

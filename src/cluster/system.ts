@@ -56,6 +56,11 @@ export interface System {
    * is present only if the target has `settled`.
    */
   settled?(ms: number, done: (why: string | undefined) => void): void;
+  /**
+   * Extends `settled` to the members of a project that store data but are not in `--address`, if they settle within `ms`
+   * milliseconds of the others. It must be called before the first fault. A simulated system does not have it.
+   */
+  includeDataMembers?(ms: number): Promise<void>;
   /** Waits up to `ms` milliseconds for the nodes to be ready, and resolves with those that are not. A simulated system does not have it. */
   awaitReady?(nodes: readonly NodeName[], ms: number): Promise<NodeName[]>;
   onEvent(fn: (event: SystemEvent) => void): void;
