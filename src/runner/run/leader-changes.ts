@@ -32,16 +32,28 @@ export class LeaderPoll {
     return terms.length === 0 ? undefined : terms.length - 1;
   }
 
+  /**
+   * Must be called before the first fault. A system that has no leader then is not polled again: all its nodes accept
+   * writes, as in Galera, and a lone survivor would be mistaken for its leader.
+   */
   start(): void {
+    this.#poll(true);
+  }
+
+  #poll(isFirst = false): void {
     const system = this.#system;
     if (this.#stopped) return;
     const timeNs = this.#clock.nowNs();
     void system
       .leader?.()
-      .catch(() => undefined)
       .then((leader) => {
         if (leader !== undefined) this.#samples.push({ leader, timeNs });
-        if (!this.#stopped) system.at(system.nowNs() + POLL_INTERVAL_NS, () => this.start());
+        // A slow response may only mean that the request to the leader timed out.
+        else if (isFirst && this.#clock.nowNs() - timeNs < POLL_INTERVAL_NS) this.stop();
+      })
+      .catch(() => {})
+      .then(() => {
+        if (!this.#stopped) system.at(system.nowNs() + POLL_INTERVAL_NS, () => this.#poll());
       });
   }
 
