@@ -82,6 +82,8 @@ export interface Handover {
   readonly maxNs?: number;
   /** If set, the nodes have only this long after their takeover to acknowledge the remaining updates. */
   readonly updatesNs?: number;
+  /** If set, the nodes that are cut off get as many updates as possible, and the others as few operations. */
+  readonly floods?: true;
   /** The name of the sequence of moves that ends with this handover. */
   readonly completes?: string;
 }

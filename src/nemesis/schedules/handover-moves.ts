@@ -17,6 +17,8 @@ export interface Move {
   readonly crashesAfter?: number;
   /** If set, the nodes that are cut off are not paused, so that a deposed leader keeps accepting updates. */
   readonly keepsRunning?: true;
+  /** If set, the nodes that are cut off get enough updates for a deposed leader to have the longest log. */
+  readonly floods?: true;
   /** The name of the sequence whose last move this is. */
   readonly completes?: string;
 }
@@ -43,13 +45,13 @@ const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
   'crash during catch-up': [{ updates: 'many' }, { swingsBack: true, crashesAfter: 1 }],
   // Two leaders in turn get updates only after they are cut off, and then the first one returns.
   'leaders without updates': [
-    { keepsRunning: true },
+    { keepsRunning: true, floods: true },
     { updates: 'none' },
     { updates: 'none' },
     { swingsBack: true },
   ],
   // One node votes for two leaders in turn, but crashes before it has the data of either.
-  'crash during elections': [{}, { crashesAfter: 0 }, { crashesAfter: 1 }, { swingsBack: true }],
+  'crash during elections': [{ floods: true }, { crashesAfter: 0 }, { crashesAfter: 1 }, { swingsBack: true }],
 };
 
 export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;

@@ -102,7 +102,7 @@ test.each([
   [KINDS, { data: undefined }, 'does not declare'],
   [['partition'], {}, 'kill is not among'],
 ] as const)('with %j and %j, the crash of a move is "%s"', (kinds, more, expected) => {
-  const [{ options }] = drawSchedules(1);
+  const { options } = [...drawSchedules(1)][0]!;
   const durable = { data: 'disk', crashAll: 'kill', seesWrites: true, rounds: 1 } as const;
   const period = { fromNs: 0, toNs: 13e9 };
   const { faults, sequences } = buildHandoverSchedule(random(1), kinds, period, {

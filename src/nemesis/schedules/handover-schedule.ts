@@ -237,7 +237,7 @@ function describeMove(
     holdNs: Math.round(HOLD_FAILOVERS * failoverNs),
     ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
     ...(isBrief(move) && { minNs: 0, maxNs: Math.round(BRIEF_FAILOVERS * failoverNs) }),
-    ...given({ completes: move.completes }),
+    ...given({ floods: move.floods, completes: move.completes }),
   };
 }
 

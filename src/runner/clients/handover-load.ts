@@ -148,10 +148,12 @@ export class HandoverLoad implements Pacer {
     for (const clients of this.#nodes) {
       const isCutOff = cutOff.includes(clients.node);
       clients.awaitedKey = isCutOff ? undefined : this.#written.at(-1);
-      clients.keys = isCutOff ? [] : [...earlier];
+      // A read may also lengthen the log.
+      clients.keys = isCutOff || handover.floods ? [] : [...earlier];
       if (search !== undefined) clients.retryNs = 0;
-      const idle = isCutOff ? clients.writers.filter((worker) => worker.idle) : [];
-      for (const worker of floods ? idle : idle.slice(0, 1)) this.#update(worker);
+      const senders = new Set([...clients.writers, ...(handover.floods ? clients.readers : [])]);
+      const idle = isCutOff ? [...senders].filter((worker) => worker.idle) : [];
+      for (const worker of floods || handover.floods ? idle : idle.slice(0, 1)) this.#update(worker);
       // A leader may acknowledge its own client's update before any other node serves.
       const writer = clients.writers.find((worker) => worker.idle);
       if (isBrief && handover.updates > 0 && !isCutOff && writer !== undefined)

@@ -45,7 +45,8 @@ async function run(plan: Plan, electionNs?: number) {
 
 test('a slower system takes longer for the same handovers, and the delay lasts until the last one ends', async () => {
   const plan = planFor({ minOps: 100 });
-  const [fast, slow] = [await run(plan, 200e6), await run(plan, 1500e6)];
+  const fast = await run(plan, 200e6);
+  const slow = await run(plan, 1500e6);
   expect(slow.endNs).toBeGreaterThan(3 * fast.endNs);
   for (const { record, handovers, endNs, problems } of [fast, slow]) {
     expect(handovers.length).toBeGreaterThanOrEqual(plan.coverage?.handovers as number);
@@ -93,11 +94,11 @@ test.each([
 test('a pass is weak if the limit leaves a sequence untried', async () => {
   const plan = planFor();
   const faults = plan.faults.map((fault) =>
-    fault.deadlineNs === undefined ? fault : { ...fault, deadlineNs: 4e9 },
+    fault.deadlineNs === undefined ? fault : { ...fault, deadlineNs: 3e9 },
   );
-  const coverage = { ...plan.coverage!, limitNs: 4e9 };
+  const coverage = { ...plan.coverage!, limitNs: 3e9 };
   const { problems } = await run({ ...plan, faults, coverage }, 500e6);
-  expect(problems).toEqual([expect.stringMatching(/^the faults reached their limit of 4.* "/)]);
+  expect(problems).toEqual([expect.stringMatching(/^the faults reached their limit of 3.* "/)]);
 });
 
 test('a system that never fails over ends at the limit, with a weak pass', async () => {
