@@ -10,6 +10,7 @@ import { type LogEntry, annotateCommit } from '../rsm/log.ts';
 import {
   COMPACT,
   COMPACT_BYTES,
+  COMPACT_RATIO,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -47,6 +48,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
       sinceRevision: 4,
       about: 'run a pre-vote before each election, which nodes with a live leader ignore',
     },
+    compactRatio: COMPACT_RATIO,
     compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 3 },
     compact: {

@@ -9,6 +9,7 @@ import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
   COMPACT_BYTES,
+  COMPACT_RATIO,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -47,6 +48,7 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
         'run a pre-vote before each election, and ignore vote requests while the leader is alive',
     },
     compact: COMPACT,
+    compactRatio: COMPACT_RATIO,
     compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 4 },
   },

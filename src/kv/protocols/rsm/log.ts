@@ -50,7 +50,7 @@ export interface ReplicatedLog extends ClientFacingState {
 
 /**
  * The default number of committed entries between snapshots. A store with more keys than that waits for as many entries
- * as it has keys.
+ * as it has keys, divided by the option `compactRatio`.
  */
 export const COMPACT_AFTER = 5_000;
 /** The number of entries retained after a snapshot, for lagging followers. */
@@ -138,7 +138,9 @@ export function compactionIndex(s: ReplicatedLog): number | undefined {
   const entriesSinceSnapshot = s.commit - s.stored;
   const snapshotInterval = (s.config.options['compact'] as number | undefined) ?? COMPACT_AFTER;
   const maxBytes = getCompactBytes(s);
-  const isLong = entriesSinceSnapshot >= Math.max(snapshotInterval, s.store.values.size);
+  const keysPerEntry = Number(s.config.options['compactRatio']) || 1;
+  const isLong =
+    entriesSinceSnapshot >= Math.max(snapshotInterval, s.store.values.size / keysPerEntry);
   if (!isLong && (s.appliedBytes ?? 0) < maxBytes) return undefined;
   const oldest = Math.max(s.base.index, s.commit - Math.min(RETAINED_ENTRIES, snapshotInterval));
   let retainedBytes = 0;

@@ -51,8 +51,15 @@ export function transcriptLines(
 /** The definition of the `compact` option, which sets the number of log entries between snapshots. */
 export const COMPACT = {
   default: COMPACT_AFTER,
-  others: [5, 50],
+  others: [2, 5, 50],
   about: 'number of entries after which the log is compacted into a snapshot',
+};
+
+/** The ratio bounds the cost of snapshots per entry, so that a long run with a small `compact` does not slow down. */
+export const COMPACT_RATIO = {
+  default: 1,
+  others: [256],
+  about: 'number of keys in the store per entry that the log must have before it is compacted',
 };
 
 export const COMPACT_BYTES = {

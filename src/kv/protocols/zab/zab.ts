@@ -9,6 +9,7 @@ import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
   COMPACT_BYTES,
+  COMPACT_RATIO,
   CONFIRMED_READS,
   LOCAL_READS,
   LOG_PROTOCOL,
@@ -40,6 +41,7 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
   timing: ZAB_TIMING,
   options: {
     compact: COMPACT,
+    compactRatio: COMPACT_RATIO,
     compactBytes: COMPACT_BYTES,
     batchBytes: { ...BATCH_BYTES, sinceRevision: 4 },
   },
