@@ -34,6 +34,7 @@ test('without namespaces, a pass of etcd is weak and recommends Docker', async (
   expect(await runRestricted('fuzz --target etcd --seed 1 --ops 100 --time-limit 1')).toMatchObject(
     {
       valid: true,
+      knobs: expect.arrayContaining([expect.stringMatching(/^--snapshot-count=/)]),
       weak: true,
       weakReason: expect.stringMatching(/no partition could be injected .*use --runtime docker/),
       untested: expect.arrayContaining(['partition']),

@@ -273,7 +273,7 @@ A fault that terminates processes with SIGKILL and later restarts them. A killed
 hermes fuzz --nemesis kill:one
 
 knob, knobs
-A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system promises. Targets declare their knobs, and hermes hunt varies them.
+A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system promises. Targets declare their knobs, and hermes fuzz and hermes hunt draw them from the seed, unless you pass --no-knobs.
 --arg=--snapshot-count=1
 
 Kubernetes, k8s

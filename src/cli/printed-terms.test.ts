@@ -23,12 +23,12 @@ const PLAIN = new Set(
   `
   acknowledged after agrees all already also an and anomalies another answer any apart appended are artificial at
   attempted based be been before began begin between bounds but by came can change changes check checked checker checking
-  client clients come completed counter deferred detected did does done down duplicates during each earlier elements end
+  client clients come completed counter defaults deferred detected did does done down duplicates during each earlier elements end
   ended event events ever every everything explains failed final first for forbids found from fuzz had happen
-  happened have help hermes hold i6 i8 imply in into is it its key keys kind last later left lie live longest max
+  happened have help hermes hold i6 i8 imply in into is it its keeps key keys kind last later left lie live longest max
   middle more ms must name near needs never new no node nodes none not nothing observations observed of older on one only
   operation operations or order out outcomes protocol proved put raise read reads recovered refuted replayed
-  replicas requires return returned rule run same satisfy saw second seen serial show so still suffice suffices taken tested
+  replicas requires return returned rule run same satisfy saw second seen serial settings show so still suffice suffices taken tested
   than that the their them then there this through to took two until up update value values verified via violated was
   weakest were what when which whole with within worst would write wrote
   `
@@ -39,11 +39,11 @@ const PLAIN = new Set(
 /** `hermes bugs` explains these names. */
 const BUGS = new Set(hermes.bugs.map(({ name }) => name));
 
-/** Returns the unexplained words of a text, ignoring commands, paths and user-chosen names. */
+/** Returns the unexplained words of a text, ignoring commands, options, paths and user-chosen names. */
 function unexplained(text: string): string[] {
   const prose = text
     .replaceAll(/^ +(repeat|shrink|help|files?|report|errors|try next) .*(\n {10,}.*)*/gm, '')
-    .replaceAll(/--[\w-]+/g, '')
+    .replaceAll(/--[\w-]+|\w+=\d+/g, '')
     .replaceAll(/\b([nkT]\d+|[a-z])\b/g, '');
   const words = new Set(prose.match(/[A-Za-z][A-Za-z0-9]*(?:[-’'][A-Za-z0-9]+)*/g));
   return [...words].filter(

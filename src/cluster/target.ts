@@ -148,8 +148,8 @@ export interface Target<V = Value> {
    */
   readonly survives?: { readonly data: 'memory' | 'disk' };
   /**
-   * Returns the settings that `hermes hunt` varies, for the version that the server reports. A knob may change how often
-   * rare code runs, such as snapshots or elections, but never what the system promises.
+   * Returns the settings that `hermes fuzz` and `hermes hunt` draw from the seed, for the version that the server reports.
+   * A knob may change how often rare code runs, such as snapshots or elections, but never what the system promises.
    */
   knobs?(version: string | undefined): Knobs;
   /**

@@ -84,11 +84,12 @@ function createTarget(
   });
 }
 
-/** Lists the values other than the default that a hunt tries for each option. */
+/** Lists the values other than the default that runs and hunts try for each option. */
 function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
   const knobs = Object.entries(options).map(([name, option]) => {
-    const values = option.others ?? (typeof option.default === 'boolean' ? [!option.default] : []);
-    return [name, values.map((value) => ({ options: [`${name}=${value}`] }))] as const;
+    const isSwitch = typeof option.default === 'boolean';
+    const { others = isSwitch ? [!option.default] : [], isVariant = isSwitch } = option;
+    return [name, others.map((value) => ({ options: [`${name}=${value}`], isVariant }))] as const;
   });
   return Object.fromEntries(knobs);
 }

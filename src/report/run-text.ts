@@ -54,6 +54,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['caveat', results.caveat],
     ...logRows(results),
     ['tested', describeTest(results)],
+    ['settings', describeKnobs(results)],
     ['upgrade', describeUpgrade(results)],
     ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
     ['updates', describeUpdates(results)],
@@ -145,6 +146,10 @@ function describeTest(results: Results): string {
     return `${isLibrary(results) ? 'a library' : 'a running service'}, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
+}
+
+export function describeKnobs({ knobs }: Pick<Results, 'knobs'>): string | undefined {
+  return knobs && `${knobs.join(' ')} (from the seed; --no-knobs keeps the defaults)`;
 }
 
 /** Describes a rolling upgrade, as in `7.0.15 → 8.8.0: n2 done, n1 failed, n3 not completed`. */

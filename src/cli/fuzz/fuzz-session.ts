@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
-import { formatRun, formatRunLine } from '../../report/run-text.ts';
+import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
 import { fuzzBatch } from '../../runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
@@ -63,6 +63,7 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
     if (label !== '') options.print(label);
     const plan = makePlan(setup.request, seeds[0] as number, setup.context);
     for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
+    if (plan.knobs !== undefined) options.print(`settings: ${describeKnobs(plan)}`);
     const ofFlags = warnOfSchedule(setup.request, plan, setup.context);
     for (const warning of [...listWarnings(plan, setup.context.subject), ...ofFlags])
       options.print(warningLine(warning));

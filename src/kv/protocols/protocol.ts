@@ -45,8 +45,10 @@ export interface ProtocolOption {
   readonly default: boolean | number;
   /** The revision that turned the option on by default. Older traces and plans are replayed with it off, or 0. */
   readonly sinceRevision?: number;
-  /** The other values that `hermes hunt` tries, with the most extreme one first. By default, it negates a Boolean. */
+  /** The other values that runs and hunts try, with the most extreme one first. By default, a Boolean is negated. */
   readonly others?: readonly number[];
+  /** Set if the other values reduce the availability, so that only hunts try them. A Boolean is always a variant. */
+  readonly isVariant?: true;
   /** A one-line description. */
   readonly about: string;
 }

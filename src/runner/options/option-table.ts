@@ -228,6 +228,13 @@ export const PLAN_OPTIONS = {
     group: 'SYSTEM',
     help: 'extra server argument, for example --arg=--snapshot-count=1000; may be repeated',
   },
+  knobs: {
+    flag: 'knobs',
+    type: BOOLEAN,
+    group: 'SYSTEM',
+    help: 'let the seed choose server settings that make rare code run, such as frequent snapshots (default: on)',
+    allowNo: true,
+  },
   client: {
     flag: 'client',
     type: TEXT,

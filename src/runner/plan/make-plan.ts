@@ -14,6 +14,7 @@ import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
+import { applyKnobs, formatKnob, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
@@ -36,9 +37,11 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     extensions,
   } = context;
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
+  const masked = withoutSecrets(rawRequest);
+  const knobs = planKnobs(masked, seed, context, bugs);
   const request = extensions.reduce(
     (inner, each) => each.withDefaults?.(inner) ?? inner,
-    withBugDefaults(withoutSecrets(rawRequest), bugs),
+    withBugDefaults({ ...masked, ...applyKnobs(knobs, masked) }, bugs),
   );
   const nodes =
     context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
@@ -74,6 +77,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),
+    ...(knobs.length > 0 && { knobs: knobs.map(formatKnob) }),
     runtime: context.runtime,
     ...given({ hosts, flags: planFlags(request), services }),
     nodes,

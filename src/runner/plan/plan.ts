@@ -51,6 +51,8 @@ export interface Plan {
   readonly upgrade?: Upgrade;
   /** Additional arguments of the server, with secrets masked. */
   readonly args?: readonly string[];
+  /** The settings that the seed has chosen. They are part of `args` or `options`, which alone configure the nodes. */
+  readonly knobs?: readonly string[];
   /** The path of the `--client` program. */
   readonly client?: string;
   readonly runtime: string;

@@ -26,7 +26,7 @@ export interface Subject {
   readonly module?: Plan['target'];
   /** The names that `--option` accepts. */
   readonly options?: readonly string[];
-  /** The settings that `hermes hunt` varies. They replace the target's knobs. */
+  /** The settings that runs and hunts vary. They replace the target's knobs. */
   readonly knobs?: Readonly<Record<string, readonly KnobSetting[]>>;
   /** Whether a node loses its data when it is killed. */
   readonly volatile?: boolean;
@@ -55,6 +55,8 @@ export interface Subject {
 /** The value of a knob, which may also set protocol options, as with `--option`. */
 export interface KnobSetting extends Partial<KnobValue> {
   readonly options?: readonly string[];
+  /** Set if the value selects another algorithm or changes the availability, so that only hunts try it. */
+  readonly isVariant?: boolean;
 }
 
 export interface RunContext {

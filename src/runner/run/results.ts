@@ -87,7 +87,7 @@ type PlanFields =
   | 'regions';
 
 export interface Results
-  extends VerdictDocument, Pick<Plan, PlanFields | 'owedFaults' | 'skipped' | 'caveat'> {
+  extends VerdictDocument, Pick<Plan, PlanFields | 'owedFaults' | 'skipped' | 'caveat' | 'knobs'> {
   readonly workload: string;
   /** Set if the workload is a test file. */
   readonly isTest?: true;
@@ -214,7 +214,7 @@ export function makeResults(parts: ResultParts): Results {
     runtime: plan.runtime,
     ...(plan.hosts !== undefined && { hosts: plan.hosts }),
     nodes: plan.nodes,
-    ...given({ services: plan.services, upgrade: plan.upgrade }),
+    ...given({ services: plan.services, upgrade: plan.upgrade, knobs: plan.knobs }),
     ...(plan.regions !== undefined && { regions: plan.regions }),
     clients: plan.clients.count,
     durationMs: Math.round(runRecord.durationNs / 1e6),

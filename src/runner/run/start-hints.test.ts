@@ -49,3 +49,11 @@ test('an error to which nothing is added keeps its identity', () => {
   const context = { subject: SUBJECT } as unknown as PlanContext;
   expect(explainStartError(error, plan, context)).toBe(error);
 });
+
+test('the error of a node that rejects its arguments names the drawn settings and the remedy', () => {
+  const error = new UserError('n1 exited before it was ready (code 2).');
+  const plan = { ...PLAN, knobs: ['--snapshot-count=1'] } as unknown as Plan;
+  const context = { subject: SUBJECT } as unknown as PlanContext;
+  const { hint } = explainStartError(error, plan, context) as UserError;
+  expect(hint).toMatch(/settings --snapshot-count=1\. .*--no-knobs/);
+});

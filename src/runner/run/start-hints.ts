@@ -13,14 +13,17 @@ import { ownsNodes } from '../../base/deployment-facts.ts';
 const HINT =
   "If the nodes cannot reach each other, add ports: ['peer'] to the target and take all addresses from node.places. The addresses in node.peers belong to proxies and differ on each node, which breaks systems whose nodes advertise or compare their addresses (docs/guides/your-system.md).";
 
-/** Adds the end of the node's log and the hint to the error of a cluster that did not become ready. */
+/** Adds the end of the node's log and the hints to the error of a cluster that did not become ready. */
 export function explainStartError(error: unknown, plan: Plan, context: PlanContext): unknown {
   if (!(error instanceof UserError)) return error;
   if (!/was not ready within|exited before it was ready|setup\(\)/.test(error.message))
     return error;
   const tail = error instanceof NotReadyError ? selectTail(error.log) : [];
   const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
-  const additions = [log, usesProxies(plan, context) && HINT].filter(Boolean);
+  const knobs =
+    plan.knobs &&
+    `The seed chose the settings ${plan.knobs.join(' ')}. If this server rejects one, run hermes fuzz with --no-knobs.`;
+  const additions = [log, knobs, usesProxies(plan, context) && HINT].filter(Boolean);
   if (additions.length === 0) return error;
   return new UserError(error.message, [error.hint, ...additions].filter(Boolean).join('\n'));
 }

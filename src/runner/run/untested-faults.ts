@@ -71,8 +71,6 @@ function listUndeclared(plan: Plan, context: PlanContext): string[] {
     ...(survives === undefined && mayCrashAll
       ? ['kill:all (declare "survives" if the data is on disk)']
       : []),
-    ...(knobs === undefined
-      ? ['other server settings (declare "knobs", which a hunt varies)']
-      : []),
+    ...(knobs === undefined ? ['other server settings (declare "knobs")'] : []),
   ];
 }

@@ -132,7 +132,8 @@ function withoutUncited(recipe: Recipe): Variant[] {
 }
 
 function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
-  const { plan } = recipe;
+  const { knobs: drawn, ...plan } = recipe.plan;
+  const knobs = recipe.knobs.filter((knob) => !removed.includes(knob));
   const options = Object.entries(plan.options).filter(
     (entry) => !removed.includes(entry.join('=')),
   );
@@ -140,9 +141,10 @@ function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
     name: removed.join(' '),
     recipe: {
       ...recipe,
-      knobs: recipe.knobs.filter((knob) => !removed.includes(knob)),
+      knobs,
       plan: {
         ...plan,
+        ...(drawn && knobs.length > 0 && { knobs }),
         options: Object.fromEntries(options),
         ...(plan.args && { args: removed.reduce(removeArguments, plan.args) }),
       },

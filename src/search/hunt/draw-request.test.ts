@@ -242,7 +242,7 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
       expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
       expect(nemesis).toEqual(isolatesRuns ? ['none'] : opening?.nemesis);
-      expect(plain).toEqual({ system, mode, nodes, workload: 'rmw' });
+      expect(plain).toEqual({ system, mode, nodes, workload: 'rmw', knobs: false });
       expect(third?.nemesis).toEqual(['steps']);
     },
   );
@@ -275,6 +275,20 @@ test('a hunt with named kinds starts with their handovers, and then draws all th
   const { space, runs } = await draw({ system: 'etcd', nemesis: ['partition', 'kill'] }, 5);
   expect(listFirstRounds(1, space)).toMatchObject([[{ nemesis: ['partition', 'kill'] }]]);
   for (const { drawn } of runs) expect(drawn.nemesis).toEqual(['partition', 'kill', 'classic']);
+});
+
+test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
+  'no plan adds knobs to those of its round, with %j',
+  async (flags) => {
+    const { space, context } = await draw({ system: 'etcd', workload: 'rmw', ...flags }, 0);
+    const drawn = Array.from({ length: 20 }, (_, seed) => drawRound(seed, space));
+    for (const [request] of [...listFirstRounds(1, space), ...drawn])
+      expect(makePlan(request, 1, context).args).toEqual(request.args);
+  },
+);
+
+test('--no-knobs keeps the default settings in every round', async () => {
+  expect((await draw({ system: 'etcd', knobs: false }, 0)).space.knobs).toEqual({});
 });
 
 test('the first faults use the extreme knobs, repeat crashes and follow store-wide operations', async () => {

@@ -6,12 +6,11 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
+import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-knobs.ts';
 import { CLASSIC } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { KnobSetting } from '../../runner/plan/subject.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
 import { drawTestRequest, type TestSpace } from './draw-test.ts';
-import type { Knobs } from '../diagnosis/knobs.ts';
 
 /** Everything that a hunt may vary, as plain data. */
 export interface SearchSpace {
@@ -85,6 +84,9 @@ const LOADS = {
   },
 } as const;
 
+/** A run sets few, half or all of the knobs. */
+const KNOB_QUARTERS: readonly number[] = [1, 2, 4, 4];
+
 /** In a shorter round, the clients of several workloads spend most of their time connecting. */
 export const MIN_ROUND_S = 15;
 
@@ -96,7 +98,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
-  const settings = applyKnobs(drawKnobs(source.split('knobs'), space), fixed);
+  const settings = applyKnobs(drawKnobs(source.split('knobs'), space.knobs, KNOB_QUARTERS), fixed);
   // Some bugs need contention rather than faults, and a run without faults is short.
   const hasFaults =
     fixed.nemesis === undefined
@@ -131,22 +133,6 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   return given({ ...drawn, ...given(fixed), ...settings, ...classic });
 }
 
-/** Returns the flags that configure a cluster with these knobs and the user's settings. */
-export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
-  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
-  return given({
-    failoverS: fixed.failoverS ?? (failoverMs === undefined ? undefined : failoverMs / 1000),
-    args: concat(
-      knobs.flatMap(({ args = [] }) => args),
-      fixed.args,
-    ),
-    options: concat(
-      knobs.flatMap(({ options = [] }) => options),
-      fixed.options,
-    ),
-  });
-}
-
 /** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */
 export function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): WorkloadChoice {
   if (workloads.length === 1) return workloads[0] as WorkloadChoice;
@@ -178,14 +164,6 @@ function drawMix(source: Random, mix: WorkloadChoice['mix']): string | undefined
   }
 }
 
-/** Sets few, half or all of the knobs, and prefers the most extreme value of each. */
-function drawKnobs(source: Random, { knobs }: SearchSpace): KnobSetting[] {
-  const quarters = source.pick([1, 2, 4, 4]);
-  return Object.values(knobs)
-    .filter(() => source.chance(quarters, 4))
-    .map((values) => (source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values)));
-}
-
 /** Draws the duration and the rate. Without `--rate`, the operations of a run with faults come in bursts. */
 function drawLoad(
   source: Random,
@@ -205,9 +183,4 @@ function drawLoad(
   return source.chance(burstThirds, 3)
     ? { timeLimitS, ops: source.pick(bursts) * timeLimitS }
     : { timeLimitS, rate: String(source.pick(steady)) };
-}
-
-/** The user's values come last, so that they override the drawn ones. */
-function concat(drawn: readonly string[], fixed: readonly string[] = []): string[] | undefined {
-  return drawn.length + fixed.length === 0 ? undefined : [...drawn, ...fixed];
 }

@@ -6,10 +6,10 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
+import { applyKnobs } from '../../runner/plan/plan-knobs.ts';
 import { MAINTENANCE } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
-  applyKnobs,
   drawRequest,
   drawWorkload,
   MIN_ROUND_S,
@@ -94,7 +94,7 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   return [...first, ...listPlainRounds(space), ...steps, ...(heavy ? [heavy] : []), ...basic];
 }
 
-/** Returns the run of a plain `hermes fuzz`, if it has handovers and the default mode tolerates its faults. */
+/** Returns the run of `hermes fuzz --no-knobs`, if it has handovers and the default mode tolerates its faults. */
 function listPlainRounds(space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts, plainWorkload, failoverMs } = space;
   const workload = workloads.find(({ name }) => name === plainWorkload);
@@ -105,18 +105,9 @@ function listPlainRounds(space: SearchSpace): Round[] {
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   // A round has a fixed budget, so it does not end by coverage.
   const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil((PLAIN_FAILOVERS * failoverMs) / 1000));
-  return [
-    [
-      given({
-        mode: mode.name,
-        nodes,
-        timeLimitS,
-        ...given(fixed),
-        workload: plainWorkload,
-        nemesis,
-      }),
-    ],
-  ];
+  // The hunt identifies clusters and ingredients by the request, so the plan must not add settings to it.
+  const plain = { workload: plainWorkload, nemesis, knobs: false };
+  return [[given({ mode: mode.name, nodes, timeLimitS, ...given(fixed), ...plain })]];
 }
 
 export function hasFaults([{ nemesis }]: Round): boolean {

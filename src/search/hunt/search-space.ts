@@ -25,7 +25,7 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
-import { selectKnobs } from '../diagnosis/knobs.ts';
+import { selectKnobs } from '../../runner/plan/plan-knobs.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';

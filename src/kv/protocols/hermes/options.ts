@@ -59,6 +59,7 @@ export const HERMES_OPTIONS = {
   maxAttempts: {
     default: 32,
     others: [2],
+    isVariant: true,
     about: 'maximum number of attempts for a read-modify-write',
   },
   virtualIds: {
@@ -71,6 +72,7 @@ export const HERMES_OPTIONS = {
   eagerReplays: {
     default: 64,
     others: [0, 1],
+    isVariant: true,
     about: 'maximum number of concurrent replays after a view change; 0 disables them',
   },
   chunkKeys: {

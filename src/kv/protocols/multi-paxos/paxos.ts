@@ -58,6 +58,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
     window: {
       default: WINDOW,
       others: [4, 32],
+      isVariant: true,
       about:
         'maximum number of slots in flight, and the delay before a membership change takes effect',
     },

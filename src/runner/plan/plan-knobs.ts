@@ -1,0 +1,99 @@
+/** Draws the knobs that a system declares, for a plain run and for the rounds of a hunt. */
+import { ownsNodes } from '../../base/deployment-facts.ts';
+import { given } from '../../base/given.ts';
+import { type Random, random } from '../../base/random.ts';
+import type { PlanContext } from './plan-context.ts';
+import { listClassicScheduleFlags } from './plan-handovers.ts';
+import type { PlanRequest } from './plan-request.ts';
+import type { InjectableBug, KnobSetting } from './subject.ts';
+
+export type Knobs = Readonly<Record<string, readonly KnobSetting[]>>;
+
+/** Most users run a single seed, so most seeds set every knob. One in eight tests the defaults. */
+const PLAIN_QUARTERS: readonly number[] = [0, 2, 4, 4, 4, 4, 4, 4];
+
+/** Returns the settings that the seed chooses for a run with the default schedule, and none for any other run. */
+export function planKnobs(
+  request: PlanRequest,
+  seed: number,
+  context: PlanContext,
+  bugs: readonly InjectableBug[],
+): KnobSetting[] {
+  const { args, options, valueBytes } = request;
+  const isConfigured =
+    args !== undefined || options !== undefined || bugs.some((bug) => bug.options !== undefined);
+  // With large values or distant nodes, a knob could make a correct system too slow to recover in time.
+  const isSlow = Boolean(valueBytes) || context.regions !== undefined;
+  const isClassic =
+    listClassicScheduleFlags(request, context, bugs).length > 0 ||
+    context.extensions.some((each) => each.isClassic);
+  if (!ownsNodes(context) || isConfigured || isSlow || isClassic) return [];
+  const drawn = drawKnobs(
+    random(seed).split('knobs'),
+    selectKnobs(request, context),
+    PLAIN_QUARTERS,
+  );
+  return drawn.filter(({ isVariant }) => !isVariant);
+}
+
+/** Leaves out the knobs that the user has set, and all of them with `--no-knobs`. */
+export function selectKnobs(
+  { args = [], options = [], knobs: isAllowed = true }: PlanRequest,
+  { subject, build }: PlanContext,
+): Knobs {
+  if (!isAllowed) return {};
+  // A setting may be one argument (`--name=value`) or two (`--name`, `value` or `-c`, `name=value`).
+  const namesIn = (words: readonly string[]): string[] =>
+    words.flatMap((word) => /^(?:--[^=]+|[^=]+(?==))/.exec(word) ?? []);
+  const fixed = new Set([
+    ...namesIn(args),
+    ...options.flatMap((text) => text.split(',')).map((text) => text.split('=')[0]),
+  ]);
+  const knobs: Knobs = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
+  return Object.fromEntries(
+    Object.entries(knobs).filter(
+      ([, values]) =>
+        values.length > 0 &&
+        !values.some((value) =>
+          namesIn(value.args ?? value.options ?? []).some((name) => fixed.has(name)),
+        ),
+    ),
+  );
+}
+
+/** Sets each knob with a probability that is drawn from `quarters`, and prefers its most extreme value. */
+export function drawKnobs(
+  source: Random,
+  knobs: Knobs,
+  quarters: readonly number[],
+): KnobSetting[] {
+  const share = source.pick(quarters);
+  return Object.values(knobs)
+    .filter(() => source.chance(share, 4))
+    .map((values) => (source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values)));
+}
+
+/** Returns the flags that configure a cluster with these knobs and the user's settings. */
+export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
+  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
+  return given({
+    failoverS: fixed.failoverS ?? (failoverMs === undefined ? undefined : failoverMs / 1000),
+    args: concat(
+      knobs.flatMap(({ args = [] }) => args),
+      fixed.args,
+    ),
+    options: concat(
+      knobs.flatMap(({ options = [] }) => options),
+      fixed.options,
+    ),
+  });
+}
+
+export function formatKnob({ args = [], options = [] }: KnobSetting): string {
+  return [...args, ...options].join(' ');
+}
+
+/** The user's values come last, so that they override the drawn ones. */
+function concat(drawn: readonly string[], fixed: readonly string[] = []): string[] | undefined {
+  return drawn.length + fixed.length === 0 ? undefined : [...drawn, ...fixed];
+}
