@@ -48,8 +48,8 @@ type Builder<Options = GeneratorOptions, Result = Schedule> = (
 /** The approximate length of a classic schedule. A fitted one also lasts for at least `MIN_FAILOVERS`. */
 export const DEFAULT_SCHEDULE_NS = 12e9;
 const MIN_FAILOVERS = 8;
-/** The usual length of a run with handovers, unless `MIN_FAILOVERS` take longer. */
-const HANDOVERS_NS = 13.5e9;
+/** The least length of a run with handovers, unless `MIN_FAILOVERS` take longer. */
+const HANDOVERS_NS = 16e9;
 
 export const GENERATORS = {
   // Consecutive faults must stay on the one node that these two have chosen.

@@ -5,7 +5,7 @@ import { nodeSelection } from '../draw.ts';
 import type { Fault } from '../fault.ts';
 import { type FaultKind, getSelector } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
-import { isBrief, type Move, type Sides } from './handover-moves.ts';
+import type { Move, Sides } from './handover-moves.ts';
 
 export interface CompanionOptions {
   /** The nodes among which the majority moves. */
@@ -38,12 +38,12 @@ const AFTER_WRITE_NS = 8e6;
 export class Companions {
   /** The kinds that accompany the first handovers, one each. Only the first is certain to find the data on every node. */
   readonly firstTurns: readonly FaultKind[];
-  readonly #kinds: readonly FaultKind[];
+  readonly kinds: readonly FaultKind[];
   readonly #options: CompanionOptions;
   #crashes = 0;
 
   constructor(kinds: readonly FaultKind[], options: CompanionOptions) {
-    this.#kinds = kinds;
+    this.kinds = kinds;
     this.#options = options;
     this.firstTurns = (['kill', 'power', 'pause'] as const).filter((kind) => kinds.includes(kind));
   }
@@ -58,7 +58,7 @@ export class Companions {
 
   draw(random: Random, turn: Turn): Untimed[] {
     const faults = [this.#chooseStop(turn)];
-    if (turn.index % 5 === 0 && this.#kinds.includes('disconnect')) {
+    if (turn.index % 5 === 0 && this.kinds.includes('disconnect')) {
       const shape = random.pick(['one', 'links', 'all']);
       const selector = getSelector({ kind: 'disconnect', shape });
       faults.push(
@@ -70,7 +70,8 @@ export class Companions {
 
   #chooseStop(turn: Turn): Untimed | undefined {
     const { index, move, cutOff, forNs } = turn;
-    if (isBrief(move) || move.keepsRunning) return this.#interrupt(turn);
+    if (move.crashesAfter !== undefined) return this.#interrupt(turn, move.crashesAfter);
+    if (move.keepsRunning || move.updates === 'none') return undefined;
     // Only a handover that waits for several updates has time for a crash.
     const isBusy = move.updates === 'many';
     const first = this.firstTurns[index];
@@ -78,7 +79,7 @@ export class Companions {
     const crash =
       first === 'power' || (first === undefined && isBusy) ? this.#chooseCrash(turn) : undefined;
     // A deposed leader that is paused still believes in its leadership when it resumes. One that runs may campaign.
-    const pauses = this.#kinds.includes('pause') && (first === 'pause' || index % 6 !== 4);
+    const pauses = this.kinds.includes('pause') && (first === 'pause' || index % 6 !== 4);
     return (
       crash ??
       (pauses ? { ...nodeSelection(cutOff), kind: 'pause', shape: 'minority', forNs } : undefined)
@@ -86,10 +87,9 @@ export class Companions {
   }
 
   /** Returns the crash of a move. If possible, the node also loses the write that it is about to sync. */
-  #interrupt({ move: { crashesAfter: count }, nextShared, forNs }: Turn): Untimed | undefined {
-    if (count === undefined) return undefined;
+  #interrupt({ nextShared, forNs }: Turn, count: number): Untimed {
     const crash = { ...nodeSelection([nextShared]), shape: 'one', forNs };
-    if (this.#kinds.includes('power')) {
+    if (this.kinds.includes('power')) {
       const afterWrites = { count, stallMs: MOVE_STALL_MS };
       return { ...crash, kind: 'power', params: { trapped: 1 }, afterWrites };
     }
@@ -103,8 +103,8 @@ export class Companions {
 
   #chooseCrash(turn: Turn): Untimed | undefined {
     const { replicas, data, crashAll } = this.#options;
-    if (this.#kinds.includes('power')) return brief('power', 'all', nodeSelection(replicas));
-    if (!this.#kinds.includes('kill') || data === undefined) return undefined;
+    if (this.kinds.includes('power')) return brief('power', 'all', nodeSelection(replicas));
+    if (!this.kinds.includes('kill') || data === undefined) return undefined;
     if (data === 'memory') return this.#killCutOff(turn);
     // Only the shared node connects the two majorities, so whatever it forgets is lost.
     const crashes = [brief('kill', 'one', nodeSelection([turn.shared])), this.#killCutOff(turn)];

@@ -51,7 +51,7 @@ const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
     { swingsBack: true },
   ],
   // One node votes for two leaders in turn, but crashes before it has the data of either.
-  'crash during elections': [{ floods: true }, { crashesAfter: 0 }, { crashesAfter: 1 }, { swingsBack: true }],
+  'crash during elections': [{}, { crashesAfter: 0 }, { crashesAfter: 1 }, { swingsBack: true }],
 };
 
 export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;

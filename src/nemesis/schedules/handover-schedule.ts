@@ -77,7 +77,7 @@ const LIMIT_FAILOVERS = 4;
 const MIN_LIMIT_NS = 60e9;
 /** The handovers beyond the goal, which a run uses only if it lacks updates. */
 const SPARE_HANDOVERS = 24;
-/** These moves follow the goal, because they add the most updates. */
+/** These moves follow the goal if no opening precedes the handovers, because they add the most updates. */
 const BUSY_MOVES: readonly Move[] = Array(3).fill({ updates: 'many' });
 
 /** Returns the kinds that the handovers inject themselves. The others need a schedule of their own. */
@@ -184,8 +184,11 @@ function drawHandovers(
   const fitting = Math.ceil((endNs - fromNs) / stepNs);
   const length = Math.max(required, fitting, coverage === undefined ? 0 : goal + SPARE_HANDOVERS);
   const moves = [...listPlainMoves(round.length > 0 ? opening : length), ...round];
+  const lacksOpening = !companions.kinds.includes('messages');
   while (moves.length < length)
-    moves.push(...(moves.length === goal ? BUSY_MOVES : drawRound(source, sequences)));
+    moves.push(
+      ...(moves.length === goal && lacksOpening ? BUSY_MOVES : drawRound(source, sequences)),
+    );
   const sides = listSides(random.shuffle(replicas), moves);
   const handovers = moves.slice(0, length).flatMap((move, i) => {
     const cutOff = inOrder((sides[i] as Sides).cutOff, replicas);

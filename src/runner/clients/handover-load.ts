@@ -151,9 +151,11 @@ export class HandoverLoad implements Pacer {
       // A read may also lengthen the log.
       clients.keys = isCutOff || handover.floods ? [] : [...earlier];
       if (search !== undefined) clients.retryNs = 0;
-      const senders = new Set([...clients.writers, ...(handover.floods ? clients.readers : [])]);
-      const idle = isCutOff ? [...senders].filter((worker) => worker.idle) : [];
-      for (const worker of floods || handover.floods ? idle : idle.slice(0, 1)) this.#update(worker);
+      // One reader stays free for the read of the next acknowledged update.
+      const senders = [...clients.writers, ...(handover.floods ? clients.readers.slice(1) : [])];
+      const idle = isCutOff ? senders.filter((worker) => worker.idle) : [];
+      for (const worker of floods || handover.floods ? idle : idle.slice(0, 1))
+        this.#update(worker);
       // A leader may acknowledge its own client's update before any other node serves.
       const writer = clients.writers.find((worker) => worker.idle);
       if (isBrief && handover.updates > 0 && !isCutOff && writer !== undefined)
