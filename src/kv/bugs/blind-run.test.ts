@@ -5,12 +5,15 @@ import { type BlindBug, listBlindBugs, runBlind } from './blind-run.case.ts';
 const SIM = { runtime: 'sim' };
 const LOG_BASED = new Set(['raft', 'paxos', 'zab']);
 
-test('a plain run hands the majority over, and finds a deposed leader that serves reads', async () => {
+test('a plain run hands the majority over, and finds a node that acknowledges before its disk write', async () => {
   const correct = await runBlind({ protocol: 'raft' }, 1, SIM);
   expect(correct.valid).toBe(true);
   expect(correct.handovers).toBeGreaterThan(5);
-  const broken = await runBlind({ protocol: 'raft', bug: 'read-from-leader' }, 1, SIM);
-  expect(broken.valid).toBe(false);
+  // Only a crash during a catch-up exposes this bug, and most seeds produce one.
+  const broken = { protocol: 'zab', bug: 'ready-before-disk' };
+  let seed = 1;
+  while (seed <= 4 && (await runBlind(broken, seed, SIM)).valid !== false) seed += 1;
+  expect(seed).toBeLessThanOrEqual(4);
 });
 
 test.each(PROTOCOL_NAMES)(
@@ -32,6 +35,6 @@ test('a plain run finds most injectable bugs (nightly)', { timeout: 1_800_000 },
     for (const seed of [1, 2])
       runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
   const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;
-  expect(measureRate(runs)).toBeGreaterThan(0.55);
-  expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.3);
+  expect(measureRate(runs)).toBeGreaterThan(0.65);
+  expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.5);
 });

@@ -193,7 +193,9 @@ function drawHandovers(
   const handovers = moves.slice(0, length).flatMap((move, i) => {
     const cutOff = inOrder((sides[i] as Sides).cutOff, replicas);
     const others = [...replicas.filter((node) => !cutOff.includes(node)), ...bystanders];
-    const leastNs = Math.max(minNs, i === longIndex ? longNs : 0);
+    // A complete handover makes up for the brief ones after it, so that a fast system does not run out of handovers.
+    const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
+    const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
     const handover = describeMove(random, move, { leastNs, limitNs }, options);
     const usualNs = i < required ? Math.min(limitNs, shareNs) : limitNs;
     const forNs = isBrief(move) ? limitNs + RESTART_NS : usualNs;

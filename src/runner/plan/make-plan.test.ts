@@ -46,9 +46,21 @@ const plan = (request: PlanRequest, more: Partial<PlanContext> = {}) =>
 
 describe('a plan', () => {
   test('spreads operations over the faults of a long run', () => {
-    expect(plan({ timeLimitS: 600 }).ops).toBe(60_000);
-    expect(plan({ timeLimitS: 10 }).ops).toBe(2000);
+    expect(plan({ timeLimitS: 600 }).ops).toBe(240_000);
+    expect(plan({ timeLimitS: 600, nemesis: ['classic'] }).ops).toBe(60_000);
+    expect(plan({ timeLimitS: 3 }).ops).toBe(2000);
     expect(plan({ timeLimitS: 600, ops: 50 }).ops).toBe(50);
+  });
+
+  test('ends by coverage unless it has a time limit, and its limit grows with the failover', () => {
+    expect(plan({ timeLimitS: 20 })).not.toHaveProperty('coverage');
+    expect(plan({ nemesis: ['classic'] })).not.toHaveProperty('coverage');
+    const counted = plan({ ops: 200 });
+    expect(counted).toMatchObject({ ops: 200, coverage: { handovers: 5, updates: 10 } });
+    expect(counted).not.toHaveProperty('minOps');
+    const { coverage, timeLimitMs } = plan({ failoverS: 30 });
+    expect(coverage?.limitNs).toBeGreaterThan(10 * plan({}).coverage!.limitNs);
+    expect(timeLimitMs * 1e6).toBeGreaterThan(coverage!.limitNs);
   });
 
   test('of a simulated run has neither an initial check nor a final write', () => {
@@ -81,7 +93,11 @@ describe('a plan', () => {
   test('contains every default, serializes to JSON and is frozen', () => {
     const made = plan({});
     expect(made.nodes).toHaveLength(5);
-    expect(made).toMatchObject({ seed: 7, ops: 2000, clients: { count: 30, pacing: 'handovers' } });
+    expect(made).toMatchObject({
+      seed: 7,
+      minOps: 2000,
+      clients: { count: 30, pacing: 'handovers' },
+    });
     expect(made.nemesis).toEqual(['partition', 'pause', 'disconnect', 'messages']);
     expect(made.faults.length).toBeGreaterThan(5);
     expect(JSON.parse(JSON.stringify(made))).toEqual(made);

@@ -131,8 +131,9 @@ function checkHandovers(
   { faults }: RunEvents,
   { canFailOver, hasHandovers }: Requirements,
 ): Obligation | undefined {
+  if (hasHandovers !== true || canFailOver !== true) return undefined;
   const handovers = countHandovers(faults);
-  if (hasHandovers !== true || canFailOver !== true || handovers >= MIN_HANDOVERS) return undefined;
+  if (handovers >= MIN_HANDOVERS) return undefined;
   return describeShortfall(
     handovers === 0
       ? 'no majority served an update and a read while the other nodes were cut off'

@@ -25,6 +25,25 @@ test('a missing delay is listed if the nodes have links', () => {
   expect(list(DELAYED)).toEqual([]);
 });
 
+test('a sequence of moves that was not tried is listed with its reason', () => {
+  const sequences = [
+    { name: 'a' },
+    { name: 'b', obstacle: 'no disk' },
+    { name: 'c', obstacle: 'no disk' },
+  ];
+  expect(list(DELAYED, { sequences })).toEqual([
+    'the moves "a" (the run was too short)',
+    'the moves "b" and "c" (no disk)',
+  ]);
+});
+
+test('a crash that no write has triggered is listed', () => {
+  const faults = listHandovers(2).map((fault) => ({ ...fault, afterWrites: { count: 1 } }));
+  expect(list(DELAYED, { faults })).toEqual([
+    expect.stringContaining('a crash after a disk write'),
+  ]);
+});
+
 test("the user's own target learns which declarations would test more", () => {
   const knobs = () => ({});
   expect(list(DELAYED, OWN)).toEqual([

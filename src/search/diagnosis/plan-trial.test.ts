@@ -101,3 +101,30 @@ test('the trial of a run with handovers keeps them all, and loses a shape of fau
   ]);
   expect(listKinds(recipe.steps.slice(1))).toEqual([]);
 });
+
+test('the trial of a run that ended by coverage has a fixed length, and treats a crash after a write as an ingredient', () => {
+  const [delay, partition, kill, crash] = parseFaults(
+    'link:delay n1',
+    'partition:majority n1',
+    'kill:one n1',
+    'kill:one n2',
+  ) as [Fault, Fault, Fault, Fault];
+  const faults: Fault[] = [
+    { ...delay, untilLast: true },
+    { ...partition, handover: { updates: 1, minNs: S, holdNs: S }, deadlineNs: 100 * S },
+    { ...kill, accompanies: true },
+    { ...crash, accompanies: true, afterWrites: { count: 1 } },
+  ];
+  const coverage = { handovers: 1, updates: 0, minNs: 20 * S, limitNs: 100 * S, handoverNs: S };
+  const run = createRun(faults, 9, { coverage, minOps: 10, timeLimitMs: 160_000 });
+  const { recipe } = cutRun(run)[0] as CutRun;
+  expect(recipe.steps.map(nameStep).slice(2)).toEqual(['kill:one', 'kill:one after a disk write']);
+  const trial = planTrial(withSteps(recipe, recipe.steps.toSpliced(2, 1)), 1);
+  expect([trial.coverage, trial.minOps, trial.timeLimitMs]).toEqual([undefined, undefined, 20_000]);
+  expect(trial.faults).toMatchObject([
+    { forNs: 19 * S },
+    { deadlineNs: 20 * S },
+    { afterWrites: { count: 1 } },
+  ]);
+  expect(trial.faults[0]).not.toHaveProperty('untilLast');
+});
