@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { FAULT_KINDS, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { FAULT_KINDS, hasHandovers } from '../../nemesis/fault.ts';
 import { makePlan } from './make-plan.ts';
 import { findModeTarget, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -96,7 +96,7 @@ describe('all nodes crash at once', () => {
   test('in a durable system, which loses power only on request', async () => {
     expect(await listCrashes({ system: 'etcd' })).toEqual(['kill:all']);
     const nemesis = ['partition', 'power'];
-    expect(await listCrashes({ system: 'etcd', nemesis })).toEqual(['power:all']);
+    expect(await listCrashes({ system: 'etcd', nemesis })).toEqual(['power:all', 'power:one']);
   });
 
   test('unless the data is in memory, or the mode has a caveat', async () => {
@@ -124,8 +124,9 @@ describe('the declarations are those of the selected mode', () => {
 });
 
 test('a large --ops gets time for the operations that the handovers hold back', async () => {
-  const { faults, timeLimitMs } = await plan({ system: 'etcd', ops: 50_000 });
-  expect(timeLimitMs * 1e6).toBeGreaterThan(2 * scheduleEndNs(faults));
+  const { coverage, timeLimitMs } = await plan({ system: 'etcd', ops: 50_000 });
+  expect(coverage?.minNs).toBeGreaterThan(100e9);
+  expect(timeLimitMs * 1e6).toBeGreaterThan(2 * coverage!.minNs);
 });
 
 test.each<[PlanRequest, Partial<PlanContext>]>([

@@ -242,7 +242,8 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
       expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
       expect(nemesis).toEqual(isolatesRuns ? ['none'] : opening?.nemesis);
-      expect(plain).toEqual({ system, mode, nodes, workload: 'rmw', knobs: false });
+      const timeLimitS = expect.any(Number);
+      expect(plain).toEqual({ system, mode, nodes, timeLimitS, workload: 'rmw', knobs: false });
       expect(third?.nemesis).toEqual(['steps']);
     },
   );
