@@ -18,6 +18,16 @@ const URLS = [
   'amqp://db',
 ];
 
+test.each([
+  ['postgres', 'wal_keep_size', '12.19', '13.0'],
+  ['redis', 'repl-diskless-load', '5.0.14', '6.0.0'],
+  ['mongodb', 'minSnapshotHistoryWindowInSeconds', '4.4.29', '5.0.0'],
+])('%s sets %s only in the versions that have it', async (name, setting, older, first) => {
+  const target = (await loadTarget(name)).value;
+  expect(JSON.stringify(target.knobs?.(older))).not.toContain(setting);
+  expect(JSON.stringify(target.knobs?.(first))).toContain(setting);
+});
+
 describe.each([...TARGETS, ...URLS])('%s', (name) => {
   const load = async () =>
     URLS.includes(name) ? loadUrlTarget({ address: name }) : (await loadTarget(name)).value;

@@ -45,6 +45,12 @@ const KNOBS: Knobs = {
   yields: [{ args: ['--setParameter=internalQueryExecYieldIterations=1'] }],
 };
 
+/** A server before version 5 rejects `minSnapshotHistoryWindowInSeconds`. */
+function listKnobs(version = ''): Knobs {
+  const { history: _, ...older } = KNOBS;
+  return Number.parseInt(version) < 5 ? older : KNOBS;
+}
+
 export default mongodb('linearizable');
 
 function mongodb(mode: string): Target {
@@ -61,7 +67,7 @@ function mongodb(mode: string): Target {
     dataFiles: ['collection-*.wt', 'index-*.wt', 'journal/WiredTigerLog.*'],
     failoverMs: 3_000,
     survives: { data: 'disk' },
-    knobs: () => KNOBS,
+    knobs: listKnobs,
     maintenance: {
       checkpoint: (node, signal) => runCommand(node, { fsync: 1 }, 'admin', signal),
       compact(node, signal) {

@@ -107,6 +107,12 @@ const KNOBS: Knobs = {
   groupCommit: [{ args: ['--commit_delay=2000', '--commit_siblings=0'] }],
 };
 
+/** A server before version 13 rejects `wal_keep_size`. */
+function listKnobs(version = ''): Knobs {
+  const { checkpoints: _, ...older } = KNOBS;
+  return Number.parseInt(version) < 13 ? older : KNOBS;
+}
+
 /** After the default second, the clients that wait behind a deadlock would time out before it is reported. */
 const SQL_LOGIN = { user: 'postgres', database: 'postgres', options: '-c deadlock_timeout=100ms' };
 /** Only a superuser may pass that option, so a temporary role inherits it as a setting. */
@@ -153,7 +159,7 @@ function postgres(mode: string): Target {
     failoverMs: 1_000, // There is no failover: the primary is restarted.
     fixedLeader: true,
     survives: { data: 'disk' },
-    knobs: () => KNOBS,
+    knobs: listKnobs,
     maintenance: MAINTENANCE,
     program: (node) => program(node, mode === 'synchronous'),
     ready: async (node, signal) => (await PostgresClient.open(node, signal)).close(),

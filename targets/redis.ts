@@ -46,6 +46,12 @@ const KNOBS: Knobs = {
   listNodes: [{ args: ['--list-max-ziplist-size', '1', '--list-compress-depth', '1'] }],
 };
 
+/** A server before version 6 rejects `repl-diskless-load`. */
+function listKnobs(version = ''): Knobs {
+  const { fullSync: _, ...older } = KNOBS;
+  return Number.parseInt(version) < 6 ? older : KNOBS;
+}
+
 export default withSentinel('redis');
 
 /** Returns the target for Redis or a compatible system, whose program `NAME-server` also runs as the sentinel. */
@@ -65,7 +71,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     failoverMs: 3_000,
     fixedLeader: mode === NO_FAILOVER.name,
     survives: { data: 'disk' },
-    knobs: () => KNOBS,
+    knobs: listKnobs,
     maintenance: {
       'aof-rewrite': (node, signal) => sendCommand(node, ['BGREWRITEAOF'], signal),
       snapshot: (node, signal) => sendCommand(node, ['BGSAVE', 'SCHEDULE'], signal),

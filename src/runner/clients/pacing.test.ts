@@ -73,3 +73,21 @@ test('picks one to three hot keys and includes every client in a full burst', ()
     }
   }
 });
+
+test.each([
+  [5, 3, 2830],
+  [5, 5, 2000],
+  [2, 7, 300],
+])(
+  'dense bursts of %i clients on %i nodes last until the end with %i operations',
+  (clients, nodes, ops) => {
+    const bursts = planBursts(random(1), [], 30e9, {
+      ...options,
+      clients,
+      nodes,
+      ops,
+      isDense: true,
+    });
+    expect(bursts.findLast(({ counts }) => counts.some(Boolean))?.atNs).toBeGreaterThan(27e9);
+  },
+);

@@ -59,7 +59,7 @@ export function planBursts(
   options: BurstOptions,
 ): Burst[] {
   const { clients, nodes, ops } = options;
-  const least = options.isDense ? Math.floor(ops / (2 * nodes)) : 2 * faults.length;
+  const least = options.isDense ? Math.floor(ops / (3 * nodes)) : 2 * faults.length;
   const count = Math.max(Math.ceil(ops / (MEAN_BURST_OPS * clients)), least, 1);
   const times = burstTimes(random.split('times'), faults, endNs, count);
   const participants = Math.min(
@@ -79,7 +79,7 @@ export function planBursts(
       const sampled = burstRandom.between(MIN_BURST_OPS, MAX_BURST_OPS);
       const count = Math.min(
         remainingOps,
-        i === times.length - 1 ? share : Math.min(sampled, 2 * share),
+        i === times.length - 1 || options.isDense ? share : Math.min(sampled, 2 * share),
       );
       remainingOps -= count;
       return count;

@@ -58,6 +58,7 @@ describe('a plan', () => {
     const counted = plan({ ops: 200 });
     expect(counted).toMatchObject({ ops: 200, coverage: { handovers: 5, updates: 10 } });
     expect(counted).not.toHaveProperty('minOps');
+    expect(plan({}, { module: { path: 'mine.ts', sha256: '' } })).not.toHaveProperty('minOps');
     const { coverage, timeLimitMs } = plan({ failoverS: 30 });
     expect(coverage?.limitNs).toBeGreaterThan(10 * plan({}).coverage!.limitNs);
     expect(timeLimitMs * 1e6).toBeGreaterThan(coverage!.limitNs);

@@ -91,7 +91,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     workload: planWorkload(request, context, mix),
     clients: planClients(request, context, { count, pacing }, scale),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
-    ...planMinOps(request, nemesis, pacing),
+    ...planMinOps(request, context, nemesis, pacing),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),
     ...planMaxOutage(request),

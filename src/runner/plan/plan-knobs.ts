@@ -12,7 +12,7 @@ export type Knobs = Readonly<Record<string, readonly KnobSetting[]>>;
 /** Most users run a single seed, so most seeds set every knob. One in eight tests the defaults. */
 const PLAIN_QUARTERS: readonly number[] = [0, 2, 4, 4, 4, 4, 4, 4];
 
-/** Returns the settings that the seed chooses for a run with the default schedule, and none for any other run. */
+/** Returns the settings that the seed chooses for a plain run, and none if a flag selects another schedule. */
 export function planKnobs(
   request: PlanRequest,
   seed: number,

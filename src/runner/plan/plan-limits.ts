@@ -34,7 +34,10 @@ export function planOps(
   const fillsTimeLimit = context.extensions.some((each) => each.fillsTimeLimit);
   if (endsWithFaults || (fillsTimeLimit && timeLimitS !== undefined)) return UNLIMITED_OPS;
   if (typeof pacing === 'object') {
-    const seconds = timeLimitS ?? Math.max(10, scheduleEndNs(faults) / 1e9);
+    // A user's workload runs all its operations, so it gets a margin instead of enough for the whole limit.
+    const endNs =
+      coverage && context.module ? 1.5 * expectEndNs(faults, coverage) : scheduleEndNs(faults);
+    const seconds = timeLimitS ?? Math.max(10, endNs / 1e9);
     return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));
   }
   // Operations take longer across regions, and would otherwise continue long after the last fault.
@@ -47,13 +50,14 @@ export function planOps(
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
 }
 
-/** Without `--ops`, a run that ends by coverage plans more operations than it must have. */
+/** Without `--ops`, a run that ends by coverage plans more operations than it must have. A user's workload is told the exact number. */
 export function planMinOps(
   { ops }: PlanRequest,
+  { module }: PlanContext,
   { coverage }: PlannedFaults,
   pacing: Pacing,
 ): Pick<Plan, 'minOps'> {
-  if (ops !== undefined || coverage === undefined) return {};
+  if (ops !== undefined || module !== undefined || coverage === undefined) return {};
   return { minOps: typeof pacing === 'object' ? 0 : DEFAULT_OPS };
 }
 

@@ -46,8 +46,8 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   ];
   const exercise = [
     checkVacuity(run, requirements) ?? checkUpdates(run, requirements) ?? checkLastUpdates(run),
-    checkHandovers(run, requirements) ??
-      checkCoverage(run, requirements) ??
+    checkCoverage(run, requirements) ??
+      checkHandovers(run, requirements) ??
       checkFaultLength(run, requirements) ??
       checkFailover(run, requirements),
   ];
@@ -142,24 +142,29 @@ function checkHandovers(
   );
 }
 
-function checkCoverage(
-  { faults, interrupted }: RunEvents,
-  { schedule }: Requirements,
-): Obligation | undefined {
-  if (schedule?.coverage === undefined) return undefined;
-  const { handovers, limitNs } = schedule.coverage;
-  const required = schedule.faults.filter(({ handover }) => handover).slice(0, handovers);
+function checkCoverage(run: RunEvents, requirements: Requirements): Obligation | undefined {
+  const { coverage, faults = [] } = requirements.schedule ?? {};
+  if (coverage === undefined) return undefined;
+  const required = faults.filter(({ handover }) => handover).slice(0, coverage.handovers);
   const names = required.flatMap(({ handover }) => handover?.completes ?? []);
-  const untried = listUntried(names, faults).map((name) => `"${name}"`);
+  const untried = listUntried(names, run.faults).map((name) => `"${name}"`);
   if (untried.length === 0) return undefined;
   const moves = `the moves ${joinList(untried)}`;
-  if (interrupted) return describeShortfall(`the run ended before ${moves}`, 'let it finish');
-  return faults.some(({ stopNs = 0 }) => stopNs >= limitNs)
-    ? describeShortfall(
-        `the faults reached their limit of ${duration(Math.round(limitNs / 1e6))} before ${moves}`,
-        'raise --failover, with which the limit grows',
-      )
-    : describeShortfall(`the load ended before ${moves}`, 'raise --ops');
+  if (run.interrupted) return describeShortfall(`the run ended before ${moves}`, 'let it finish');
+  if (run.faults.every(({ stopNs = 0 }) => stopNs < coverage.limitNs))
+    return describeShortfall(
+      `the load ended before ${moves}`,
+      'raise --ops, or let a custom workload continue',
+    );
+  const limit = duration(Math.round(coverage.limitNs / 1e6));
+  // Handovers that fail are the usual reason why the time has run out.
+  return (
+    checkHandovers(run, requirements) ??
+    describeShortfall(
+      `the faults reached their limit of ${limit} before ${moves}`,
+      'raise --failover, with which the limit grows',
+    )
+  );
 }
 
 function checkFailover(

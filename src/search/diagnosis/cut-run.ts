@@ -53,7 +53,7 @@ export function cutRun(run: RunToCut): CutRun[] {
 
 /** A trial has a fixed budget, so a schedule that ends by coverage gets the time that it took in the run. */
 function withFixedLength(original: Plan, { nemesis }: History): Plan {
-  const { coverage, minOps: _, sequences: __, ...plan } = original;
+  const { coverage, minOps, sequences: _, ...plan } = original;
   if (coverage === undefined) return plan;
   const endNs = Math.max(expectEndNs(plan.faults, coverage), nemesis.at(-1)?.time ?? 0);
   const faults = plan.faults.map(({ untilLast, ...fault }) => ({
@@ -61,8 +61,8 @@ function withFixedLength(original: Plan, { nemesis }: History): Plan {
     ...(untilLast && { forNs: endNs - fault.atNs }),
     ...(fault.deadlineNs !== undefined && { deadlineNs: endNs }),
   }));
-  // A steady rate has operations for the whole limit.
-  const share = typeof plan.clients.pacing === 'object' ? endNs / coverage.limitNs : 1;
+  // A steady rate without a least number has operations for the whole limit.
+  const share = minOps === 0 ? endNs / coverage.limitNs : 1;
   return { ...plan, faults, ops: Math.ceil(plan.ops * share) };
 }
 
