@@ -217,7 +217,13 @@ export class World implements HostEnvironment {
     if (this.#record) this.#recordStep({ do: empty ? 'restart-empty' : 'restart', node });
     this.#begin(host);
     if (empty) host.disk.wipe();
-    this.#boot(host);
+    try {
+      this.#boot(host);
+    } catch (error) {
+      // A bug may have left a log that the protocol cannot replay.
+      this.#crashed(error);
+      return true;
+    }
     this.#check(host.state);
     return true;
   }

@@ -32,6 +32,8 @@ export function planKnobs(
     random(seed).split('knobs'),
     selectKnobs(request, context),
     PLAIN_QUARTERS,
+    // The most extreme value replaces the ordinary code instead of adding to it: a lagging node then never gets the log.
+    false,
   );
   return drawn.filter(({ isVariant }) => !isVariant);
 }
@@ -61,16 +63,19 @@ export function selectKnobs(
   );
 }
 
-/** Sets each knob with a probability that is drawn from `quarters`, and prefers its most extreme value. */
+/** Sets each knob with a probability that is drawn from `quarters`, by default with a preference for its most extreme value. */
 export function drawKnobs(
   source: Random,
   knobs: Knobs,
   quarters: readonly number[],
+  prefersExtreme = true,
 ): KnobSetting[] {
   const share = source.pick(quarters);
   return Object.values(knobs)
     .filter(() => source.chance(share, 4))
-    .map((values) => (source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values)));
+    .map((values) =>
+      prefersExtreme && source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values),
+    );
 }
 
 /** Returns the flags that configure a cluster with these knobs and the user's settings. */
