@@ -33,7 +33,7 @@ export function planKnobs(
     selectKnobs(request, context),
     PLAIN_QUARTERS,
     // The most extreme value replaces the ordinary code instead of adding to it: a lagging node then never gets the log.
-    false,
+    'mildest',
   );
   return drawn.filter(({ isVariant }) => !isVariant);
 }
@@ -63,18 +63,19 @@ export function selectKnobs(
   );
 }
 
-/** Sets each knob with a probability that is drawn from `quarters`, by default with a preference for its most extreme value. */
+/** Sets each knob with a probability that is drawn from `quarters`, and gives half of the draws to its preferred value. */
 export function drawKnobs(
   source: Random,
   knobs: Knobs,
   quarters: readonly number[],
-  prefersExtreme = true,
+  preferred: 'extreme' | 'mildest' = 'extreme',
 ): KnobSetting[] {
   const share = source.pick(quarters);
+  const index = preferred === 'extreme' ? 0 : -1;
   return Object.values(knobs)
     .filter(() => source.chance(share, 4))
     .map((values) =>
-      prefersExtreme && source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values),
+      source.chance(1, 2) ? (values.at(index) as KnobSetting) : source.pick(values),
     );
 }
 

@@ -51,7 +51,7 @@ export function transcriptLines(
 /** The definition of the `compact` option, which sets the number of log entries between snapshots. */
 export const COMPACT = {
   default: COMPACT_AFTER,
-  others: [5, 20, 50],
+  others: [5, 50],
   about: 'number of entries after which the log is compacted into a snapshot',
 };
 
