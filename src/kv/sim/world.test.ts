@@ -121,3 +121,14 @@ test('a new node boots knowing all others, and incarnations follow the wall cloc
   w.restart(1);
   expect(w.hosts[1]?.incarnation).toBe(8000);
 });
+
+test('an exception while a node replays its log is a crash', () => {
+  const init: typeof TINY.machine.init = (config, boot, ...rest) => {
+    if (boot.incarnation > 1) throw new RangeError('a gap in the log');
+    return TINY.machine.init(config, boot, ...rest);
+  };
+  const w = new World({ ...TINY, machine: { ...TINY.machine, init } }, CONFIG, { record: true });
+  w.crash(0);
+  expect(w.restart(0)).toBe(true);
+  expect(w.failure).toMatchObject({ kind: 'crash', message: 'a gap in the log' });
+});
