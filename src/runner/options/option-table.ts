@@ -404,14 +404,14 @@ export const PLAN_OPTIONS = {
     flag: 'ops',
     type: INTEGER,
     group: 'WORKLOAD',
-    help: 'total number of operations (default: at least 2000, and more while the faults continue)',
+    help: 'number of operations (default: at least 2000); without it, the load lasts as long as the faults',
     inCompose: true,
   },
   timeLimitS: {
     flag: 'time-limit',
     type: INTEGER,
     group: 'WORKLOAD',
-    help: 'seconds of load and faults (default: until the handovers have tested enough), without the other phases; the start-up, the final checks, and the comparison, schedules and traps of a test file take extra time',
+    help: 'seconds of load and faults, without the other phases; by default, handovers continue until they have tested enough; the start-up, the final checks, and the comparison, schedules and traps of a test file take extra time',
     inCompose: true,
   },
   rate: {
