@@ -112,15 +112,27 @@ test('the estimate converges without jumps, and the share never decreases', () =
   const goal = { handovers: 20, updates: 0, minNs: 5e9, limitNs: 100e9, handoverNs: 1e9 };
   let nowNs = 0;
   const coverage = new Coverage(goal, [], () => nowNs);
-  let previous = coverage.measure();
+  let previous = coverage.advance();
   while (!coverage.isReached) {
     nowNs += 100e6;
     if (nowNs % 2e9 === 0) coverage.onHandoverEnd();
-    const current = coverage.measure();
+    const current = coverage.advance();
     expect(current.share).toBeGreaterThan(previous.share);
     expect(current.leftNs).toBeLessThanOrEqual(1.2 * previous.leftNs + 1e9);
     if (nowNs === 20e9) expect(current.leftNs).toBeGreaterThan(15e9);
     previous = current;
   }
   expect(previous.share).toBeGreaterThan(0.9);
+});
+
+test('a view that polls the progress does not change the pace of the load', () => {
+  const goal = { handovers: 20, updates: 0, minNs: 5e9, limitNs: 100e9, handoverNs: 1e9 };
+  const findShare = (isPolled: boolean) => {
+    let nowNs = 1e9;
+    const coverage = new Coverage(goal, [], () => nowNs);
+    if (isPolled) coverage.measure();
+    nowNs = 4e9;
+    return coverage.advance().share;
+  };
+  expect(findShare(true)).toBe(findShare(false));
 });

@@ -9,7 +9,7 @@ export interface CoverageProgress {
   readonly handovers: number;
   readonly updates: number;
   readonly leftNs: number;
-  /** The estimated share of the faults that is over. It never decreases. */
+  /** The estimated share of the faults that is over. It never falls below that of the last `advance`. */
   readonly share: number;
 }
 
@@ -67,13 +67,21 @@ export class Coverage {
     this.#share = 1;
   }
 
+  /** This changes nothing, because a view calls it at times that differ between replays of a simulated run. */
   measure(): CoverageProgress {
     const nowNs = this.#nowNs();
     const leftNs = this.#share === 1 ? 0 : this.#estimateLeftNs(nowNs);
     const stepNs = nowNs - this.#measuredNs;
-    if (stepNs > 0) this.#share += ((1 - this.#share) * stepNs) / (leftNs + stepNs);
-    this.#measuredNs = nowNs;
-    return { handovers: this.#handovers, updates: this.#updates, leftNs, share: this.#share };
+    const share = this.#share + (stepNs > 0 ? ((1 - this.#share) * stepNs) / (leftNs + stepNs) : 0);
+    return { handovers: this.#handovers, updates: this.#updates, leftNs, share };
+  }
+
+  /** Measures the progress and keeps its share, so that later estimates spread only the rest. */
+  advance(): CoverageProgress {
+    const progress = this.measure();
+    this.#share = progress.share;
+    this.#measuredNs = this.#nowNs();
+    return progress;
   }
 
   #estimateLeftNs(nowNs: number): number {

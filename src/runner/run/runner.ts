@@ -107,7 +107,7 @@ export class Runner {
       extensions,
       isFaulty: () => this.#isFaulty(),
       onEvent: (event, access, invocation) => this.#onOperation(event, access, invocation),
-      estimate: () => this.#nemesis.coverage?.measure() ?? { share: 1, leftNs: 0 },
+      estimate: () => this.#nemesis.coverage?.advance() ?? { share: 1, leftNs: 0 },
       onDone: () => {
         this.#nemesis.onLoadDone?.();
         this.#onWorkDone('clients');
