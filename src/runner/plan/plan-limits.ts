@@ -50,7 +50,7 @@ export function planOps(
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
 }
 
-/** Without `--ops`, a run that ends by coverage plans more operations than it must have. A user's workload is told the exact number. */
+/** Without `--ops`, a run that ends by coverage plans more operations than it must have. A user's workload receives the exact number. */
 export function planMinOps(
   { ops }: PlanRequest,
   { module }: PlanContext,

@@ -1,5 +1,6 @@
 /** The state of each fault while a schedule is executed. */
 import type { NodeName } from '../../base/operation.ts';
+import { killsNodes } from '../../nemesis/constraints.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultRecord } from './fault-record.ts';
 
@@ -44,8 +45,7 @@ export function isActive({ state }: FaultState): boolean {
 
 /** Returns whether an active fault may have crashed a node, or a particular one, that has not restarted yet. */
 export function isCrashed({ fault, nodes }: FaultState, node?: NodeName): boolean {
-  const crashes = ['kill', 'power', 'disk'].includes(fault.kind);
-  return crashes && (node === undefined || nodes.includes(node));
+  return killsNodes(fault) && (node === undefined || nodes.includes(node));
 }
 
 /**
