@@ -64,7 +64,9 @@ export function ownsNodes(deployed: Deployed): boolean {
 
 /** Whether the run can observe the writes to the nodes' data directories without mounting them. */
 export function seesDiskWrites(deployed: Deployed): boolean {
-  return deployed.hosts === undefined && ['process', 'netns', 'sim'].includes(deployed.runtime);
+  return (
+    deployed.hosts === undefined && ['process', 'netns', 'docker', 'sim'].includes(deployed.runtime)
+  );
 }
 
 /** Whether every run gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */

@@ -8,6 +8,7 @@ import { redactLog } from '../base/secrets.ts';
 import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
+import { SAME_WRITE_MS } from '../nemesis/disk-steps.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import type { Timing } from './runtime.ts';
 import type { Capabilities, Session, System, SystemEvent } from './system.ts';
@@ -22,7 +23,6 @@ import {
 import { awaitRecovery } from './await-recovery.ts';
 import { findDataMembers } from './data-members.ts';
 import { clientNodes, findNode } from './find-node.ts';
-import { watchWrites } from './local/watch-writes.ts';
 import { type LoginOptions, Logins } from './logins.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';
@@ -201,10 +201,19 @@ export class ClusterSystem implements System {
     return nodes.filter((_, i) => results[i]?.status === 'rejected');
   }
 
-  /** A plan relies on this only if the nodes' directories are on this machine. */
+  /** A plan relies on this only in the runtimes of `seesDiskWrites`. If it fails, the run lists the crash as not tested. */
   onDiskWrite(node: NodeName, fn: () => void): () => void {
-    const cancel = watchWrites(findNode(this.infos, node).dataDir, fn);
+    let isWatching = true;
+    const watch = async (): Promise<void> => {
+      while (isWatching) {
+        if (!(await this.#options.client.call('awaitWrite', { node }))) continue;
+        if (isWatching) fn();
+        await sleep(SAME_WRITE_MS);
+      }
+    };
+    const cancel = (): void => void (isWatching = false);
     this.#timers.add(cancel);
+    watch().catch(() => {});
     return cancel;
   }
 

@@ -49,6 +49,8 @@ export interface Driver {
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
   link?(from: NodeName, to: NodeName): Promise<Address>;
   readonly proxy?: Links | undefined;
+  /** Implements `local/await-write.ts` for a member whose data directory is not on this machine. */
+  awaitWrite?(node: NodeName): Promise<boolean>;
   /** Sends a request to a member's disk. It needs `disks`. */
   disk?(node: NodeName, request: DiskRequest): Promise<DiskResult>;
   /**

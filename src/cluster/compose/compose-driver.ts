@@ -145,6 +145,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       await this.#build();
     await this.#createContainers();
     await this.#startSandboxes(this.#copy);
+    for (const service of this.config.options.layout.aimed) this.channel(service).prepare();
     // No client connects before the services have started, so the gateway opens in the meantime.
     this.#opened = this.track(() => this.#openGateway());
     this.#opened.catch(() => {});

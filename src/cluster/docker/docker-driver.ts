@@ -38,6 +38,9 @@ export interface DockerOptions extends EngineOptions {
   readonly memory?: string;
 }
 
+/** The owner of the nodes' data, which the root of a sandbox has no capability to read. */
+const NODE_USER = '65534:65534';
+
 export default function createDriver(config: DriverConfig<DockerOptions>, emit: Emit): Driver {
   return new DockerDriver(config, emit);
 }
@@ -107,8 +110,12 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     this.#route?.forward(client, { host: (this.#network as Network).subnet.node(node), port });
   }
 
+  awaitWrite(node: NodeName): Promise<boolean> {
+    return this.channel(node, NODE_USER).call('awaitWrite', { directory: INSIDE.data });
+  }
+
   async erase(node: NodeName): Promise<void> {
-    const exec = ['exec', '--user', '65534:65534', '--workdir', INSIDE.data, this.sandbox(node)];
+    const exec = ['exec', '--user', NODE_USER, '--workdir', INSIDE.data, this.sandbox(node)];
     await this.engine.step(`erase the data of ${node}`, [...exec, INSIDE.node, '-e', ERASE]);
   }
 
@@ -147,6 +154,8 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
       this.engine.step(`start the sandbox of ${node}`, ['start', this.sandbox(node)]),
     );
     this.containers.set(node, new NodeContainer(this.context, node, volume));
+    this.channel(node).prepare();
+    this.channel(node, NODE_USER).prepare();
     if (this.config.disks === undefined) return;
     const inspect = ['volume', 'inspect', '--format', '{{.Mountpoint}}', volume];
     const path = (await this.engine.step(`inspect the volume of ${node}`, inspect)).trim();

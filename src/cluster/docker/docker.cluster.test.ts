@@ -187,6 +187,51 @@ describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () 
     expect(await serves(system, 'n2')).toBe(true);
   });
 
+  const signalAgents = (signal: string): Promise<string> => {
+    const script = `for (const pid of fs.readdirSync('/proc').filter(Number))
+      try {
+        if (fs.readFileSync('/proc/' + pid + '/cmdline', 'utf8').split('\\0')[1].endsWith('sandbox-agent.js'))
+          console.log(process.kill(pid, '${signal}'));
+      } catch {}`;
+    return engine.call(['exec', '--user', '0:0', container('n1-sandbox'), 'node', '-e', script]);
+  };
+  const oneLink = {
+    kind: 'partition',
+    shape: 'links',
+    links: [
+      ['n1', 'n2'],
+      ['n2', 'n1'],
+    ],
+  } as const;
+
+  test('reopens the channel to a sandbox to heal a fault', async () => {
+    expect((await inject(system, { id: 6, ...oneLink })).error).toBeUndefined();
+    expect(await readRules('n1')).toMatch(/HERMES-6/);
+    expect(await signalAgents('SIGKILL')).toBe('true\n');
+    await expect.poll(() => undo(system, 6), { timeout: 60_000 }).not.toHaveProperty('error');
+    expect(isClean(await readRules('n1'))).toBe(true);
+  });
+
+  test('neither counts nor applies a fault whose channel has timed out (nightly)', async () => {
+    expect(await signalAgents('SIGSTOP')).toBe('true\n');
+    const report = await inject(system, { id: 7, ...oneLink });
+    expect(report).toMatchObject({ bitten: false, error: expect.stringContaining('no response') });
+    // Only the new agent is left, so the request that the stopped one still held is gone.
+    expect(await signalAgents('SIGCONT')).toBe('true\n');
+    for (const node of NODES) expect(isClean(await readRules(node)), node).toBe(true);
+  });
+
+  test('reports a write in a directory that only the node may read', async () => {
+    const evaluate = (script: string): Promise<string> =>
+      engine.call(['exec', container('n1'), 'node', '-e', script]);
+    await evaluate("fs.mkdirSync('/data/private', { mode: 0o700 })");
+    let writes = 0;
+    const cancel = system.onDiskWrite?.('n1', () => (writes += 1));
+    const write = () => evaluate("fs.appendFileSync('/data/private/log', 'a')").then(() => writes);
+    await expect.poll(write, { timeout: 60_000 }).toBeGreaterThan(0);
+    cancel?.();
+  });
+
   test('leaves nothing behind when stopped', async () => {
     expect(await system.stop()).toEqual({ left: [] });
     expect(await listEngineResources(state.root)).toEqual([]);

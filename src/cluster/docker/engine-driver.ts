@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { aborted } from '../../base/aborted.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -25,6 +26,7 @@ import { toEngineError } from './engine-errors.ts';
 import { startEngineWatchdog } from './engine-watchdog.ts';
 import { createLabels, LABEL } from './labels.ts';
 import { removeAll } from './resources.ts';
+import { SandboxChannel } from './sandbox-channel.ts';
 import { Tunnel } from './tunnel.ts';
 import { guardExec } from './container-commands.ts';
 
@@ -47,6 +49,7 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   protected readonly removing = new AbortController();
   readonly #watchdog: Watchdog;
   readonly #children = new Set<ChildProcess>();
+  readonly #channels = new Map<string, SandboxChannel>();
   readonly #pending = new Set<Promise<unknown>>();
 
   constructor(config: DriverConfig<Options>, emit: Emit) {
@@ -73,10 +76,7 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   }
 
   exec(node: NodeName, argv: readonly string[], input = ''): Promise<string> {
-    return this.engine.call(
-      ['exec', '--interactive', '--user', '0:0', this.sandbox(node), ...argv],
-      { input },
-    );
+    return this.channel(node).call('run', { argv, input });
   }
 
   spawn(node: NodeName, argv: readonly string[], group: number): ChildProcess {
@@ -117,6 +117,14 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
     const container = this.containers.get(node);
     if (container === undefined) throw new Error(`unknown node ${node}`);
     return container;
+  }
+
+  /** Returns the channel to a member's sandbox. Only root has the sandbox's capability to inject packet faults. */
+  protected channel(node: NodeName, user: string = '0:0'): SandboxChannel {
+    const sandbox = this.sandbox(node);
+    const spawn = (args: readonly string[]): ChildProcess => this.own(this.engine.spawn(args));
+    const create = (): SandboxChannel => new SandboxChannel(sandbox, user, spawn);
+    return getOrCreate(this.#channels, `${sandbox} ${user}`, create);
   }
 
   /** Runs work that creates resources. The removal waits for it, and rejects later work, whose resources would leak. */

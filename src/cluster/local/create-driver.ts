@@ -23,6 +23,7 @@ const ABSENT: Record<Exclude<keyof Driver, keyof LocalDriver | 'forward'>, undef
   execInside: undefined,
   spawn: undefined,
   companion: undefined,
+  awaitWrite: undefined,
   replace: undefined,
   awaitReplacement: undefined,
   awaitReadiness: undefined,

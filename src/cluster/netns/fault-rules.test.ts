@@ -95,6 +95,16 @@ describe('fault rules', () => {
     expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
   });
 
+  test('are removed once a node responds again, if it did not during the rollback', async () => {
+    const site = new FakeIptables();
+    const rules = new FaultRules(site);
+    site.refuse = (node) => (node === 'n2' ? { why: 'no response', late: true } : undefined);
+    await expect(rules.apply(4, [['n1', 'n2']], drop)).rejects.toThrow('no response');
+    expect(site.rules('n2')).not.toEqual([]);
+    site.refuse = () => undefined;
+    await expect.poll(() => site.rules('n2'), { timeout: 30_000 }).toEqual([]);
+  });
+
   test('can be removed again from the nodes on which removal failed', async () => {
     const site = new FakeIptables();
     const rules = new FaultRules(site);

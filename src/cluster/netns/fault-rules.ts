@@ -2,6 +2,7 @@
  * Installs, counts and removes the iptables rules of packet faults, keyed by fault id. Changes to one node's rules are
  * serialized.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
@@ -23,6 +24,9 @@ export interface RuleCounters {
 }
 
 const SAVE = ['iptables-save', '-c', '-t', 'filter'];
+/** The number of attempts to roll back a failed injection in the background, and the delay before each. */
+const LATE_REMOVALS = 30;
+const LATE_REMOVAL_DELAY_MS = 1_000;
 
 interface RuleFault {
   readonly links: readonly Link[];
@@ -77,7 +81,7 @@ export class FaultRules {
     if (first === undefined) return;
     // The rollback includes the nodes that failed, because a killed command may already have taken effect.
     await this.undo(id).catch(() => {});
-    for (const node of failed.keys()) rules.delete(node);
+    for (const node of failed.keys()) if (rules.delete(node)) void this.#removeLater(id, node);
     if (rules.size === 0) this.#applied.delete(id);
     throw first;
   }
@@ -143,6 +147,17 @@ export class FaultRules {
     const text = formatRemoval(id, saved);
     if (text !== undefined) await this.#restore(node, text);
     return parseCounters(saved, id);
+  }
+
+  /** Rules that a failed injection may have left on an unresponsive node must not outlast that, because nothing heals them. */
+  async #removeLater(id: number, node: NodeName): Promise<void> {
+    for (let tries = 0; tries < LATE_REMOVALS; tries++) {
+      await sleep(LATE_REMOVAL_DELAY_MS, undefined, { ref: false });
+      // A later run may have reused the id.
+      if (this.#applied.get(id)?.has(node)) return;
+      const removal = this.#mutex.run(node, () => this.#remove(id, node));
+      if (await removal.then(Boolean, () => false)) return;
+    }
   }
 
   #restore(node: NodeName, input: string): Promise<string> {

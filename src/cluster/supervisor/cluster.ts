@@ -15,6 +15,7 @@ import { getClusterId, getSecret } from '../target/target-spec.ts';
 import type { Command, Driver, DriverEvent, Exit, Programs } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
+import { awaitWrite } from '../local/await-write.ts';
 import { NodePackets } from '../netns/node-packets.ts';
 import { portOf, releasePorts } from '../ports.ts';
 import { reservePort, reservePorts } from './client-ports.ts';
@@ -177,6 +178,10 @@ export class Cluster {
       this.driver.execInside?.(node, argv) ??
       this.driver.exec(node, ['sh', '-c', 'cd "$0" && exec "$@"', dataDir, ...argv])
     );
+  }
+
+  awaitWrite(node: NodeName): Promise<boolean> {
+    return this.driver.awaitWrite?.(node) ?? awaitWrite(this.#member(node).dataDir);
   }
 
   /** Shuts a member down, and makes its later starts use the new build. */

@@ -96,6 +96,8 @@ export interface ControlCalls {
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
   disk: { args: { node: NodeName; request: DiskRequest }; result: DiskResult };
+  /** Returns true at the next write to a member's data directory, and false if there is none for a while. */
+  awaitWrite: { args: { node: NodeName }; result: boolean };
   /** Returns whether a member serves, even if no client connects to it. */
   serves: { args: { node: NodeName }; result: boolean };
   loadTarget: { args: Record<never, never>; result: void };

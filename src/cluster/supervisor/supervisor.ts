@@ -148,6 +148,7 @@ export class Supervisor {
       recordStartup: ({ ms }) => void (this.#startupMs = ms),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
+      awaitWrite: ({ node }) => cluster.awaitWrite(node),
       serves: ({ node }) => toPromise(this.#site.serves(node)),
       // A target that cannot be loaded is reported by the first fault that needs it.
       loadTarget: () =>

@@ -19,6 +19,7 @@ const ENTRIES = [
   'kv/server/main',
   'cluster/docker/inside/launch',
   'cluster/docker/inside/hub',
+  'cluster/docker/inside/sandbox-agent',
   'cluster/docker/inside/tunnel',
   'cluster/docker/inside/measure',
   'cluster/docker/inside/copy-files',

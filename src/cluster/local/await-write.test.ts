@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { watchWrites } from './watch-writes.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { awaitWrite } from './await-write.ts';
 
 function createDirectory() {
   const directory = mkdtempSync(join(tmpdir(), 'hermes-writes-'));
@@ -15,15 +15,13 @@ test('a write to a file in a subdirectory is reported', async () => {
   const log = join(dataDir, 'member', 'wal', '0.wal');
   mkdirSync(join(log, '..'), { recursive: true });
   appendFileSync(log, 'a');
-  const onWrite = vi.fn();
-  const cancel = watchWrites(dataDir, onWrite);
+  const written = awaitWrite(dataDir, 10_000);
   appendFileSync(log, 'b');
-  await vi.waitFor(() => expect(onWrite).toHaveBeenCalledOnce(), 10_000);
-  cancel();
+  expect(await written).toBe(true);
 });
 
-test('a missing directory has no writes', () => {
-  const onWrite = vi.fn();
-  watchWrites(join(createDirectory(), 'missing'), onWrite)();
-  expect(onWrite).not.toHaveBeenCalled();
+test('an idle or missing directory has no writes', async () => {
+  const dataDir = createDirectory();
+  expect(await awaitWrite(dataDir, 10)).toBe(false);
+  expect(await awaitWrite(join(dataDir, 'missing'), 10)).toBe(false);
 });
