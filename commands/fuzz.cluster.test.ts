@@ -228,6 +228,24 @@ test.each([
   expect(stderr).toMatch(message);
 });
 
+test('a run on an existing cluster is planned with its time scale', async () => {
+  const up = 'cluster up --name slow --nodes 3 --runtime process --time-scale 2'.split(' ');
+  expect((await hermes(...up).ended).code).toBe(0);
+  const plan = async (flags: string) => {
+    const { stdout } = await hermes(...`fuzz ${flags} --seed 1 --print-plan --json`.split(' '))
+      .ended;
+    const { timing, coverage } = JSON.parse(stdout);
+    return { timing, handoverNs: coverage.handoverNs };
+  };
+  try {
+    const planned = await plan('--cluster slow');
+    expect(planned).toEqual(await plan('--nodes 3 --runtime process --time-scale 2'));
+    expect(planned.timing).toEqual({ scale: 2 });
+  } finally {
+    await hermes('cluster', 'down', '--name', 'slow').ended;
+  }
+});
+
 describe('a run on an existing cluster', () => {
   const name = ['--name', 'mine'];
   beforeAll(async () => {

@@ -47,7 +47,9 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
   const scale = requirePositive(
     '--time-scale',
-    rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
+    rawRequest.timeScale ??
+      context.timeScale ??
+      (request.timeScale ?? 1) * regionTimeScale(regions),
   );
   const nemesis = planFaults(request, {
     context,

@@ -43,6 +43,8 @@ export interface PlanContext {
   readonly usualNodes?: number;
   /** The time needed to replace a failed leader. If it is omitted, every fault is assumed to outlast a failover. */
   readonly failoverMs?: number;
+  /** The time scale with which the replicas of a running cluster were started. */
+  readonly timeScale?: number;
   /** Set if the started cluster has shown that its quorum follows its membership. */
   readonly dynamicQuorum?: boolean;
   readonly subject: Subject;

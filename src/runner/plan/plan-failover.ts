@@ -16,6 +16,6 @@ export function planFailover(
 
 /** Returns the unit of time of a fitted schedule, in milliseconds. */
 export function planFittedFailover(request: PlanRequest, context: PlanContext): number {
-  const scale = request.timeScale ?? regionTimeScale(context.regions);
+  const scale = request.timeScale ?? context.timeScale ?? regionTimeScale(context.regions);
   return planFailover(request, context) || ASSUMED_FAILOVER_MS.fitted * scale;
 }

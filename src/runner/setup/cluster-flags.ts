@@ -1,4 +1,5 @@
 /** Recovers the flags that select a running cluster's system. */
+import { given } from '../../base/given.ts';
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { modeOfSpec, nameOfSpec } from '../../cluster/target/restore-target.ts';
 import { isReplica, type UrlFlags } from '../../cluster/target/target-spec.ts';
@@ -9,14 +10,20 @@ import { toTargetArgument } from './user-modules.ts';
  * The flags that select a cluster's system. None is set if the system was created programmatically, because no flag can
  * name it.
  */
-export type ClusterFlags = Pick<PlanRequest, 'system' | 'protocol' | 'mode' | keyof UrlFlags>;
+export type ClusterFlags = Pick<
+  PlanRequest,
+  'system' | 'protocol' | 'mode' | 'timeScale' | keyof UrlFlags
+>;
 
 /**
  * Returns the flags that select the system of a running cluster. Throws a `UserError` if the cluster is not running.
  */
 export function readClusterFlags(cluster: string): Promise<ClusterFlags> {
   return withSupervisor(cluster, async (_, { target }) => {
-    if (isReplica(target)) return { protocol: nameOfSpec(target), ...modeOfSpec(target) };
+    if (isReplica(target)) {
+      const { timeScale } = target.options as Pick<ClusterFlags, 'timeScale'>;
+      return { protocol: nameOfSpec(target), ...modeOfSpec(target), ...given({ timeScale }) };
+    }
     if (target.kind === 'url') return { ...target.flags, ...modeOfSpec(target) };
     return target.kind === 'other'
       ? {}

@@ -248,6 +248,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     ...given({
       usualNodes,
       failoverMs,
+      timeScale: clusterFlags.timeScale,
       module: workload.module,
       checkFiles: workload.checkFiles,
       nodes: deployment.nodes,
