@@ -86,10 +86,14 @@ function formatTrigger({ after, onMessage, atStep, untilLast }: Fault): string {
 }
 
 function formatParams(params: Fault['params']): string {
+  const { delayMs, jitterMs = 0, distribution } = params;
+  // Uniform jitter only adds to the delay.
+  const isRange =
+    delayMs !== undefined && jitterMs > 0 && parseDistribution(distribution) === 'uniform';
   const units: Readonly<Record<string, (x: number) => string>> = {
     percent: (x) => `${x} %`,
-    delayMs: (x) => `${x} ms`,
-    jitterMs: (x) => (x === 0 ? '' : `± ${x} ms`),
+    delayMs: (x) => (isRange ? `${x} to ${x + jitterMs} ms` : `${x} ms`),
+    jitterMs: (x) => (x === 0 || isRange ? '' : `± ${x} ms`),
     burst: (x) => `in bursts of ${x}`,
     seed: () => '',
     kbit: (x) => `${x} kbit/s`,

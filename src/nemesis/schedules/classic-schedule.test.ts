@@ -185,6 +185,12 @@ test('formats a schedule as one line per fault', () => {
     ['n3', 'n2'],
   ] as const;
   const three = ['n1', 'n2', 'n3'];
+  const delay = { ...halves, kind: 'link', shape: 'delay', links: [['n1', 'n2']] } as const;
+  const params = { delayMs: 8, jitterMs: 8 };
+  expect(formatFault({ ...delay, params }, three)).toContain('link delay 8 to 16 ms');
+  expect(formatFault({ ...delay, params: { ...params, distribution: 1 } }, three)).toContain(
+    'link delay 8 ms ± 8 ms normal',
+  );
   expect(formatFault({ ...halves, links: both }, three)).toBe('partition halves {n1 n2 | n3}');
   expect(formatFault({ ...halves, shape: 'one-way', links: [['n1', 'n3']] }, three)).toBe(
     'partition one-way n1→n3',
