@@ -37,6 +37,8 @@ export interface FeatureProbe {
   readonly abilities: Readonly<Record<NetworkFeature, true | string>>;
 }
 
+export const WITHOUT_IPTABLES = 'not probed, because iptables does not work';
+
 const NODES = ['n1', 'n2'] as const;
 
 /** Probes every feature. It must run in fresh namespaces, so that its exit also removes the network. */
@@ -86,7 +88,7 @@ async function probeIptables(): Promise<
     // The error from the default iptables is more useful than a report that iptables-legacy is missing.
     if (iptables === 'iptables') error = drop;
   }
-  return { iptables: null, drop: error, loss: error, copies: error };
+  return { iptables: null, drop: error, loss: WITHOUT_IPTABLES, copies: WITHOUT_IPTABLES };
 }
 
 async function tryDrop(rules: FaultRules): Promise<void> {

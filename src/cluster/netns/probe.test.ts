@@ -3,7 +3,12 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { NETWORK_FEATURES, probeFeatures, type FeatureProbe } from './abilities.ts';
+import {
+  NETWORK_FEATURES,
+  probeFeatures,
+  WITHOUT_IPTABLES,
+  type FeatureProbe,
+} from './abilities.ts';
 import { createNetwork } from './create-network.ts';
 import { findNetnsBlocker, probeNetns } from './probe.ts';
 
@@ -55,6 +60,13 @@ describe('probeNetns', () => {
       reason: 'no table',
       fix: expect.stringContaining('modprobe -a nf_tables ip_tables'),
     });
+  });
+
+  test('does not blame the modules of the features that need iptables, if that fails', async () => {
+    inside({ drop: 'no table', loss: WITHOUT_IPTABLES, copies: WITHOUT_IPTABLES }, null);
+    const { loss, copies } = (await probeNetns()).abilities;
+    const problem = { reason: expect.stringMatching(/^not probed/), fix: 'Fix iptables first.' };
+    expect([loss, copies]).toEqual([problem, problem]);
   });
 
   test('reports the error and the usual fix if namespaces are forbidden', async () => {

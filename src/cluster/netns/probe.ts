@@ -7,7 +7,12 @@ import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fromKeys } from '../../base/from-keys.ts';
-import { NETWORK_FEATURES, type NetworkFeature, type FeatureProbe } from './abilities.ts';
+import {
+  NETWORK_FEATURES,
+  type NetworkFeature,
+  type FeatureProbe,
+  WITHOUT_IPTABLES,
+} from './abilities.ts';
 import type { IptablesName } from './site.ts';
 import { findTool, runTool } from './tool.ts';
 import { currentPrivilege, unshareCommand, type Privilege } from './unshare.ts';
@@ -168,7 +173,8 @@ const FIXES: Readonly<Record<NetworkFeature, string>> = {
 function withFixes(privilege: Privilege, { iptables, abilities }: FeatureProbe): NetnsProbe {
   const explain = (feature: NetworkFeature): true | Problem => {
     const output = abilities[feature];
-    return output === true || { reason: output, fix: FIXES[feature] };
+    const fix = output === WITHOUT_IPTABLES ? 'Fix iptables first.' : FIXES[feature];
+    return output === true || { reason: output, fix };
   };
   return { privilege, iptables, abilities: fromKeys(NETWORK_FEATURES, explain) };
 }
