@@ -241,9 +241,14 @@ function expectExactly(
     const faults = [...on]
       .filter(([, { links }]) => links.some(([a, b]) => a === from && b === to))
       .toSorted(([a, x], [b, y]) => rank(x.shaping) - rank(y.shaping) || a - b);
-    const wanted = faults.map(([, { shaping }]) => qdiscArgs(shaping));
+    const shapings = faults.map(([, { shaping }]) => shaping);
+    const reorderings = shapings.filter((each) => each.type === 'reorder');
+    const wanted = shapings.filter((each) => each.type !== 'reorder').map(qdiscArgs);
+    const percent = 100 * (1 - 0.9 ** reorderings.length);
+    const delayMs = Math.max(...reorderings.map((each) => each.delayMs));
+    if (percent > 0) wanted.push(qdiscArgs({ type: 'reorder', percent, delayMs }));
     for (const address of NETNS.addresses(to)) expect(tc.pass(from, address)).toEqual(wanted);
   }
 }
 
-const rank = (shaping: LinkShaping): number => (shaping.type === 'rate' ? 1 : 0);
+const rank = (shaping: LinkShaping): number => ['rate', 'reorder'].indexOf(shaping.type);

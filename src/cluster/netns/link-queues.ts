@@ -20,6 +20,7 @@ import {
   filterLine,
   handle,
   liftRateLine,
+  mergeReorderings,
   parseQueueCounts,
   queueLine,
   REMOVE_ROOT_LINE,
@@ -69,7 +70,7 @@ interface Tree {
 
 export class LinkQueues {
   readonly #site: Site;
-  /** The active faults. They apply to a packet in the order of their ids. */
+  /** The active faults. They apply to a packet in the order of their `rank`, and then of their ids. */
   readonly #faults = new Map<number, ShapedFault>();
   readonly #trees = new Map<NodeName, Tree>();
   /** The nodes on which a change failed partway. Their tc state is cleared before the next change. */
@@ -209,13 +210,16 @@ export class LinkQueues {
     const minor = tree.number++;
     lines.push(classLine(minor));
     let parent = classId(minor);
-    const queues = ids.map((id) => {
+    const getShaping = (id: number): LinkShaping => (this.#faults.get(id) as ShapedFault).shaping;
+    // Only the last qdisc can reorder, so all reorderings share it.
+    const stages = Map.groupBy(ids, (id) => (getShaping(id).type === 'reorder' ? 'last' : id));
+    const queues = [...stages.values()].flatMap((stage) => {
       const major = tree.number++;
-      const { shaping } = this.#faults.get(id) as ShapedFault;
+      const shaping = stage.map(getShaping).reduce(mergeReorderings);
       lines.push(queueLine(parent, major, shaping));
-      const queue = { id, parent, handle: handle(major), limits: shaping.type === 'rate' };
+      const queue = { parent, handle: handle(major), limits: shaping.type === 'rate' };
       parent = queue.handle;
-      return queue;
+      return stage.map((id) => ({ ...queue, id }));
     });
     const linkClass = { key, minor, queues, filters: new Map<NodeName, number>() };
     tree.classes.add(linkClass);
@@ -225,7 +229,7 @@ export class LinkQueues {
   /** Returns the faults on a node's links, by destination. Links without faults are omitted. */
   #desiredClasses(node: NodeName): Map<NodeName, DesiredClass> {
     const ids = new Map<NodeName, number[]>();
-    const order = [...this.#faults].sort(([a, x], [b, y]) => rateRank(x) - rateRank(y) || a - b);
+    const order = [...this.#faults].sort(([a, x], [b, y]) => rank(x) - rank(y) || a - b);
     for (const [id, { links }] of order) {
       for (const to of new Set(links.filter(([from]) => from === node).map(([, to]) => to)))
         ids.set(to, [...(ids.get(to) ?? []), id]);
@@ -315,9 +319,12 @@ function newTree(): Tree {
   return { classes: new Set(), number: FIRST_NUMBER, priority: FIRST_PRIORITY };
 }
 
-/** Sorts rate limits last. Otherwise their queue would count the packets that a later netem still holds. */
-function rateRank({ shaping }: ShapedFault): number {
-  return shaping.type === 'rate' ? 1 : 0;
+/**
+ * Sorts reorderings last, because the packets that a netem lets overtake skip its child qdisc. Rate limits come just
+ * before them, because their queue would otherwise count the packets that a later delay still holds.
+ */
+function rank({ shaping }: ShapedFault): number {
+  return ['rate', 'reorder'].indexOf(shaping.type);
 }
 
 /** Computes a fault's counters from the statistics of its qdiscs. */

@@ -2,6 +2,7 @@
  * Measures the effect of link shaping on datagrams. The netem tests use this machine's kernel if it has netem, or else
  * a QEMU guest with the kernel in `HERMES_KERNEL`. The other tests always run locally.
  */
+import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
@@ -46,8 +47,9 @@ async function run(names: readonly string[], inGuest = false): Promise<LabReport
   const command = inGuest
     ? unshareCommand('root', ['node', await compileLab(), ...names])
     : unshareCommand(privilege ?? 'root', [process.execPath, LAB, ...names]);
+  const files = globSync(join(outDir, '**'));
   const output = inGuest
-    ? await runInGuest(command, outDir, LAB_TIMEOUT_MS)
+    ? await runInGuest(command, outDir, { root: outDir, files, timeoutMs: LAB_TIMEOUT_MS })
     : await runTool(command, { timeoutMs: LAB_TIMEOUT_MS });
   return JSON.parse(output.trim().split('\n').at(-1) as string) as LabReport;
 }
@@ -192,6 +194,28 @@ describe.skipIf(!netemHere && !emulated)(`netem${skipNote}`, () => {
     expect(fastest(second.n2)).toBeGreaterThanOrEqual(60);
     expect(fastest(second.n2)).toBeLessThan(150);
     expect(fastest(both.n3)).toBeLessThan(60);
+  });
+
+  test('applies both faults of every pair to all packets, in either order', () => {
+    expect(report.pairs).toHaveLength(25);
+    for (const { names, counters: both, heard } of report.pairs ?? []) {
+      const label = names.join(', then ');
+      const count = (name: string): number => names.filter((each) => each === name).length;
+      const { length } = heard.arrivals;
+      expect(fastest(heard), label).toBeGreaterThanOrEqual(80 * count('delay'));
+      if (count('corrupt') === 0) expect(numbers(heard), label).toBe(heard.sent);
+      else if (count('duplicate') === 0) expectShare(length, heard.sent, 0.6 ** count('corrupt'));
+      expect(length > numbers(heard), label).toBe(count('duplicate') > 0);
+      for (const [i, name] of names.entries()) {
+        const { packetsPassed, packetsExposed, packetsReordered = 0 } = both[i] ?? {};
+        if (name === 'rate') expect(packetsPassed, label).toBeGreaterThanOrEqual(length);
+        if (name === 'corrupt') expect(packetsExposed, label).toBeGreaterThanOrEqual(heard.sent);
+        if (name !== 'reorder') continue;
+        expect(overtaken(heard), label).toBeGreaterThan(3);
+        if (count('duplicate') === 0)
+          expectShare(packetsReordered, heard.sent, 1 - 0.7 ** count('reorder'));
+      }
+    }
   });
 
   test('leaves other faults intact when tc rejects one', () => {

@@ -1,17 +1,21 @@
-/** Runs the shaping lab in a QEMU guest with the kernel of `--exact`, for machines that lack `sch_netem`. */
-import { globSync, readFileSync } from 'node:fs';
+/** Runs a command in a QEMU guest with the kernel of `--exact`, for machines that lack `sch_netem`. */
+import { readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { PROGRAM_EXIT } from '../../extensions/exact/guest-failure.ts';
-import { describeImage, describeScriptImage } from '../../extensions/exact/guest-image.ts';
+import {
+  describeImage,
+  describeScriptImage,
+  type ImageContents,
+} from '../../extensions/exact/guest-image.ts';
 import { findKernel, QEMU } from '../../extensions/exact/host-programs.ts';
 import { runTool } from './tool.ts';
 
 const QEMU_FLAGS = [
   // Without RDRAND, Node would wait while the kernel gathers entropy in a busy loop.
-  '-accel tcg -cpu Nehalem,+rdrand -m 1024',
+  '-accel tcg -cpu Nehalem,+rdrand -m 4096',
   // The guest's clock counts instructions and skips idle time, so the host's load does not affect measured latencies.
   '-icount shift=0,sleep=off',
   '-nodefaults -no-user-config -nic none -display none -no-reboot',
@@ -36,19 +40,18 @@ export function canRunGuest(): boolean {
 }
 
 /**
- * Runs a command as root and returns its stdout. The guest has a copy of the files in `dir`, but no network device,
+ * Runs a command as root and returns its stdout. The guest has a copy of the image's contents, but no network device,
  * disk or shared directory. Its image and output are written to `dir`, which the caller removes.
  */
 export async function runInGuest(
   command: readonly string[],
   dir: string,
-  timeoutMs: number,
+  { timeoutMs, ...contents }: Omit<ImageContents, 'packages'> & { readonly timeoutMs: number },
 ): Promise<string> {
   const image = join(dir, 'image');
   const console = join(dir, 'console');
   const stdout = join(dir, 'stdout');
-  const files = globSync('**', { cwd: dir }).map((name) => join(dir, name));
-  const programs = await describeImage({ root: dir, packages: [], files });
+  const programs = await describeImage({ ...contents, packages: [] });
   const script = await describeScriptImage(`${command.map(shellQuote).join(' ')} >/dev/ttyS1`);
   // The kernel unpacks concatenated archives in order, so the script's init replaces that of `--exact`.
   for (const part of [programs, script])

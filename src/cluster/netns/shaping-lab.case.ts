@@ -32,6 +32,13 @@ export interface Measurement {
   readonly counters: Readonly<Record<string, number>>;
 }
 
+export interface PairMeasurement {
+  /** The names of the shapings in the order of their injection, and their counters. */
+  readonly names: readonly string[];
+  readonly counters: readonly Measurement['counters'][];
+  readonly heard: Reception;
+}
+
 export interface LabReport {
   readonly can: Readonly<Record<LinkShaping['type'], true | string>>;
   /** The baseline without faults. */
@@ -43,6 +50,8 @@ export interface LabReport {
     readonly during: Receptions;
     readonly second: Receptions;
   };
+  /** The results on n1 → n2 with two faults, for every pair of them in both orders. */
+  readonly pairs?: readonly PairMeasurement[];
   /** The error for a fault that conflicts with another, and the other fault's results afterwards. */
   readonly refused?: { readonly said: string; readonly other: Receptions };
   readonly after: Receptions;
@@ -67,6 +76,8 @@ export const SHAPINGS: Readonly<Record<string, LinkShaping>> = {
 const SMALL: Burst = { count: 80, gapMs: 2, bytes: 100 };
 /** A burst of 160 kbit to n2 only. It takes two seconds at 80 kbit/s, less the bucket's initial burst. */
 const BIG: Burst = { count: 20, gapMs: 0, bytes: 1000 };
+/** A burst to n2 only, with enough datagrams to measure the share that the second of two faults affects. */
+const PAIRED: Burst = { count: 100, gapMs: 2, bytes: 20 };
 /** This burst lasts long enough to run tc while it is in flight. */
 const LONG: Burst = { count: 150, gapMs: 10, bytes: 100 };
 
@@ -93,7 +104,7 @@ class Lab {
     burst: Burst,
     meanwhile: () => Promise<unknown> = async () => {},
   ): Promise<Receptions> {
-    const targets = burst === BIG ? ['n2'] : ['n2', 'hub', 'n3'];
+    const targets = burst === BIG || burst === PAIRED ? ['n2'] : ['n2', 'hub', 'n3'];
     const addresses = targets.map((target) =>
       target === 'hub' ? NETNS.proxy('n2') : NETNS.node(target),
     );
@@ -149,7 +160,7 @@ async function lab(names: readonly string[]): Promise<LabReport> {
   for (const [at, name] of names.entries())
     measured[name] = await it.measure(at + 1, SHAPINGS[name] as LinkShaping);
   const netem = names.includes('delay')
-    ? { together: await together(it), refused: await refused(it) }
+    ? { together: await together(it), pairs: await pairs(it), refused: await refused(it) }
     : {};
   const after = await it.hear(SMALL);
   const can = await Promise.all(
@@ -185,6 +196,19 @@ async function together(lab: Lab): Promise<NonNullable<LabReport['together']>> {
   const second = await lab.hear(SMALL);
   await packets.undo(102);
   return { both, during, second };
+}
+
+async function pairs(lab: Lab): Promise<PairMeasurement[]> {
+  const shapes = ['delay', 'reorder', 'duplicate', 'corrupt', 'rate'];
+  const measured: PairMeasurement[] = [];
+  for (const names of shapes.flatMap((first) => shapes.map((second) => [first, second]))) {
+    for (const [i, name] of names.entries())
+      await lab.packets.apply(201 + i, [['n1', 'n2']], SHAPINGS[name] as LinkShaping);
+    const { n2: heard } = await lab.hear(PAIRED);
+    const counters = [await lab.packets.undo(201), await lab.packets.undo(202)];
+    measured.push({ names, counters, heard });
+  }
+  return measured;
 }
 
 /** Since 2025, kernels reject a duplicating netem next to another netem on the same node. */
