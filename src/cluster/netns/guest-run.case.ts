@@ -1,0 +1,59 @@
+/** Runs the built `hermes fuzz` on a distribution's kernel in QEMU, which loads its modules on demand like an installed one. */
+import { globSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { findKernel } from '../../extensions/exact/host-programs.ts';
+import { runInGuest } from './shaping-guest.case.ts';
+import { findTool } from './tool.ts';
+
+const ROOT = resolve(import.meta.dirname, '../../..');
+export const GUEST_TIMEOUT_MS = 5_400_000;
+
+export interface GuestSetup {
+  /** The shell text that precedes the command. */
+  readonly prefix: string;
+  readonly flags: string;
+  /** The further programs that the guest needs. */
+  readonly programs: readonly string[];
+}
+
+export const AS_ORDINARY_USER: GuestSetup = {
+  prefix: `${findTool('setpriv')} --reuid 65534 --regid 65534 --clear-groups`,
+  flags: '',
+  programs: [],
+};
+
+/** `pivot_root`, with which the engine would start a container, does not work in the initial RAM disk. */
+export const IN_DOCKER: GuestSetup = {
+  prefix: `
+mount -t cgroup2 none /sys/fs/cgroup
+DOCKER_RAMDISK=1 dockerd --data-root /dev/shm/docker --userland-proxy=false >/tmp/dockerd.log 2>&1 &
+for try in $(seq 60); do docker version >/dev/null 2>&1 && break; sleep 1; done
+`,
+  flags: '--runtime docker',
+  programs: ['docker', 'dockerd', 'containerd', 'containerd-shim-runc-v2', 'runc', 'ldd', 'bash'],
+};
+
+export interface GuestRun {
+  readonly results: Record<string, unknown>;
+  /** The values of the history's events that end a fault. */
+  readonly faults: readonly Record<string, unknown>[];
+}
+
+export async function fuzzInGuest(setup: GuestSetup, dir: string): Promise<GuestRun> {
+  const { moduleDir } = findKernel();
+  const script = `
+mkdir -p /lib/modules; cp -a ${moduleDir} /lib/modules/; depmod; echo /busybox/modprobe >/proc/sys/kernel/modprobe
+ip link set lo up; mkdir -m 777 /tmp/home; cd /tmp/home; export HOME=/tmp/home
+${setup.prefix} node ${ROOT}/bin/run.js fuzz --json ${setup.flags} >result.json
+grep '"f":"stop ' histories/latest/history.jsonl; tr -d '\\n' <result.json; echo`;
+  const files = [
+    ...globSync(join(moduleDir, '**')),
+    ...globSync(['bin/*.js', 'oclif.manifest.json', 'dist/*.*'].map((name) => join(ROOT, name))),
+    ...setup.programs.map((name) => findTool(name) as string),
+  ];
+  const contents = { root: ROOT, files, timeoutMs: GUEST_TIMEOUT_MS };
+  const output = await runInGuest(['/busybox/sh', '-c', script], dir, contents);
+  const lines = output.trim().split('\n');
+  const [results, ...events] = lines.toReversed().map((line) => JSON.parse(line));
+  return { results, faults: events.map(({ value }) => value) };
+}
