@@ -119,7 +119,9 @@ try {
     return [row, docker.toFixed(0), netns.toFixed(0), (docker / netns).toFixed(2)];
   });
   console.log(aligned([['', ...RUNTIMES, 'ratio'], ...table], [1, 2, 3]).join('\n'));
-} finally {
+} catch (error) {
   await hermes(`cluster down --name ${cluster}`).catch(() => {});
+  throw error;
+} finally {
   rmSync(cwd, { recursive: true });
 }
