@@ -18,7 +18,7 @@ export interface GuestSetup {
 
 export const AS_ORDINARY_USER: GuestSetup = {
   prefix: `${findTool('setpriv')} --reuid 65534 --regid 65534 --clear-groups`,
-  flags: '',
+  flags: '--seed 1',
   programs: [],
 };
 
@@ -29,7 +29,7 @@ mount -t cgroup2 none /sys/fs/cgroup
 DOCKER_RAMDISK=1 dockerd --data-root /dev/shm/docker --userland-proxy=false >/tmp/dockerd.log 2>&1 &
 for try in $(seq 60); do docker version >/dev/null 2>&1 && break; sleep 1; done
 `,
-  flags: '--runtime docker',
+  flags: '--runtime docker --seed 1',
   programs: ['docker', 'dockerd', 'containerd', 'containerd-shim-runc-v2', 'runc', 'ldd', 'bash'],
 };
 
@@ -42,7 +42,8 @@ export interface GuestRun {
 export async function fuzzInGuest(setup: GuestSetup, dir: string): Promise<GuestRun> {
   const { moduleDir } = findKernel();
   const script = `
-mkdir -p /lib/modules; cp -a ${moduleDir} /lib/modules/; depmod; echo /busybox/modprobe >/proc/sys/kernel/modprobe
+for module in $(cut -d ' ' -f 1 /proc/modules); do rmmod $module; done
+mkdir -p /lib/modules /usr/bin; ln -s /busybox/rm /usr/bin/rm; cp -a ${moduleDir} /lib/modules/; depmod; echo /busybox/modprobe >/proc/sys/kernel/modprobe
 ip link set lo up; mkdir -m 777 /tmp/home; cd /tmp/home; export HOME=/tmp/home
 ${setup.prefix} node ${ROOT}/bin/run.js fuzz --json ${setup.flags} >result.json
 grep '"f":"stop ' histories/latest/history.jsonl; tr -d '\\n' <result.json; echo`;
