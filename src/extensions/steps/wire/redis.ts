@@ -23,6 +23,10 @@ const PUBLICATION = /^[ps]?message$/;
 const CONFIRMATION = /^[ps]?(?:un)?subscribe$/;
 /** After these commands, the replies no longer correspond to the requests. */
 const UNPAIRED = /^(?:MONITOR|P?SYNC|CLIENT REPLY)\b/i;
+/** The commands that set an expiry. The first argument after the key is the lifetime in the second group. */
+const EXPIRING = /^(?:SET|GETEX|(P?SETEX|P?EXPIRE(?:AT)?))$/;
+const LIFETIME_OPTION = /^[EP]X(?:AT)?$/i;
+const FLAG = /^(?:[NX]X|[GL]T|GET|KEEPTTL|PERSIST)$/i;
 const MAX_KEYS = 2;
 const MAX_SCRIPTS = 1000;
 
@@ -139,7 +143,9 @@ function labelCommand(
           ? 'read'
           : 'write';
   if (!name.startsWith('EVAL')) {
-    const masked = maskWords(words);
+    const masked = maskWords(words).map((word, i) =>
+      isOption(name, words, i) ? (words[i] as string) : word,
+    );
     const shape = blankIds([name, ...masked.slice(0, 1)].join(' '));
     return { kind, shape, text: joinWords([name, ...masked]) };
   }
@@ -184,6 +190,18 @@ function maskWords(words: readonly string[]): string[] {
     const name = maskIds(maskMembers(parts[at] as string));
     return [...parts.slice(0, at), name, ...(at + 1 < parts.length ? [MASK] : [])].join(':');
   });
+}
+
+/** An option or a lifetime is no secret, and may be what decides a race. */
+function isOption(name: string, words: readonly string[], at: number): boolean {
+  const match = EXPIRING.exec(name);
+  const isValue = name.includes('SET') && at === (name === 'SET' ? 1 : 2);
+  if (match === null || at === 0 || isValue) return false;
+  const word = words[at] as string;
+  // The value of a SET may resemble an option.
+  const previous = name === 'SET' && at === 2 ? '' : (words[at - 1] as string);
+  const isLifetime = match[1] === undefined ? LIFETIME_OPTION.test(previous) : at === 1;
+  return isLifetime ? /^-?\d+$/.test(word) : LIFETIME_OPTION.test(word) || FLAG.test(word);
 }
 
 function joinWords(words: readonly string[]): string {

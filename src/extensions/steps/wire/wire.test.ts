@@ -126,6 +126,21 @@ test('labels by size once the replies of Redis no longer correspond to its comma
   expect(listLabels(transcript).at(-1)).toBe('28 bytes ⇒ 13 bytes');
 });
 
+test.each([
+  ['SET sess:abc secret EX 86400 NX', 'SET sess:*** *** EX 86400 NX'],
+  ['set sess:abc GET px 500 keepttl', 'SET sess:*** *** px 500 keepttl'],
+  ['SET sess:abc EX 123456', 'SET sess:*** *** ***'],
+  ['SET sess:abc 123456 IFEQ 654321', 'SET sess:*** *** *** ***'],
+  ['SETEX sess:abc 60 123456', 'SETEX sess:*** 60 ***'],
+  ['SETEX sess:abc 60 NX', 'SETEX sess:*** 60 ***'],
+  ['PEXPIRE sess:abc 500 GT', 'PEXPIRE sess:*** 500 GT'],
+  ['GETEX sess:abc EXAT 17', 'GETEX sess:*** EXAT 17'],
+  ['HSET sess:abc EX 123456', 'HSET sess:*** *** ***'],
+])('masks the value of %s, but no option', (command, text) => {
+  const { requests } = decode([request(encodeRedis(command))]);
+  expect(requests).toMatchObject([{ text, shape: text.split(' ', 2).join(' ') }]);
+});
+
 /** A decoder that took quadratic time for these inputs would exceed the timeout of the test. */
 describe('limits', () => {
   test('reads a reply of Redis with many elements', () => {
