@@ -3,12 +3,13 @@ import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import type { History } from '../../history/event.ts';
 import type { Anomaly, Invalid, Unknown, Valid, Verdict } from '../verdict.ts';
-import { Comparator } from './comparator.ts';
+import { Comparator, isOutlier, type Result } from './comparator.ts';
 import type { Comparison, Difference } from './comparison.ts';
 import { countDifferences } from './difference-text.ts';
 import { listDifferences } from './list-differences.ts';
 import { runSelfCheck } from './self-check.ts';
 import {
+  describeOutliers,
   describeUncompared,
   findEffects,
   isSignificant,
@@ -43,7 +44,7 @@ export function checkSerial(history: History): Verdict | undefined {
   const comparator = new Comparator(atomic?.ignore);
   for (const execution of executions) comparator.add(execution);
   const strict = comparator.listResults();
-  const results = strict.map((result) => comparator.excuseClock(result));
+  const results = strict.map((result) => acceptOutlier(comparator.excuseClock(result)));
   const groups = comparator.groupSuspects(strict).values();
   const differences = listDifferences(groups, (key) => findKeyTrace(history, key));
   const subjects = summarizeSubjects([...pairs, ...(end?.omitted ?? [])], results, differences);
@@ -58,7 +59,10 @@ export function checkSerial(history: History): Verdict | undefined {
     serialRuns: countKeys(comparator.model.all),
     masked: [...comparator.model.normalizer.masked].toSorted(),
     blind: effects.blind,
-    unmet: listUnmet(subjects, effects, uncompared, end),
+    unmet: [
+      ...describeOutliers(comparator.listOutliers(results), differences, atomic),
+      ...listUnmet(subjects, effects, uncompared, end, atomic),
+    ],
   };
   const couldFail = !isVacuous && results.some((result) => isSignificant(result, effects));
   const decision =
@@ -79,6 +83,11 @@ export function checkSerial(history: History): Verdict | undefined {
     comparison,
     ...decision,
   };
+}
+
+/** An outlier that has not been confirmed only weakens a pass. */
+function acceptOutlier({ execution, match }: Result): Result {
+  return { execution, match: isOutlier(match) ? { kind: 'serial' } : match };
 }
 
 function reportDifferences(

@@ -67,6 +67,16 @@ export class Comparator {
     return { execution, match: matchOrders(execution, this.model, true) };
   }
 
+  /** Returns the results that match a serial order only if their masked numbers may have any value. */
+  listOutliers(results: readonly Result[]): Result<Deviation>[] {
+    const ranges = this.model.createWeakRanges(this.#executions.values());
+    return results.flatMap(({ execution, match: { kind } }) => {
+      if (kind === 'inconclusive') return [];
+      const match = matchOrders(execution, this.model, true, ranges);
+      return isOutlier(match) ? { execution, match } : [];
+    });
+  }
+
   /** Groups the results that match no serial order by their signatures. Each group is one difference. */
   groupSuspects(results: readonly Result[]): Map<string, Suspect[]> {
     const replays = Map.groupBy(this.#executions.values(), ({ replayOf }) => replayOf);
@@ -84,9 +94,11 @@ export class Comparator {
     const recurrences = replays.filter((replay) => isAlike(match, matchOrders(replay, this.model)));
     // Keys are numbered in the order of their use. A serial run after the replays shows that the application has not drifted.
     const lastKey = recurrences[MIN_RECURRENCES - 1]?.key ?? Infinity;
-    const isConfirmed = listOrders(execution).every(({ calls }) =>
+    const isControlled = listOrders(execution).every(({ calls }) =>
       this.model.listRuns(calls).some(({ key }) => key > lastKey),
     );
+    const isConfirmed =
+      isControlled && (!isOutlier(match) || recurrences.length === replays.length);
     return {
       execution,
       match,
@@ -94,6 +106,10 @@ export class Comparator {
       isConfirmed,
     };
   }
+}
+
+export function isOutlier(match: Match): match is Deviation & { readonly isOutlier: true } {
+  return 'isOutlier' in match;
 }
 
 function nameDifference({ execution, match }: Result): string {

@@ -73,20 +73,20 @@ export function listDecisions({ atomic, differences }: Comparison): [string, str
     ],
     [
       'To accept some of them, keep only those in this list:',
-      formatSetting({ except: [...subjects], ignore }),
+      `${formatSetting({ except: [...subjects], ignore })},`,
     ],
     fields.length > 0 && [
       'To accept any value of some fields, keep only those in this list:',
-      formatSetting({ except, ignore: [...new Set([...ignore, ...fields])] }),
+      `${formatSetting({ except, ignore: [...new Set([...ignore, ...fields])] })},`,
     ],
   ];
   return decisions.filter((each) => each !== false);
 }
 
-function formatSetting(exemptions: Required<Exemptions>): string {
+export function formatSetting(exemptions: Required<Exemptions>): string {
   const quote = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
   const members = Object.entries(exemptions)
     .filter(([, entries]) => entries.length > 0)
     .map(([name, entries]) => `${name}: [${entries.map(quote).join(', ')}]`);
-  return `atomic: { ${members.join(', ')} },`;
+  return `atomic: { ${members.join(', ')} }`;
 }

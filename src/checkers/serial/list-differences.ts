@@ -24,9 +24,10 @@ export function listDifferences(
       const [statement] = statements.toSorted().toSorted((a, b) => countUses(b) - countUses(a));
       const subject = nameSubject(getSubject(schedule));
       const trace = findTrace(key);
-      const fields = match.paths.flatMap((path) => /\.(\w+)(?:\[\])*$/.exec(path)?.[1] ?? []);
+      const { paths, explanation } = match;
+      const fields = paths.flatMap((path) => /\.(\w+)(?:\[\])*$/.exec(path)?.[1] ?? []);
       const optional = given({ statement, trace: trace && { ...trace, fields } });
-      return { subject, ...match, key, schedule, replays, ...optional };
+      return { subject, kind, paths, explanation, key, schedule, replays, ...optional };
     });
     return groupByStatement(differences).flat();
   });

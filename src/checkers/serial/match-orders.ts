@@ -2,6 +2,7 @@
 import { truncate } from '../../base/truncate.ts';
 import { diffStates, type Mismatch } from './diff-states.ts';
 import { toLetter } from './normalizer.ts';
+import type { Ranges } from './ranges.ts';
 import type { ResultKind } from './rejections.ts';
 import {
   type CompletedCall,
@@ -25,6 +26,8 @@ export interface Deviation {
   readonly paths: readonly string[];
   /** Sentences that rule out each order. */
   readonly explanation: readonly string[];
+  /** Whether it differs only in masked numbers. */
+  readonly isOutlier?: true;
 }
 
 export interface Order {
@@ -50,6 +53,7 @@ interface Assumptions {
   /** Whether every time may be a reading of the clock, even if all serial runs agree on it. */
   readonly toleratesClock: boolean;
   readonly rejectedKinds: readonly ResultKind[];
+  readonly ranges: Ranges;
 }
 
 const OBSERVE_REMEDY = 'observe must return promptly, with null for missing data';
@@ -81,14 +85,19 @@ export function matchOrders(
   execution: ScheduledExecution,
   model: SerialModel,
   toleratesClock = false,
+  ranges: Ranges = model.ranges,
 ): Match {
   if (execution.state === undefined) {
     const why = 'observe kept failing or was too slow';
     return { kind: 'inconclusive', why, remedy: OBSERVE_REMEDY };
   }
-  const match = findMatch(execution, model, { toleratesClock, rejectedKinds: ['rejection'] });
+  const match = findMatch(execution, model, {
+    toleratesClock,
+    ranges,
+    rejectedKinds: ['rejection'],
+  });
   const rejectedKinds = ['rejection', 'unusual'] as const;
-  const alternative = findMatch(execution, model, { toleratesClock, rejectedKinds });
+  const alternative = findMatch(execution, model, { toleratesClock, ranges, rejectedKinds });
   if (match.kind === 'inconclusive' || 'paths' in match === 'paths' in alternative) return match;
   return {
     kind: 'inconclusive',
@@ -114,10 +123,28 @@ function findMatch(
     })
     .toSorted((a, b) => a.state.length - b.state.length || a.outcome.length - b.outcome.length);
   const nearest = candidates[0] as Candidate;
-  const paths = [...new Set(nearest.state.map(({ path }) => path))];
+  const paths = listPaths(nearest);
   if (paths.length > 0) return { kind: 'state', paths, explanation: explainState(candidates) };
-  if (nearest.outcome.length === 0) return acceptState(execution);
-  return { kind: 'outcome', paths, explanation: explainOutcomes(nearest, calls) };
+  if (nearest.outcome.length > 0)
+    return { kind: 'outcome', paths, explanation: explainOutcomes(nearest, calls) };
+  const accepted = candidates
+    .filter(({ state, outcome }) => state.length + outcome.length === 0)
+    .map((each) => ({
+      ...each,
+      state: assumptions.ranges.diff(execution, model.listRuns(each.calls)),
+    }));
+  if (accepted.some(({ state }) => state.length === 0)) return acceptState(execution);
+  const explanation = explainState(accepted);
+  return {
+    kind: 'state',
+    paths: listPaths(accepted[0] as Candidate),
+    explanation,
+    isOutlier: true,
+  };
+}
+
+function listPaths({ state }: Candidate): string[] {
+  return [...new Set(state.map(({ path }) => path))];
 }
 
 /** Equal errors say nothing about the data behind them. */

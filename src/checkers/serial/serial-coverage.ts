@@ -2,9 +2,13 @@
 import { joinList, plural } from '../../base/format.ts';
 import type { Result } from './comparator.ts';
 import type { Comparison, Difference, SubjectResult } from './comparison.ts';
+import { formatSetting } from './difference-text.ts';
+import type { Deviation } from './match-orders.ts';
+import { isIgnorable } from './paths.ts';
 import {
   type ComparisonEnd,
   type Execution,
+  type Exemptions,
   getSubject,
   nameSubject,
   type Subject,
@@ -107,6 +111,7 @@ export function listUnmet(
   { blind, possiblyBlind, rejected }: Effects,
   uncompared: readonly string[],
   end: ComparisonEnd | undefined,
+  atomic?: Exemptions,
 ): Comparison['unmet'] {
   const {
     unconfirmed = [],
@@ -142,7 +147,7 @@ export function listUnmet(
       problem: `${joinList(rejected)} succeeded in no serial run`,
       remedy: 'check the request; a result such as false or { error } counts as a rejection',
     },
-    uncompared.length > 0 && describeUncompared(uncompared),
+    uncompared.length > 0 && describeUncompared(uncompared, atomic),
     blind.length > 0 && {
       problem: `observe is blind to the writes of ${joinList(blind)}`,
       remedy: 'return the data that they change',
@@ -154,12 +159,40 @@ export function listUnmet(
   ].filter((each) => each !== false);
 }
 
-export function describeUncompared(paths: readonly string[]): Comparison['unmet'][number] {
+export function describeUncompared(
+  paths: readonly string[],
+  atomic?: Exemptions,
+): Comparison['unmet'][number] {
   return {
     problem: `the calls change ${abbreviate(paths)}, which ${paths.length > 1 ? 'are' : 'is'} masked`,
-    remedy:
-      "return each such value as a member of its own, for this key only, or list its path in atomic's ignore",
+    remedy: `return the part that they change as a member of its own, for this key only; if it does not matter, ${suggestIgnoring(paths, atomic)}`,
   };
+}
+
+/** One example suffices, and none is needed for the paths of a difference. */
+export function describeOutliers(
+  outliers: readonly Result<Deviation>[],
+  differences: readonly Difference[],
+  atomic: Exemptions | undefined,
+): Comparison['unmet'] {
+  const reported = differences.flatMap(({ paths }) => paths);
+  const others = outliers.filter(({ match }) =>
+    match.paths.some((path) => !reported.includes(path)),
+  );
+  if (others[0] === undefined) return [];
+  const { execution, match } = others[0];
+  const paths = others.flatMap((each) => each.match.paths);
+  const problem = `${nameSubject(getSubject(execution.schedule))} left a masked value far from those of the serial runs: ${match.explanation.join(' ').slice(0, -1)}`;
+  return [{ problem, remedy: `if that is correct, ${suggestIgnoring(paths, atomic)}` }];
+}
+
+/** The setting keeps the exemptions that the test has. */
+function suggestIgnoring(
+  paths: readonly string[],
+  { except = [], ignore = [] }: Exemptions = {},
+): string {
+  if (!paths.every(isIgnorable)) return 'leave it out of observe';
+  return `set ${formatSetting({ except, ignore: [...new Set([...ignore, ...paths])] })}`;
 }
 
 function abbreviate(names: readonly string[]): string {

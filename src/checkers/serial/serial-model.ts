@@ -4,6 +4,7 @@ import type { PlannedCall } from '../steps/step-events.ts';
 import { Constants, isNear, MAX_AGE_DIFFERENCE_MS } from './constants.ts';
 import { diffStates } from './diff-states.ts';
 import { Normalizer } from './normalizer.ts';
+import { createGapCriterion, hasOtherSign, Ranges } from './ranges.ts';
 import { Rejections } from './rejections.ts';
 import { type CompletedCall, type Execution, nameSequence } from './serial-events.ts';
 
@@ -26,6 +27,7 @@ export class SerialModel {
   /** Every observation of each sequence of calls, so that a state which changes over time disagrees with itself. */
   readonly #runs = new Map<string, Execution[]>();
   #constants: Constants | undefined;
+  #ranges: Ranges | undefined;
   #rejections: Rejections | undefined;
 
   constructor(ignore?: readonly string[]) {
@@ -40,6 +42,11 @@ export class SerialModel {
     return (this.#constants ??= new Constants(this.normalizer, this.#runs.values()));
   }
 
+  /** A value with another sign or type than these ranges is a difference. */
+  get ranges(): Ranges {
+    return (this.#ranges ??= new Ranges(this.normalizer, [...this.#runs.values()], hasOtherSign));
+  }
+
   get rejections(): Rejections {
     const listLastCalls = (changesState: boolean): CompletedCall[] =>
       this.listRepresentatives()
@@ -51,7 +58,7 @@ export class SerialModel {
 
   add(run: Execution): void {
     if (run.state === undefined) return;
-    this.#constants = this.#rejections = undefined;
+    this.#constants = this.#ranges = this.#rejections = undefined;
     const runs = getOrCreate(this.#runs, nameSequence(run.calls), () => []);
     const earlier = runs.find((each) => haveSameOutcomes(each, run));
     if (earlier !== undefined) this.normalizer.learn(earlier, run);
@@ -92,6 +99,15 @@ export class SerialModel {
       .listMissing(before, this.listRuns(run.calls))
       .filter(({ offsetMs }) => !isNear(offsetMs, 0, MAX_AGE_DIFFERENCE_MS));
     return [...this.#listChangedPaths(run, before), ...missing.map(({ path }) => path)];
+  }
+
+  /** These ranges only weaken a pass, so they omit the second observations, in which a short lifetime has shrunk. */
+  createWeakRanges(scheduled: Iterable<Execution>): Ranges {
+    const firsts = Array.from(this.#runs.values(), (runs) =>
+      runs.filter((run) => run === runs.find(({ key }) => key === run.key)),
+    );
+    const criterion = createGapCriterion(this.normalizer, [...this.all, ...scheduled]);
+    return new Ranges(this.normalizer, firsts, criterion);
   }
 
   /** Returns one run of each sequence. */
