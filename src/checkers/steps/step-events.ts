@@ -25,8 +25,13 @@ export type Schedule = Scenario & {
   readonly kind: ScheduleKind;
   /** The step, as its services, its shape and its number among equal ones. With `idle`, it is a dependency. */
   readonly point: string;
-  /** Whether the request or the reply is held, or the connections are reset between the calls. */
-  readonly side: 'request' | 'reply' | 'idle';
+  /**
+   * Whether the request or the reply is held. With `transaction`, the connection is reset after the reply, while its transaction
+   * is open. With `idle`, the connections are reset between the calls.
+   */
+  readonly side: 'request' | 'reply' | 'transaction' | 'idle';
+  /** Whether calls on other keys exhaust the connection pool during the fault. */
+  readonly exhaustsPool?: true;
 };
 
 export type Trap = {

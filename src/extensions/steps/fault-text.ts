@@ -4,6 +4,7 @@ import type { Step } from './relay/link.ts';
 
 export function describeMoment(side: Schedule['side'], { link, isPushed }: Step): string {
   if (side === 'request') return `before this reaches ${link.route.to}`;
+  if (side === 'transaction') return 'after that reply, while its transaction is open';
   return `before that ${isPushed ? 'message' : 'reply'} arrives`;
 }
 

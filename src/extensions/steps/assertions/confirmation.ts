@@ -69,7 +69,8 @@ export class Confirmation {
   async #confirmViolation(original: Performed): Promise<void> {
     const { statuses, onFinding } = this.#options;
     const assertion = statuses.get(original.key).violated;
-    const fails = ({ key }: Performed): boolean => statuses.get(key).violated === assertion;
+    const fails = ({ key, load = [] }: Performed): boolean =>
+      statuses.get(key).violated === assertion || load.some(fails);
     const mayFailLater = (each: Performed): boolean =>
       !fails(each) && this.#oracle.watchList.isOpen(each) && each.hasLateWork;
     onFinding(original.key, assertion ?? '', false);
@@ -81,7 +82,8 @@ export class Confirmation {
   /** A suspect that has settled in the meantime is replayed only once, because the next replay would repair it again. */
   async #confirmSuspect(original: Performed, assertion: string): Promise<void> {
     const { statuses, settleMs, isStopped, relay } = this.#options;
-    const fails = ({ key }: Performed): boolean => statuses.get(key).pending === assertion;
+    const fails = ({ key, load = [] }: Performed): boolean =>
+      statuses.get(key).pending === assertion || load.some(fails);
     const replays = await this.#replay(original, fails(original) ? REPLAYS : 1, fails);
     const findStuck = (): Performed | undefined =>
       this.#oracle.watchList.findViolation() ? undefined : [original, ...replays].find(fails);

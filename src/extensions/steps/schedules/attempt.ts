@@ -52,11 +52,19 @@ export interface AttemptContext {
   readonly inspect?: ((key: number) => Promise<KeyState>) | undefined;
 }
 
+/** A call on another key that is ready to start. */
+export interface LoadCall {
+  readonly performed: Performed & { readonly lines: TraceLine[] };
+  start(): Promise<void>;
+}
+
 /** A call is held for at most this long, in addition to some serial durations of the other one. */
 const MAX_HOLD_MS = 3000;
 const HELD_DURATIONS = 4;
 const FOLLOW_UP_ATTEMPTS = 3;
 const POLL_MS = 10;
+/** A reset may discard a reply that its receiver has not read yet. */
+const DELIVERY_MS = 20;
 
 export class Attempt implements Performed {
   readonly key: number;
@@ -65,13 +73,21 @@ export class Attempt implements Performed {
   isReached = false;
   isQueued = false;
   steps: readonly AttributedStep[] = [];
+  load: readonly Performed[] = [];
+  readonly #loadCalls: readonly LoadCall[];
   readonly #context: AttemptContext;
   readonly #tracker: CallTracker;
   readonly #isCancelled: () => boolean;
   /** Whether the held call was released while the other one was still making progress. */
   #isReleasedEarly = false;
 
-  constructor(context: AttemptContext, isCancelled: () => boolean, schedule?: Schedule) {
+  constructor(
+    context: AttemptContext,
+    isCancelled: () => boolean,
+    schedule?: Schedule,
+    loadCalls: readonly LoadCall[] = [],
+  ) {
+    this.#loadCalls = loadCalls;
     this.#isCancelled = isCancelled;
     this.#context = context;
     this.schedule = schedule;
@@ -182,7 +198,8 @@ export class Attempt implements Performed {
     const [first, step] = await this.#runToStep(schedule, MAX_HOLD_MS);
     if (step === undefined) return undefined;
     this.#noteFault(first, step, describeFault(schedule, step));
-    if (schedule.kind === 'reset') tracker.discard();
+    if (schedule.side === 'transaction') await this.#resetAfterReply(step);
+    else if (schedule.kind === 'reset') tracker.discard();
     else {
       tracker.isSuspended = true;
       this.isReached = await this.#context.services.restart(
@@ -194,6 +211,31 @@ export class Attempt implements Performed {
     }
     this.#resume(first);
     return first;
+  }
+
+  /**
+   * A pool may replace a broken connection only when another call needs one. The rest of the transaction can then reach the
+   * replacement, in the middle of that call. Once one call of the load has returned, the others have filled the pool.
+   */
+  async #resetAfterReply({ link }: Step): Promise<void> {
+    const { clock, tracer } = this.#context;
+    const tracker = this.#tracker;
+    const calls = this.#loadCalls;
+    const service = link.route.from;
+    let returned = 0;
+    tracker.isSuspended = calls.length > 0;
+    for (const call of calls) void call.start().then(() => (returned += 1));
+    await this.#until(() => returned > 0 || calls.length === 0, BLOCKED_MS);
+    link.requests.hold();
+    link.replies.release();
+    await clock.sleep(DELIVERY_MS);
+    tracker.discard();
+    const text = `a connection of ${service} is reset while the transaction of a call on another key is open`;
+    for (const { performed } of calls)
+      performed.lines.push({ type: 'fault', service, text, timeNs: tracer.nowNs() });
+    await this.#until(() => returned === calls.length || this.#isCancelled());
+    tracker.isSuspended = false;
+    this.load = calls.map(({ performed }) => performed);
   }
 
   async #resetIdle({ first, second, point }: Schedule): Promise<Call | undefined> {

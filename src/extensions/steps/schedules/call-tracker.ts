@@ -44,7 +44,7 @@ export class CallTracker implements AttemptState {
   }
 
   holdAt(call: Call, { point, side }: Schedule): void {
-    this.#target = { call, point, side };
+    this.#target = { call, point, side: side === 'transaction' ? 'reply' : side };
   }
 
   /** Forwards what is being held. No further step is held afterwards. */

@@ -1,6 +1,10 @@
-/** The two clients that make the calls of the schedules, on different instances if there are several. */
+/**
+ * The clients that make the calls of the schedules. Those in the slots 0 and 1 use different instances if there are several, and
+ * any further one uses the instance of the first.
+ */
 import { outcomeFromError } from '../../../base/client-outcome.ts';
 import { WorkloadError } from '../../../base/client-error.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import { Definite, type Op, type Outcome } from '../../../base/operation.ts';
 import { FIRST_SCHEDULE_PROCESS } from '../../../checkers/steps/step-events.ts';
 import type { Client } from '../../../cluster/target/client.ts';
@@ -14,9 +18,10 @@ export class Callers {
   readonly #run: RunControls;
   readonly #clients: TestClients;
   readonly #connections = new Map<number, Promise<Client>>();
-  readonly #processes = [FIRST_SCHEDULE_PROCESS, FIRST_SCHEDULE_PROCESS + 1];
+  readonly #processes = new Map<number, number>();
   readonly #failures = new Map<number, string>();
   #nextId: number;
+  #nextProcess = FIRST_SCHEDULE_PROCESS;
   #reservedIds: number[] = [];
   #isSwapped = false;
 
@@ -42,7 +47,7 @@ export class Callers {
 
   getNode(slot: number): NodeInfo {
     const { nodes } = this.#clients;
-    return nodes[(this.#isSwapped ? 1 - slot : slot) % nodes.length] as NodeInfo;
+    return nodes[Number((slot === 1) !== this.#isSwapped) % nodes.length] as NodeInfo;
   }
 
   /** Sets whether each client uses the instance of the other. No call may be in flight. */
@@ -52,9 +57,9 @@ export class Callers {
   }
 
   /** Connects the clients and prepares a key, so that the steps of neither count as a call's. Returns whether that worked. */
-  async prepare(key: number): Promise<boolean> {
+  async prepare(key: number, slots = [0, 1]): Promise<boolean> {
     try {
-      await Promise.all([this.#connect(0), this.#connect(1)]);
+      await Promise.all(slots.map((slot) => this.#connect(slot)));
       await this.#clients.prepareKey(key, abortAfter(this.#run.plan.clients.timeoutMs));
       return true;
     } catch (error) {
@@ -67,7 +72,7 @@ export class Callers {
   /** Makes a call and records it. `extraMs` is the time for which it may be held. */
   async call(slot: number, op: Op, extraMs: number): Promise<Outcome> {
     const { recordInvocation, recordCompletion, plan } = this.#run;
-    const process = this.#processes[slot] as number;
+    const process = getOrCreate(this.#processes, slot, () => this.#nextProcess++);
     const invocation = recordInvocation(process, op, this.getNode(slot).name);
     const signal = abortAfter(plan.clients.timeoutMs + extraMs);
     const outcome = await raceAbort(this.#connect(slot), signal)
@@ -77,7 +82,7 @@ export class Callers {
         if (!(error instanceof Definite)) this.#disconnect(slot);
         return outcomeFromError(op, signal.aborted ? new Error('timeout') : error);
       });
-    if (outcome.type === 'info') this.#processes[slot] = process + this.#processes.length;
+    if (outcome.type === 'info') this.#processes.delete(slot);
     const failure = this.#clients.findFailure(op.id ?? 0);
     if (failure !== undefined) this.#failures.set(op.id ?? 0, failure);
     recordCompletion(invocation, outcome);

@@ -13,9 +13,10 @@ import {
   type ComparedRoundOptions,
 } from './rounds.ts';
 
-/** A statement that ends with a semicolon is durable. `jobs` is polled, and `outbox` is used after the response. */
+/** A statement that ends with a semicolon is durable. `jobs` is polled, and `outbox` is used after the response. `slow` follows a pause. */
 function toFootprint(...statements: string[]): Footprint {
   const [api, worker] = ['api', 'worker'].map((from) => ({ route: { from, to: 'db' } }));
+  let timeMs = 0;
   const steps = statements.map((text) => {
     const shape = text.replace(';', '');
     const kind = shape === 'COMMIT' ? 'commit' : shape.startsWith('SELECT') ? 'read' : 'write';
@@ -23,6 +24,7 @@ function toFootprint(...statements: string[]): Footprint {
     const link = shape.includes('worker') ? worker : api;
     return {
       point: shape,
+      timeMs: (timeMs += shape.includes('slow') ? 300 : 1),
       isPolled: shape.includes('jobs'),
       isLate: shape.includes('outbox'),
       step: { link, request, requests: [request], replies: [{}], isDurable: shape !== text },
@@ -108,11 +110,24 @@ test('a call is held at both ends of each transaction, and is killed only betwee
     'race request SET k',
     'reset reply COMMIT',
     'reset request COMMIT',
+    'reset transaction UPDATE a',
     'reset reply SET k',
     'reset request SET k',
     'kill request SET k',
     'stall request SET k',
   ]);
+});
+
+test.each([
+  [['UPDATE a;', 'UPDATE slow;'], []],
+  [['SELECT 1', 'UPDATE slow', 'COMMIT;'], [['UPDATE slow', undefined]]],
+  [['UPDATE a', 'SELECT b', 'UPDATE slow', 'COMMIT;'], [['SELECT b', true]]],
+  [['UPDATE a', 'UPDATE slow', 'COMMIT;', 'UPDATE outbox;'], [['UPDATE a', undefined]]],
+])('the open transaction in %j is reset at %j', (statements, expected) => {
+  const resets = listEssential(draw(['a'])[0]!, () => toFootprint(...statements))
+    .filter(({ schedule, followsWrites }) => schedule.side === 'transaction' && !followsWrites)
+    .map(({ schedule }) => [schedule.point, schedule.exhaustsPool]);
+  expect(resets).toEqual(expected);
 });
 
 test('a write that all actions share is bookkeeping only if they have other work', () => {

@@ -56,6 +56,8 @@ const EARLY_RACES = 8;
 const SIMULTANEOUS_ATTEMPTS = 20;
 /** A duplicate of a call usually updates and deletes rows with the same result, although a counter does not. */
 const DUPLICATE_UPDATE_WEIGHT = 0.25;
+/** A shorter pause between two statements leaves a driver no time to reconnect, and is common on a busy machine. */
+const LONG_PAUSE_MS = 100;
 
 /** The essential schedules precede the optional ones, some of which repeat them. */
 export function listTasks(round: Round, find: FindFootprint): Task[] {
@@ -149,7 +151,7 @@ function listOtherRaces({ before, pairs }: Round, find: FindFootprint): Task[] {
   );
 }
 
-/** Loses each commit and its reply, and kills or stalls each call between two commits. */
+/** Loses each commit and its reply, resets each transaction while it is idle, and kills or stalls each call between two commits. */
 function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
   const byCall = faulted.map((call) => {
     const footprint = find(call);
@@ -161,6 +163,7 @@ function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
         ...(commit.isOneWay ? [] : [create('reset', 'reply')]),
         // Nothing is durable before the first commit, but the application may ignore its failure and report success.
         create('reset'),
+        ...listIdleResets(scenario, footprint, commit),
         ...(i === 0
           ? []
           : [{ ...create('kill'), crash: commit.commit ?? commit.point }, create('stall')]),
@@ -168,6 +171,21 @@ function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
     });
   });
   return interleave(byCall);
+}
+
+/** A driver that reconnects by itself may send the rest of a transaction on the new connection. */
+function listIdleResets(scenario: Scenario, footprint: Footprint, commit: HoldPoint): Task[] {
+  const { steps = [] } = footprint.all.find((each) => each.commit === commit) ?? {};
+  const earlier = steps.slice(0, -1);
+  const paused = earlier.find(
+    ({ timeMs }, i) => (steps[i + 1] as HoldPoint).timeMs - timeMs >= LONG_PAUSE_MS,
+  );
+  const at = paused ?? earlier[0];
+  if (at === undefined || at.isOneWay) return [];
+  const task = createFault('reset', scenario, footprint, at, 'transaction');
+  // The background work of so many calls would delay the next schedules.
+  if (paused === undefined || footprint.steps.some(({ isLate }) => isLate)) return [task];
+  return [{ ...task, schedule: { ...task.schedule, exhaustsPool: true } }];
 }
 
 /** Kills each service after its last commit, resets the idle connections, and lets the other actions meet each stall. */
@@ -235,7 +253,9 @@ function describeTask(
   return {
     schedule: { ...scenario, kind, point: side === 'idle' ? to : at.point, side },
     route: { from, to },
-    statement: all.find(({ start, commit }) => at === start || at === commit)?.statements[0],
+    statement: all.find((each) =>
+      (side === 'transaction' ? each.steps : [each.start, each.commit]).includes(at),
+    )?.statements[0],
     followsWrites:
       side === 'idle' || !all.some((each) => remaining.includes(each.commit ?? each.start)),
     isLate,

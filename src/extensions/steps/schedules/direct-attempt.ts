@@ -3,7 +3,7 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import type { Op, Value } from '../../../base/operation.ts';
 import { toLetter } from '../../../checkers/serial/normalizer.ts';
 import type { PlannedCall, Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
-import { type AttemptContext, describeOutcome, formatValue } from './attempt.ts';
+import { type AttemptContext, describeOutcome, formatValue, type LoadCall } from './attempt.ts';
 import { hasResponse } from './call.ts';
 import type { Performed, PerformedCall } from './performed.ts';
 
@@ -16,7 +16,7 @@ export class DirectAttempt implements Performed {
   readonly key: number;
   readonly schedule: Schedule | undefined;
   readonly calls: PerformedCall[] = [];
-  readonly lines: TraceLine[] = [];
+  readonly lines: TraceLine[];
   readonly steps = [];
   readonly isReached = false;
   readonly hasLateWork = false;
@@ -24,8 +24,10 @@ export class DirectAttempt implements Performed {
   readonly #context: DirectContext;
   #isPrepared = false;
 
-  constructor(context: DirectContext, schedule?: Schedule) {
+  /** With a tracer, the lines also show the steps that mention the key. */
+  constructor(context: DirectContext, schedule?: Schedule, tracer?: AttemptContext['tracer']) {
     this.key = context.takeKey();
+    this.lines = tracer?.getTrace(this.key) ?? [];
     this.schedule = schedule;
     this.#context = context;
   }
@@ -62,6 +64,13 @@ export class DirectAttempt implements Performed {
     await Promise.all([running, this.#call(second, 1)]);
     this.isSequential = hasEnded || callers.isSynchronous(first.action);
     return this;
+  }
+
+  /** Prepares the first call of the schedule for a client of its own. Returns nothing if that has failed. */
+  async prepareLoad({ before, first }: Schedule, slot: number): Promise<LoadCall[]> {
+    this.#isPrepared = await this.#context.callers.prepare(this.key, [slot]);
+    for (const call of this.#isPrepared ? before : []) await this.#call(call, slot);
+    return this.hasResponses ? [{ performed: this, start: () => this.#call(first, slot) }] : [];
   }
 
   async #call({ action, input }: PlannedCall, slot: number): Promise<void> {

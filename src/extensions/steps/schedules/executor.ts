@@ -2,7 +2,7 @@
 import type { Random } from '../../../base/random.ts';
 import { NO_POINT } from '../../../checkers/serial/serial-events.ts';
 import type { PlannedCall, Schedule } from '../../../checkers/steps/step-events.ts';
-import { Attempt, type AttemptContext } from './attempt.ts';
+import { Attempt, type AttemptContext, type LoadCall } from './attempt.ts';
 import { DirectAttempt, type DirectContext } from './direct-attempt.ts';
 import type { Performed } from './performed.ts';
 
@@ -22,6 +22,8 @@ export interface ExecutorOptions {
 const DELAY_SHARES = [0, 0, 0, 0, 0.2, 0.4, 0.6, 0.8];
 /** Once the checks of all actions have taken this long, only the disturbed action is tried after each fault. */
 const CHECKS_MS = 10_000;
+/** This many calls exhaust a pool of 20 connections. */
+const LOAD_CALLS = 21;
 
 export class Executor {
   /** The key of the latest attempt that may have caused a crash, and that of the latest one with a fault. */
@@ -74,7 +76,8 @@ export class Executor {
       return this.#take(
         await new DirectAttempt(direct, schedule).race(schedule, random.pick(DELAY_SHARES)),
       );
-    const attempt = new Attempt(relay, isCancelled, schedule);
+    const load = schedule.exhaustsPool ? await this.#prepareLoad(relay, schedule) : [];
+    const attempt = new Attempt(relay, isCancelled, schedule, load);
     if (this.canRun) this.lastKey = attempt.key;
     return this.#take(await attempt.run(schedule));
   }
@@ -104,9 +107,22 @@ export class Executor {
     this.#checksMs += clock.nowMs() - services.restartMs - startMs;
   }
 
+  /** The slots 0 and 1 are those of the schedule's own calls. */
+  async #prepareLoad(
+    { tracer, services }: AttemptContext,
+    schedule: Schedule,
+  ): Promise<LoadCall[]> {
+    await services.revive();
+    const prepared = Array.from({ length: LOAD_CALLS }, (_, i) =>
+      new DirectAttempt(this.#options.direct, schedule, tracer).prepareLoad(schedule, i + 2),
+    );
+    return (await Promise.all(prepared)).flat();
+  }
+
   async #take(performed: Performed): Promise<Performed> {
     const { key, schedule, isReached, hasResponses, calls } = performed;
-    await this.#options.onAttempt?.(performed);
+    for (const each of [performed, ...(performed.load ?? [])])
+      await this.#options.onAttempt?.(each);
     // A call without a response has more likely met a crash than caused it.
     if (hasResponses && calls.length > 0) this.lastKey = key;
     if (isReached) this.#lastDisturbed = performed;

@@ -4,7 +4,8 @@ import type { Route } from '../relay/link.ts';
 import type { AttributedStep } from './call.ts';
 import type { Request } from '../wire/decoder.ts';
 
-export interface HoldPoint extends Route, Pick<AttributedStep, 'point' | 'commit' | 'isPolled'> {
+export interface HoldPoint
+  extends Route, Pick<AttributedStep, 'point' | 'commit' | 'isPolled' | 'timeMs'> {
   /** The call has already returned, or the step is that of a worker that has received its job. */
   readonly isLate: boolean;
   /** Whether it gets no reply. */
@@ -16,6 +17,8 @@ export interface Transaction {
   /** Its writes and locking reads, without their parameters. */
   readonly statements: string[];
   readonly start: HoldPoint;
+  /** All of its steps from `start` on. */
+  readonly steps: HoldPoint[];
   /** It is absent if the transaction made nothing durable. */
   commit?: HoldPoint;
 }
@@ -38,7 +41,7 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
   const points: HoldPoint[] = [];
   const open = new Map<unknown, Transaction>();
   const workers = new Set<string>();
-  for (const { step, point, commit, isPolled, isLate } of steps) {
+  for (const { step, point, commit, isPolled, isLate, timeMs } of steps) {
     const { link, request, requests, isDurable } = step;
     if (isPolled) workers.add(link.route.from);
     const here = {
@@ -46,15 +49,17 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
       point,
       commit,
       isPolled,
+      timeMs,
       isLate: isLate || workers.has(link.route.from),
       isOneWay: step.replies.length === 0 && !isPolled,
     };
     points.push(here);
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
     if (!open.has(link) && statements.length === 0 && !isDurable) continue;
-    const transaction = open.get(link) ?? { statements: [], start: here };
+    const transaction = open.get(link) ?? { statements: [], start: here, steps: [] };
     if (!open.has(link)) transactions.push(transaction);
     transaction.statements.push(...statements);
+    transaction.steps.push(here);
     if (isDurable) transaction.commit = here;
     if (isDurable || request.kind === 'commit' || request.kind === 'rollback') open.delete(link);
     else open.set(link, transaction);

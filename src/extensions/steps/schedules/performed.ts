@@ -25,6 +25,8 @@ export interface Performed {
   readonly isCovered: boolean;
   /** Whether the application works on the key in the background, so that a violation may come later. */
   readonly hasLateWork: boolean;
+  /** The calls on other keys that have exhausted the pool during the fault, which may have damaged any of them. */
+  readonly load?: readonly Performed[];
   /** Whether the second call of a race had to wait on the held connection. */
   readonly isQueued?: boolean;
   /** Whether the first call of a race had ended before the second one began. */

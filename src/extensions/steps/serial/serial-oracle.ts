@@ -182,6 +182,14 @@ export class SerialOracle implements Oracle {
     const execution = { ...this.#describe(attempt), schedule, ...given({ statement, replayOf }) };
     const excludes = await this.#listExcluded(execution, isLate === true);
     this.#queue.add({ execution, lines: attempt.lines, excludes });
+    // A call of the load may have met a timeout or a rate limit, unless it has succeeded.
+    for (const each of attempt.load ?? [])
+      if (each.calls.at(-1)?.outcome?.type === 'ok' && each.hasResponses)
+        this.#queue.add({
+          execution: { ...execution, ...this.#describe(each) },
+          lines: each.lines,
+          excludes,
+        });
     return attempt;
   }
 
