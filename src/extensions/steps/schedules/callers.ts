@@ -50,9 +50,12 @@ export class Callers {
     return nodes[Number((slot === 1) !== this.#isSwapped) % nodes.length] as NodeInfo;
   }
 
-  /** Sets whether each client uses the instance of the other. No call may be in flight. */
+  /**
+   * Sets whether each client uses the instance of the other. No call may be in flight. The clients also reconnect to a single
+   * instance, so that equal serial runs show what depends on the client, such as the user that `connect` has logged in.
+   */
   swapNodes(isSwapped: boolean): void {
-    if (isSwapped !== this.#isSwapped && this.#clients.nodes.length > 1) this.close();
+    if (isSwapped !== this.#isSwapped) this.close();
     this.#isSwapped = isSwapped;
   }
 
