@@ -135,7 +135,9 @@ export class RelayRun implements RunExtension {
   createContext(direct: DirectContext): AttemptContext | undefined {
     const { tracer, services, steps, obstacle } = this;
     if (obstacle !== undefined) return undefined;
-    return { ...direct, tracer, services, stallMs: steps.stallMs, lateWork: new Map() };
+    const onInterleaving = (): void => this.#test.clients.sharedSession.dismiss();
+    const { stallMs } = steps;
+    return { ...direct, tracer, services, stallMs, lateWork: new Map(), onInterleaving };
   }
 
   /** Describes the connections whose steps no schedule can reach. */

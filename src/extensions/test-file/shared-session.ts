@@ -21,6 +21,11 @@ export class SharedSession {
     this.#shared = (this.#shared ?? names).filter((name) => names.includes(name));
   }
 
+  /** Notes that two calls have raced, so that no cookie which all calls share has serialized them. */
+  dismiss(): void {
+    this.#shared = [];
+  }
+
   listObligations(): Obligation[] {
     const shared = this.#shared ?? [];
     if (shared.length === 0) return [];

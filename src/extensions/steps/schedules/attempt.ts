@@ -27,6 +27,7 @@ import {
 } from './call-progress.ts';
 import { CallTracker } from './call-tracker.ts';
 import type { Baselines } from './baselines.ts';
+import { haveInterleaved } from './interleaving.ts';
 import type { Performed } from './performed.ts';
 import { type AttributedStep, type Call, createCall, hasResponse } from './call.ts';
 import type { Callers } from './callers.ts';
@@ -48,6 +49,8 @@ export interface AttemptContext {
   readonly lateWork: Map<string, LateWork>;
   readonly baselines: Baselines;
   takeKey(): number;
+  /** Called if the statements of two calls on the application's data have interleaved. */
+  onInterleaving?(): void;
   /** Observes a key, and evaluates the assertions. Without this, no further call follows a fault. */
   readonly inspect?: ((key: number) => Promise<KeyState>) | undefined;
 }
@@ -164,10 +167,14 @@ export class Attempt implements Performed {
     await this.#until(() => this.#isOver(second) || cannotProceed(), holdMs);
     this.#isReleasedEarly = second.outcome === undefined && !cannotProceed();
     this.isQueued = isQueued(second, step);
+    const overlapping = first.outcome === undefined ? [...second.steps] : [];
     this.#tracker.release();
     this.#resume(first);
     this.#resume(second);
     await this.#finish(first, second);
+    // A stall may outlast the lock of a session.
+    if (stallMs === 0 && haveInterleaved(first, step, overlapping))
+      this.#context.onInterleaving?.();
     this.hasResponses &&= hasResponse(first) && hasResponse(second);
   }
 
