@@ -8,6 +8,7 @@ import type { Json, Outcome } from '../../base/operation.ts';
 import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
+import { isCountdown, type TimedState } from './countdown.ts';
 import { requireDuration } from './define-test.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
 import { ObservationQueue } from './observation-queue.ts';
@@ -24,7 +25,11 @@ interface KeyState {
   intervalNs: number;
   dueNs: number;
   /** The latest observation, with its state as text. */
-  latest?: { readonly text: string; readonly calls: number; readonly isPending: boolean };
+  latest?: TimedState & {
+    readonly calls: number;
+    readonly isPending: boolean;
+    readonly result: string;
+  };
   /** When the latest observation began, even if it showed nothing new. */
   observedNs?: number;
 }
@@ -177,14 +182,22 @@ export class TestObserver {
     this.#observations += 1;
     if (latest?.text === text && latest.calls === calls.size) return;
     const nowNs = this.#run.nowNs();
-    if (latest !== undefined) this.#lastChange = { timeNs: nowNs, key };
     try {
       const evaluation = this.#evaluator.evaluate([...calls.values()], observed, nowNs);
-      const { always = {}, eventually = {} } = this.#clients.test;
+      const { always = {}, eventually = {}, settle } = this.#clients.test;
       const unsatisfied = [...evaluation.violated, ...Object.keys(evaluation.errors ?? {})];
-      state.latest = {
+      const current = {
         text,
+        startNs,
+        endNs: nowNs,
         calls: calls.size,
+        result: JSON.stringify(evaluation),
+      };
+      const isAlike = latest?.calls === calls.size && latest.result === current.result;
+      if (isAlike && isCountdown(latest, current, settle !== undefined)) return;
+      if (latest !== undefined) this.#lastChange = { timeNs: nowNs, key };
+      state.latest = {
+        ...current,
         isPending: unsatisfied.some((name) => Object.hasOwn(eventually, name)),
       };
       const recorded: RecordedObservation = {
