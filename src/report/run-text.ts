@@ -23,6 +23,9 @@ export interface SummaryOptions {
   readonly suggestion?: string | undefined;
 }
 
+/** These faults rarely apply to an application, so only its report lists them as not tested. */
+const DATABASE_FAULTS: readonly string[] = ['clock', 'disk', 'power'];
+
 /** Formats a run's seed and verdict as one line, for the output of a batch of runs. */
 export function formatRunLine({ verdict, results }: FuzzResult): string {
   return `seed ${results.seed}   ${verdictLine(verdict)}`;
@@ -50,6 +53,9 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     (results.comparison?.differences.length ?? 0) > 0 ||
     results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));
   const hasNoFaults = results.steps?.isAlone || (isScheduled && results.faultKinds.length === 0);
+  const untested = (results.untested ?? []).filter(
+    (each) => verbose || !results.isTest || !DATABASE_FAULTS.includes(each),
+  );
   return withText([
     ['caveat', results.caveat],
     ...logRows(results),
@@ -64,7 +70,9 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['detected', isScheduled ? undefined : describeOnlineViolation(results)],
     ...labelRows(
       'steps',
-      results.steps === undefined ? [] : describeCoverage(results.steps, results.valid !== false),
+      results.steps === undefined
+        ? []
+        : describeCoverage(results.steps, results.valid !== false, !verbose),
     ),
     ...labelRows(
       'faults',
@@ -73,7 +81,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['handovers', describeHandovers(results)],
     ...listStepLines(results.diskSteps, verbose),
     ...listMaintenanceLines(results),
-    ['not tested', describeUntested(results)],
+    ['not tested', describeUntested({ ...results, untested })],
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),

@@ -173,6 +173,6 @@ function findInsensitive(
     .filter(({ kind, name }) => kind !== 'sometimes' && !settlement?.assertions[name]?.rejected)
     .map(({ name }) => `"${name}"`);
   if (names.length === 0) return {};
-  const weakReason = `${names.join(' and ')} also held for every altered copy of the observations, and so may be unable to fail`;
+  const weakReason = `${names.join(' and ')} also held for every altered copy of the observations, and so may be unable to fail (compare the state with the calls, or with an exact value)`;
   return { weak: true, weakReason };
 }

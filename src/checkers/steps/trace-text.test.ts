@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
-import type { TraceLine } from './step-events.ts';
+import type { Coverage, TraceLine } from './step-events.ts';
 import { shorten } from './shorten.ts';
-import { selectLines } from './trace-text.ts';
+import { describeCoverage, selectLines } from './trace-text.ts';
 
 test('a long trace keeps its fault and the steps around it, and counts the others', () => {
   for (let seed = 0; seed < cases(200); seed++) {
@@ -78,4 +78,20 @@ test('a shortened statement keeps the field that is wrong, and not a timestamp',
   const text = shorten(update('10:00:01'), '', 110, [update('10:00:02')], ['subTotal']);
   expect(text).toContain('"sub_total" = 10');
   expect(text).not.toContain('10:00:01');
+});
+
+test('the brief coverage keeps only the gaps that the user can close', () => {
+  const coverage: Coverage = {
+    schedules: {},
+    dependencies: [],
+    isAlone: false,
+    gaps: ['1,200 optional schedules', '1 more sequence of calls', 'the connections that use TLS'],
+    requests: { total: 2, undisturbed: ['api → db SELECT'] },
+    traps: { resets: 0, kills: 0, unrepeated: 3 },
+  };
+  expect(describeCoverage(coverage)).toHaveLength(6);
+  expect(describeCoverage(coverage, true, true)).toEqual([
+    '1 of 2 recurring requests disturbed',
+    'not covered: the connections that use TLS',
+  ]);
 });

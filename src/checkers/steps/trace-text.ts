@@ -12,6 +12,8 @@ const MAX_REPLY_LENGTH = 50;
 const MAX_RETURN_LENGTH = 160;
 const MAX_POINT_LENGTH = 80;
 const MAX_LISTED_REQUESTS = 3;
+/** The gaps that the time limit of any run leaves. */
+const OPTIONAL_GAP = /^[\d,]+ (?:optional schedule|more sequence)/;
 const NOUNS: Readonly<Record<ScheduleKind, [string, string]>> = {
   race: ['race', 'races'],
   reset: ['reset', 'resets'],
@@ -123,15 +125,25 @@ export function withoutParameters(trace: Trace): Trace {
   return { ...trace, lines };
 }
 
-/** Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. A run that a failure has ended need not list the requests. */
-export function describeCoverage(coverage: Coverage, listsRequests = true): string[] {
+/**
+ * Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. A run that a failure has ended need not list the
+ * requests. The brief form omits them and the optional schedules, which name nothing that the user could change.
+ */
+export function describeCoverage(
+  coverage: Coverage,
+  listsRequests = true,
+  isBrief = false,
+): string[] {
   const { schedules, dependencies, gaps } = coverage;
   const counts = Object.entries(schedules).map(
     ([kind, { covered, total }]) =>
       `${count(covered)} of ${plural(total, ...NOUNS[kind as ScheduleKind])}`,
   );
   const covered = counts.length === 0 ? [] : [`${counts.join(', ')}, on ${joinList(dependencies)}`];
-  const omissions = [...gaps, ...(listsRequests ? listUndisturbed(coverage) : [])];
+  const omissions = [
+    ...gaps.filter((gap) => !isBrief || !OPTIONAL_GAP.test(gap)),
+    ...(listsRequests && !isBrief ? listUndisturbed(coverage) : []),
+  ];
   return [
     ...covered,
     ...describeRequests(coverage),

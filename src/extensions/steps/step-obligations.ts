@@ -19,7 +19,7 @@ export interface Reach {
 }
 
 const SCHEDULES = 'the essential schedules';
-const MORE_TIME = '--nemesis steps runs every schedule';
+const MORE_TIME = '--nemesis steps without a time limit runs every schedule';
 
 /** Returns the name that all instances of a service share. */
 export function nameGroup(service: string): string {
