@@ -17,6 +17,7 @@ import { RunClock } from './run-clock.ts';
 import { measureAvailability } from './availability.ts';
 
 const CAPABILITIES = new MapSystem({ seed: 0, nodes: 1 }).capabilities;
+const JOINING = { state: 'joining' } as NodeStatus;
 
 function withFaults(nemesis: string): Partial<Plan> {
   const options = { durationNs: undefined, intervalNs: undefined };
@@ -283,6 +284,24 @@ test('waits for nodes that are all still paused after healing', async () => {
   };
   const { runRecord } = await driveMap(planOf(), {}, undefined, {}, silent);
   expect(runRecord.notRecovered.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3']);
+});
+
+test.each<[string, (system: System) => void]>([
+  ['nodes that do not serve', (system) => (system.status = (_, done) => done(JOINING))],
+  ['a cluster that does not settle', (system) => (system.settled = () => {})],
+  ['a restart', (system) => (system.undo = () => {})],
+])('an interruption ends the wait for %s, and the run cannot pass', async (_, tamper) => {
+  const plan = planOf({ ...withFaults('kill:one'), ops: 100_000 });
+  const atNs = plan.faults[0]!.atNs + 1e6;
+  const interrupt = (system: MapSystem, drive: Runner) => system.at(atNs, () => drive.interrupt());
+  const patient = {
+    ...plan,
+    clients: { ...plan.clients, timeoutMs: 30_000 },
+    final: { ...plan.final, rejoinMs: 60_000 },
+  };
+  const { runRecord } = await driveMap(patient, {}, interrupt, {}, tamper);
+  expect(runRecord.durationNs).toBeLessThan(atNs + 5.5e9);
+  expect(runRecord.obligations).toMatchObject([{ level: 'requested', reason: 'time' }]);
 });
 
 test('waits for a fault whose injection outlasts the time limit', async () => {

@@ -16,6 +16,7 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
+import type { Obligation } from '../obligations/obligation.ts';
 import { endsWithFaults, type Plan } from '../plan/plan.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { countUpdates } from './count-updates.ts';
@@ -70,10 +71,20 @@ const LINGER_NS = 3000 * MS;
 /** How much longer a run waits for a fault whose injection has begun. */
 const INJECTION_NS = 30_000 * MS;
 const SETTLE_NS = 200 * MS;
+/** After an interruption, the operations in flight and the final checks get this long. */
+const INTERRUPTION_NS = 5000 * MS;
 /** How long the load continues after a schedule whose length is not known in advance. */
 const FINAL_LOAD_NS = 2000 * MS;
 /** How long the clients may fail to connect before the first one has. */
 const NO_CLIENT_NS = 20_000 * MS;
+
+const FINAL_CHECKS: Obligation = {
+  name: 'the final checks',
+  level: 'requested',
+  reason: 'time',
+  problem: 'The run was interrupted before its final checks were complete',
+  remedy: 'let the run finish',
+};
 
 export class Runner {
   readonly #options: RunnerOptions;
@@ -91,6 +102,7 @@ export class Runner {
   #phase: Phase = 'working';
   #isStopping = false;
   #isInterrupted = false;
+  #isCutShort = false;
   #isStoppedByViolation = false;
   #violation: OnlineViolation | undefined;
   #wrongResponse: WrongResponse | undefined;
@@ -163,11 +175,24 @@ export class Runner {
     return runRecord;
   }
 
-  /** Stops the workload and the faults early, then finishes the run normally. It is idempotent. */
+  /** Stops the workload and the faults early, then finishes the run normally unless that needs a wait. It is idempotent. */
   interrupt(): void {
     if (this.#phase === 'done') return;
+    const { system, plan } = this.#options;
     this.#isInterrupted = true;
     this.#stopWork();
+    // A simulated wait takes no time.
+    if (plan.sim === undefined) system.at(system.nowNs() + INTERRUPTION_NS, () => this.#cutShort());
+  }
+
+  /** Ends whatever wait is in progress. A fault can be healed only once its injection is complete. */
+  #cutShort(): void {
+    const { system } = this.#options;
+    if (this.#phase === 'done') return;
+    if (this.#phase === 'working' && this.#isInjecting())
+      return void system.at(system.nowNs() + SETTLE_NS, () => this.#cutShort());
+    this.#isCutShort = true;
+    this.#giveUp();
   }
 
   /** The phases that follow the work. */
@@ -270,12 +295,15 @@ export class Runner {
   /** A busy container engine may still be injecting a fault, which would otherwise count as ineffective. */
   #endWorkAfterInjections(leftNs: number): void {
     const { system, plan } = this.#options;
-    const isInjecting = this.#nemesis.records.some(
-      ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
-    );
-    const isBusy = isInjecting || this.#working.has('extension');
+    const isBusy = this.#isInjecting() || this.#working.has('extension');
     if (!isBusy || leftNs <= 0 || plan.sim !== undefined) return this.#endWork();
     system.at(system.nowNs() + SETTLE_NS, () => this.#endWorkAfterInjections(leftNs - SETTLE_NS));
+  }
+
+  #isInjecting(): boolean {
+    return this.#nemesis.records.some(
+      ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
+    );
   }
 
   #onWorkDone(part: Part): void {
@@ -325,7 +353,10 @@ export class Runner {
       violation: this.#violation,
       judgedLate: onlineChecker?.left ?? [],
       durationNs: clock.nowNs(),
-      obligations: this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
+      obligations: [
+        ...(this.#isCutShort ? [FINAL_CHECKS] : []),
+        ...this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
+      ],
       evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
       notes: [...this.#notes, ...this.#monitor.lost.all.map(lostText)],
     };
