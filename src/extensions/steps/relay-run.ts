@@ -12,7 +12,7 @@ import type { DirectContext } from './schedules/direct-attempt.ts';
 import type { Permission } from './schedules/catalog.ts';
 import { oweRelay } from './relay/bypass.ts';
 import { Link, type Route } from './relay/link.ts';
-import type { Relay, RelayFactory } from './relay/relay.ts';
+import type { Relay, RelayFactory, RelayOptions } from './relay/relay.ts';
 import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { REAL_CLOCK } from './clock.ts';
@@ -59,13 +59,9 @@ export class RelayRun implements RunExtension {
         !disturbances.explain(service),
     });
     this.services = new Services(test, this.tracer, plan, REAL_CLOCK);
-    const options = {
+    const options: RelayOptions = {
       services: steps.services.race,
-      onConnection: (route: Route, client: Duplex, server: Duplex) => {
-        this.#connected.add(route.to);
-        test.disturbances.addConnection(route.from, route.to);
-        this.tracer.links.add(new Link(route, client, server, this.tracer));
-      },
+      onConnection: (...connection) => this.#addLink(...connection),
       onLost: (text: string) => this.#run?.emit({ type: 'gone', text, log: [] }),
     };
     this.#relay = createRelay(options);
@@ -152,6 +148,19 @@ export class RelayRun implements RunExtension {
         this.steps.isAlone ? `${problem} (${remedy})` : problem,
       ),
     ].filter((gap) => typeof gap === 'string');
+  }
+
+  #addLink(guessed: Route, client: Duplex, server: Duplex, findOwner?: () => string): void {
+    const route = { ...guessed };
+    const link = new Link(route, client, server, this.tracer);
+    const identify = (): void => {
+      route.from = findOwner?.() ?? route.from;
+      this.#test.disturbances.addConnection(route.from, route.to);
+    };
+    this.#connected.add(route.to);
+    this.tracer.links.add(link);
+    if (findOwner === undefined) identify();
+    else this.tracer.owners.add(link, identify);
   }
 
   /** Behind a proxy, the clients address none of the application's services, which then cannot be distinguished. */

@@ -66,13 +66,18 @@ export class Simulation implements Clock {
     return new Promise((resolve) => this.#timers.push({ atMs: this.#nowMs + ms, resolve }));
   }
 
+  /** Advances the time as synchronous work does. */
+  block(ms: number): void {
+    this.#nowMs += ms;
+  }
+
   /** Advances the time until the work is done. */
   async run<T>(work: Promise<T>): Promise<T> {
     const done = work.then(() => true);
     while (!(await Promise.race([done, setImmediate(false)]))) {
       const timer = this.#timers.sort((a, b) => a.atMs - b.atMs).shift();
       if (timer === undefined || timer.atMs > 600_000) throw new Error('the work never ends');
-      this.#nowMs = timer.atMs;
+      this.#nowMs = Math.max(this.#nowMs, timer.atMs);
       timer.resolve();
     }
     return work;

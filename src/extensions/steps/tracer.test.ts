@@ -4,6 +4,7 @@ import { random } from '../../base/random.ts';
 import type { StepText } from '../../checkers/steps/step-events.ts';
 import { REAL_CLOCK } from './clock.ts';
 import type { Step } from './relay/link.ts';
+import { Simulation } from './simulation.case.ts';
 import { Tracer } from './tracer.ts';
 
 const KEY = 'fuzz-0ezj-1-1fe38a80-10';
@@ -56,4 +57,47 @@ test('hides most of any random token', () => {
     const [, hidden] = /<(\d+) bytes>/.exec(describeStep(`GET ${token}`).text) ?? [];
     expect(Number(hidden), token).toBeGreaterThan(token.length / 2);
   }
+});
+
+/** Opens a worker's connection to a shared port. The lookup of its owner blocks for 10 ms. */
+function connectShared(sim: Simulation) {
+  const link = sim.createLink('api');
+  sim.tracer.owners.add(link, () => {
+    Object.assign(link.route, { from: 'worker' });
+    sim.block(10);
+  });
+  return link;
+}
+
+/** Runs 100 jobs, each on its own connection. Returns the services in their traces. */
+async function runJobs(sim: Simulation): Promise<string[]> {
+  for (let key = 0; key < 100; key++) {
+    const link = connectShared(sim);
+    await sim.run(sim.send(link, `SET key-${key}`));
+    sim.tracer.onClose(link);
+  }
+  return Array.from({ length: 100 }, (_, key) => sim.tracer.getTrace(key))
+    .flat()
+    .map(({ service }) => service);
+}
+
+test('the lookups of owners take a small share of the time, and no step gets a guessed owner', async () => {
+  const sim = new Simulation();
+  expect(new Set(await runJobs(sim))).toEqual(new Set(['worker']));
+  expect(sim.nowMs()).toBeLessThan(1.2 * 100 * 4);
+});
+
+test('a schedule gets the owner of every connection', async () => {
+  const sim = new Simulation();
+  sim.tracer.attach(() => false);
+  expect(await runJobs(sim)).toEqual(Array(100).fill('worker'));
+});
+
+test('the owner of a connection that stays open is looked up, even if it is idle', async () => {
+  const sim = new Simulation();
+  connectShared(sim);
+  const link = connectShared(sim);
+  expect(link.route.from).toBe('api');
+  await sim.run(sim.sleep(200));
+  expect(link.route.from).toBe('worker');
 });

@@ -4,6 +4,7 @@ import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Link, LinkListener, Route, Step } from './relay/link.ts';
+import { OwnerLookups } from './relay/owner-lookups.ts';
 import type { Clock } from './clock.ts';
 import { beginsStep, limitText, type Message, nameShape } from './message.ts';
 import { ShapeCensus } from './traps/shape-census.ts';
@@ -42,6 +43,7 @@ export class Tracer implements LinkListener {
   /** The steps before the first action are background work. */
   phase: 'starting' | 'idle' | 'running' = 'starting';
   readonly shapes = new ShapeCensus();
+  readonly owners: OwnerLookups;
   nowNs: () => number = () => 0;
   readonly #options: TracerOptions;
   readonly #mention: RegExp;
@@ -60,6 +62,7 @@ export class Tracer implements LinkListener {
 
   constructor(options: TracerOptions) {
     this.#options = options;
+    this.owners = new OwnerLookups(options.clock);
     const prefix = options.prefix.replaceAll(/\W/g, '\\W');
     this.#mention = new RegExp(`${prefix}-(p?\\d+)`, 'g');
     this.#keyName = new RegExp(`(${prefix}-p?\\d+)`);
@@ -132,6 +135,7 @@ export class Tracer implements LinkListener {
   }
 
   listLinks(matches: (route: Route) => boolean): Link[] {
+    for (const link of this.links) this.owners.identify(link);
     return [...this.links].filter(({ route }) => matches(route));
   }
 
@@ -158,6 +162,7 @@ export class Tracer implements LinkListener {
   onClose(link: Link): void {
     if (link.isEncrypted) this.encrypted.add(link.route.to);
     this.links.delete(link);
+    this.owners.close(link);
   }
 
   /** Only the displayed text hides values. Shapes must not change, because stored schedules name their steps by them. */
@@ -170,6 +175,8 @@ export class Tracer implements LinkListener {
 
   #take(step: Step, side: Message['side'], chunk: Buffer): void {
     const { link, request } = step;
+    if (!this.isPassive || this.phase !== 'running') this.owners.identify(link);
+    if (!this.owners.isKnown(link)) return;
     const content =
       chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
     const mentions = Array.from(content.matchAll(this.#mention), ([, key]) => Number(key));

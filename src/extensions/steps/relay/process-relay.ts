@@ -255,11 +255,23 @@ export class ProcessRelay implements Relay {
   }
 
   #accept(clients: readonly Member[], to: string, client: Socket, server: Socket): void {
-    const { adjustments, restart } = this.#options;
-    const owner = clients.length > 1 ? this.#observer?.findClient(client) : undefined;
-    const { name, service, requiresTls } = this.#find(owner ?? clients[0]?.name) as Process;
-    const proceed = (): void => this.#options.onConnection({ from: name, to }, client, server);
-    if (requiresTls || !adjustments.declinesTls(service, to)) return proceed();
+    const { adjustments, restart, onConnection } = this.#options;
+    const candidates = clients.map(({ name }) => this.#find(name) as Process);
+    const first = candidates[0] as Process;
+    let owner = candidates.length === 1 ? first : undefined;
+    const findOwner = (): Process =>
+      (owner ??= this.#find(this.#observer?.findClient(client)) ?? first);
+    const proceed = (): void =>
+      onConnection(
+        { from: (owner ?? first).name, to },
+        client,
+        server,
+        owner ? undefined : () => findOwner().name,
+      );
+    const declinesTls = ({ service, requiresTls }: Process): boolean =>
+      !requiresTls && adjustments.declinesTls(service, to);
+    if (!candidates.some(declinesTls) || !declinesTls(findOwner())) return proceed();
+    const { service } = findOwner();
     declineTls(client, server, proceed, (login) => {
       if (!this.#options.signal.aborted && adjustments.takeLogin(service, to, login))
         restart(`${service} could not log in to ${to} without TLS`);

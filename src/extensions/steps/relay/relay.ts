@@ -30,7 +30,8 @@ export type RelayFactory = (options: RelayOptions) => Relay;
 export interface RelayOptions {
   /** The services whose connections are relayed. */
   readonly services: readonly string[];
-  onConnection(route: Route, client: Duplex, server: Duplex): void;
+  /** If `findOwner` is given, the route's `from` is only a guess, and that slow function returns the real one. */
+  onConnection(route: Route, client: Duplex, server: Duplex, findOwner?: () => string): void;
   /** Called if the relay fails, which cuts the application off from its dependencies. */
   onLost(reason: string): void;
 }

@@ -16,3 +16,10 @@ test.each<[Variables, boolean]>([
   const endpoint = { host: 'localhost', port: 1 };
   expect(isOnlyDatabase(endpoint, listMentions(env, [1, 2]), env)).toBe(expected);
 });
+
+test('a Unix socket in another variable is no second server', () => {
+  const env = { REDIS_URL: 'redis://localhost:1', REDIS_SOCKET: '/tmp/redis.sock' };
+  const mentions = listMentions(env, [1]);
+  expect(mentions).toHaveLength(2);
+  expect(isOnlyDatabase({ host: 'localhost', port: 1 }, mentions, env)).toBe(true);
+});

@@ -26,8 +26,9 @@ export function isOnlyDatabase(
   };
   const own = mentions.filter(isOwn);
   const kinds = own.flatMap((each) => findKind(each) ?? []);
+  // A Unix socket in another variable is another way to reach a server, and no further shard.
   const isAlike = (other: Mention): boolean =>
-    kinds.some((kind) => kind === findKind(other)) ||
+    ('port' in other.endpoint && kinds.some((kind) => kind === findKind(other))) ||
     own.some(({ variable }) => variable === other.variable);
   // The other members of a list may be on other machines, and then have no mention.
   const mustBeShared = own.some(({ variable }) => /^http|,/i.test(env[variable] ?? ''));
