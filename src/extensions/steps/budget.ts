@@ -10,26 +10,30 @@ export interface TimeLimits {
   readonly allowsOvertime?: boolean | undefined;
 }
 
+/** The waits of a phase end this long after its limit, so that its last fault is usually still observed. */
+export const GRACE_MS = 10_000;
+
 export class Budget {
   readonly #limits: TimeLimits;
-  readonly #measure: () => { readonly wholeMs: number; readonly restartMs: number };
+  readonly #clock: Pick<Clock, 'nowMs'>;
+  readonly #services: { readonly restartMs: number };
+  readonly #startMs: number;
+  readonly #earlierRestartMs: number;
 
   constructor(
     limits: TimeLimits,
     clock: Pick<Clock, 'nowMs'>,
     services: { readonly restartMs: number },
   ) {
-    const startMs = clock.nowMs();
-    const earlierMs = services.restartMs;
     this.#limits = limits;
-    this.#measure = () => ({
-      wholeMs: clock.nowMs() - startMs,
-      restartMs: services.restartMs - earlierMs,
-    });
+    this.#clock = clock;
+    this.#services = services;
+    this.#startMs = clock.nowMs();
+    this.#earlierRestartMs = services.restartMs;
   }
 
   get usedMs(): number {
-    return this.#measure().wholeMs;
+    return this.#clock.nowMs() - this.#startMs;
   }
 
   /** The time until the limit, which is negative afterwards. */
@@ -38,10 +42,22 @@ export class Budget {
     return limitMs - this.usedMs;
   }
 
+  /** The longest time that a wait may still take. */
+  get waitMs(): number {
+    return Math.max(0, this.leftMs + GRACE_MS);
+  }
+
+  /** Returns a new budget, whose limit is a share of the time that is left. */
+  takeShare(share: number): Budget {
+    const limitMs = share * this.leftMs;
+    const budgetMs = Math.min(this.#limits.budgetMs, limitMs);
+    return new Budget({ ...this.#limits, budgetMs, limitMs }, this.#clock, this.#services);
+  }
+
   /** Returns whether less than a share of the budget has been used. */
   hasTime(share = 1): boolean {
-    const { wholeMs, restartMs } = this.#measure();
-    return this.leftMs > 0 && wholeMs - restartMs < share * this.#limits.budgetMs;
+    const restartMs = this.#services.restartMs - this.#earlierRestartMs;
+    return this.leftMs > 0 && this.usedMs - restartMs < share * this.#limits.budgetMs;
   }
 
   hasEssentialTime(share = 1): boolean {

@@ -14,16 +14,33 @@ interface Polling {
   isCancelled(): boolean;
 }
 
-/** Polls a condition. Returns false if the wait times out or is cancelled. */
+const CANCELLATION_MS = 100;
+
+/** Polls a condition. Returns false if the wait times out or is cancelled, even while a slow check is in progress. */
 export async function poll(
   clock: Clock,
   isDone: () => boolean | Promise<boolean>,
   { intervalMs, timeoutMs, isCancelled }: Polling,
 ): Promise<boolean> {
   const deadlineMs = clock.nowMs() + timeoutMs;
-  while (!(await isDone())) {
-    if (isCancelled() || clock.nowMs() >= deadlineMs) return false;
-    await clock.sleep(intervalMs);
+  const isOver = (): boolean => isCancelled() || clock.nowMs() >= deadlineMs;
+  while (!(await awaitUnless(clock, isDone(), isOver))) {
+    if (isOver()) return false;
+    await clock.sleep(Math.min(intervalMs, deadlineMs - clock.nowMs()));
   }
   return true;
+}
+
+/** Resolves with the result of `work`, or abandons it and resolves with undefined once the wait is cancelled. */
+export async function awaitUnless<T>(
+  clock: Clock,
+  work: T | Promise<T>,
+  isCancelled: () => boolean,
+): Promise<T | undefined> {
+  if (!(work instanceof Promise)) return work;
+  const done = work.then((value: T) => ({ value }));
+  for (;;) {
+    const result = await Promise.race([done, clock.sleep(CANCELLATION_MS)]);
+    if (result !== undefined || isCancelled()) return result?.value;
+  }
 }

@@ -13,7 +13,7 @@ import { OPS_PER_SECOND } from '../test-file/plan-test.ts';
 const WORD = 'steps';
 const BUDGET_MS = 20_000;
 /** Without a time limit, the crashes between two writes continue for this long. */
-const LIMIT_MS = 180_000;
+export const LIMIT_MS = 180_000;
 /** The schedules precede the time that `--time-limit` gives to the load, and take at most this share of it. */
 const SHARE_OF_LIMIT = 1 / 3;
 const TRAPS_SHARE_OF_LIMIT = 1 / 5;
@@ -61,10 +61,8 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
   const isSkipped = skipsOpening === true && !isAlone;
   const disturbed = Object.fromEntries(selected) as Record<ScheduleKind, string[]>;
   const hasTraps = !isSkipped && disturbed.kill.length + disturbed.reset.length > 0;
-  const trapsMs = Math.min(
-    isAlone ? LIMIT_MS : BUDGET_MS,
-    TRAPS_SHARE_OF_LIMIT * (limitMs ?? Infinity),
-  );
+  const shareMs = limitMs && TRAPS_SHARE_OF_LIMIT * limitMs;
+  const trapsMs = isAlone ? (shareMs ?? LIMIT_MS) : Math.min(BUDGET_MS, shareMs ?? Infinity);
   const hasOwnRate = request.rate !== undefined;
   const steps = {
     budgetMs: isSkipped ? 0 : Math.round(budgetMs),

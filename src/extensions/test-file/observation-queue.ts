@@ -10,6 +10,8 @@ export function isObservation({ id }: Op): boolean {
 
 export interface ObservationTask {
   readonly key: number;
+  /** Whether a schedule or a trap waits for it, so that it precedes the others. */
+  readonly isUrgent: boolean;
   /** Called just before the request is sent. If it returns false, the task is dropped. */
   begin(): boolean;
   end(outcome: Outcome): void;
@@ -24,6 +26,7 @@ export class ObservationQueue {
   readonly #sessions: Session[] = [];
   readonly #idle: Session[] = [];
   readonly #tasks = new Set<ObservationTask>();
+  readonly #urgent = new Set<ObservationTask>();
   #pauses = 0;
 
   constructor(system: ClientSystem) {
@@ -36,7 +39,7 @@ export class ObservationQueue {
   }
 
   push(task: ObservationTask): void {
-    this.#tasks.add(task);
+    (task.isUrgent ? this.#urgent : this.#tasks).add(task);
     this.#dispatch();
   }
 
@@ -50,6 +53,7 @@ export class ObservationQueue {
   }
 
   clear(): void {
+    this.#urgent.clear();
     this.#tasks.clear();
   }
 
@@ -64,11 +68,12 @@ export class ObservationQueue {
   }
 
   #dispatch(): void {
-    for (const task of this.#tasks) {
-      if (this.#idle.length === 0 || this.#pauses > 0) return;
-      this.#tasks.delete(task);
-      if (task.begin()) this.#send(this.#idle.shift() as Session, task);
-    }
+    for (const tasks of [this.#urgent, this.#tasks])
+      for (const task of tasks) {
+        if (this.#idle.length === 0 || this.#pauses > 0) return;
+        tasks.delete(task);
+        if (task.begin()) this.#send(this.#idle.shift() as Session, task);
+      }
   }
 
   #send(session: Session, task: ObservationTask): void {

@@ -194,7 +194,7 @@ export class RecoveryCheck {
     if (this.#isStopped) return;
     if (plan.clients.preflight === true) this.#resumers.push(load.pause());
     this.#run.announce([
-      `waiting up to ${duration(this.#limitMs)} for the system to recover from ${fault}`,
+      `waiting for the system to recover from ${fault}; each action gets ${duration(this.#limitMs)} from its first attempt`,
     ]);
   }
 

@@ -36,3 +36,9 @@ test('never accuses a system that completes in time or is still working', () => 
     expect(changedMs).toBe(busyMs);
   }
 });
+
+test('does not take a state for changing because a slow round has noticed its last change late', () => {
+  const round = { waitedMs: 41_000, changedMs: 40_000, isPending: false };
+  expect(decideSettlement(round, 15_000)).toBeUndefined();
+  expect(decideSettlement({ ...round, changedMs: 50_000 }, 15_000)).toBe('changing');
+});

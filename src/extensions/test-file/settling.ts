@@ -35,5 +35,6 @@ export function decideSettlement(
   if (waitedMs - changedMs >= quietMs) return 'settled';
   const limitMs =
     declaredMs === undefined ? MAX_WAIT_MS : declaredMs + (isPending ? 0 : 2 * quietMs);
-  return waitedMs >= limitMs ? 'changing' : undefined;
+  // A slow round notices a change late, so a state in which everything holds counts as changing only if this round saw that.
+  return waitedMs >= limitMs && (isPending || changedMs >= waitedMs) ? 'changing' : undefined;
 }

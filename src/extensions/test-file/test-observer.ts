@@ -107,7 +107,7 @@ export class TestObserver {
     const { promise: late, resolve } = Promise.withResolvers<boolean>();
     // No observation is sent while no client can connect.
     this.#after(2 * this.#run.plan.clients.timeoutMs * MS, () => resolve(false));
-    return Promise.race([this.#observe(state), late]);
+    return Promise.race([this.#observe(state, true), late]);
   }
 
   conclude(done: () => void): void {
@@ -154,7 +154,7 @@ export class TestObserver {
   }
 
   /** Resolves with whether the key was observed, and no action on it overlapped with that. */
-  #observe(state: KeyState): Promise<boolean> {
+  #observe(state: KeyState, isUrgent = false): Promise<boolean> {
     return new Promise((resolve) => {
       const calls = state.calls.size;
       const isUndisturbed = (): boolean => this.#phase !== 'done' && state.calls.size === calls;
@@ -170,7 +170,7 @@ export class TestObserver {
         resolve(outcome.type === 'ok' && isUndisturbed());
       };
       if (this.#clients.test.observe !== undefined)
-        this.#queue.push({ key: state.key, begin, end });
+        this.#queue.push({ key: state.key, isUrgent, begin, end });
       else if (begin()) end({ type: 'ok', value: null });
     });
   }

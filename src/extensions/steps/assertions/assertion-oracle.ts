@@ -3,8 +3,8 @@ import { plural } from '../../../base/format.ts';
 import { given } from '../../../base/given.ts';
 import { NO_POINT } from '../../../checkers/serial/serial-events.ts';
 import type { ScheduleKind, Trace } from '../../../checkers/steps/step-events.ts';
-import type { Budget } from '../budget.ts';
-import { poll } from '../clock.ts';
+import { type Budget, GRACE_MS } from '../budget.ts';
+import { awaitUnless, poll } from '../clock.ts';
 import type { Task } from '../schedules/catalog.ts';
 import { Executor, type ExecutorOptions } from '../schedules/executor.ts';
 import type { Oracle } from '../schedules/oracle.ts';
@@ -22,8 +22,8 @@ export interface AssertionOracleOptions
   readonly isReplay: boolean;
 }
 
-/** The schedule that is running at the time limit may take this much longer, besides its stall. */
-const OVERRUN_MS = 10_000;
+/** A kill waits this long for the keys that keep changing. */
+const KILL_WAIT_MS = 3 * SUSPECT_MS;
 const POLL_MS = 200;
 
 export class AssertionOracle implements Oracle {
@@ -37,19 +37,24 @@ export class AssertionOracle implements Oracle {
   readonly #options: AssertionOracleOptions;
   readonly #confirmation: Confirmation;
   readonly #announced = new Set<string>();
-  #isConcluding = false;
 
   constructor(options: AssertionOracleOptions) {
     const { relay, statuses, settleMs, budget, isReplay, isStopped } = options;
-    const isLate = (): boolean => -budget.leftMs > relay.stallMs + OVERRUN_MS;
+    const getWaitMs = (): number => (isReplay ? Infinity : budget.waitMs);
+    const isLate = (): boolean => isStopped() || getWaitMs() === 0;
     this.#options = options;
     this.budget = budget;
     this.rounds = [...options.rounds];
-    this.watchList = new WatchList(statuses, relay.clock, settleMs);
+    this.watchList = new WatchList(statuses, relay.clock, settleMs, isLate);
     this.executor = new Executor({
       ...options,
-      relay: { ...relay, inspect: (key) => statuses.inspect(key) },
-      isCancelled: () => isStopped() || (isLate() && !isReplay && !this.#isConcluding),
+      relay: {
+        ...relay,
+        inspect: async (key) =>
+          (await awaitUnless(relay.clock, statuses.inspect(key), isLate)) ?? 'pending',
+      },
+      // The last stall must not be cut short merely because it is long.
+      isCancelled: () => isStopped() || (!isReplay && -budget.leftMs > relay.stallMs + GRACE_MS),
       onAttempt: async (attempt) => {
         this.attempts.set(attempt.key, attempt);
         await this.watchList.add(attempt);
@@ -64,7 +69,7 @@ export class AssertionOracle implements Oracle {
       },
       isStopped: () => this.isOver || !(isReplay || budget.hasEssentialTime()),
     });
-    this.#confirmation = new Confirmation(this, options);
+    this.#confirmation = new Confirmation(this, options, getWaitMs);
   }
 
   get isOver(): boolean {
@@ -79,6 +84,13 @@ export class AssertionOracle implements Oracle {
   get gaps(): string[] {
     const { size } = this.#confirmation.interrupted;
     return size === 0 ? [] : [`${plural(size, 'suspect')} that settled after a later kill`];
+  }
+
+  /** Whether a suspect or a key that has never been observed is left to the later phases. */
+  get isCutShort(): boolean {
+    const { watchList } = this;
+    const hasUnseen = watchList.attempts.some((each) => watchList.getSeenMs(each) === -Infinity);
+    return this.quietSinceNs === undefined && (hasUnseen || watchList.listSuspects().length > 0);
   }
 
   /** When the last fault ended, if a suspect has then had the whole settling time. */
@@ -97,26 +109,32 @@ export class AssertionOracle implements Oracle {
   }
 
   /** A restart may repair a key, so kills wait until each unsettled key has either settled or become a suspect. */
-  async awaitTurn(kind: ScheduleKind): Promise<boolean> {
-    if (kind !== 'kill') return true;
+  async awaitTurn(kind: ScheduleKind): Promise<void> {
+    if (kind !== 'kill') return;
     const isDecided = (): Promise<boolean> =>
-      this.review().then(() => !this.watchList.hasUndecidedKey());
-    return poll(this.#options.relay.clock, isDecided, {
+      this.observe().then(() => !this.watchList.hasUndecidedKey());
+    // Every key is observed at least once before the kill.
+    if (await isDecided()) return;
+    await poll(this.#options.relay.clock, isDecided, {
       intervalMs: POLL_MS,
-      timeoutMs: SUSPECT_MS + POLL_MS,
+      timeoutMs: Math.min(KILL_WAIT_MS, this.budget.leftMs),
       isCancelled: () => this.isOver,
     });
   }
 
   async perform({ schedule }: Task): Promise<Performed | undefined> {
     if (schedule.kind === 'kill')
-      for (const suspect of this.watchList.listSuspects())
-        this.#confirmation.interrupted.set(...suspect);
+      for (const pending of this.watchList.listPending())
+        this.#confirmation.interrupted.set(...pending);
     return ifCovered(await this.executor.runSchedule(schedule));
   }
 
-  /** This also announces the first suspect of each assertion. */
   async review(): Promise<void> {
+    if (!this.watchList.isResting) await this.observe();
+  }
+
+  /** Observes the keys that are due, however slow that is, and announces the first suspect of each assertion. */
+  async observe(): Promise<void> {
     await this.watchList.review();
     for (const [attempt, assertion] of this.watchList.listSuspects()) {
       if (this.#announced.has(assertion)) continue;
@@ -126,7 +144,6 @@ export class AssertionOracle implements Oracle {
   }
 
   async conclude(): Promise<void> {
-    this.#isConcluding = true;
     await this.#confirmation.run(() => this.budget.hasTime());
     // Further calls could repair a key that has failed to settle.
     if (!this.isOver) await this.executor.confirmRecovery();

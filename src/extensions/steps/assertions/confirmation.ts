@@ -1,6 +1,7 @@
 /** Replays the schedule of a violation or a suspect, and gives a suspect the whole settling time. */
 import { duration } from '../../../base/format.ts';
 import type { Trace } from '../../../checkers/steps/step-events.ts';
+import { GRACE_MS } from '../budget.ts';
 import { poll } from '../clock.ts';
 import type { Executor } from '../schedules/executor.ts';
 import { REPLAYS } from '../schedules/explorer.ts';
@@ -24,7 +25,7 @@ interface Attempts {
   readonly watchList: WatchList;
   readonly attempts: ReadonlyMap<number, Performed>;
   readonly isOver: boolean;
-  review(): Promise<void>;
+  observe(): Promise<void>;
 }
 
 /** How long a replay may take to show a violation in background work. */
@@ -40,8 +41,11 @@ export class Confirmation {
   quietSinceNs: number | undefined;
   readonly #oracle: Attempts;
   readonly #options: ConfirmationOptions;
+  readonly #getWaitMs: () => number;
 
-  constructor(oracle: Attempts, options: ConfirmationOptions) {
+  /** `getWaitMs` returns the time that the phase has left for waits and replays. */
+  constructor(oracle: Attempts, options: ConfirmationOptions, getWaitMs: () => number) {
+    this.#getWaitMs = getWaitMs;
     this.#oracle = oracle;
     this.#options = options;
   }
@@ -53,14 +57,21 @@ export class Confirmation {
       !this.#oracle.isOver &&
       watchList.listSuspects().length === 0 &&
       watchList.attempts.some((each) => watchList.isOpen(each));
-    await this.#waitWhile(mayFail, SUSPECT_MS + POLL_MS);
+    await this.#oracle.observe();
+    await this.#waitWhile(mayFail, 1.5 * SUSPECT_MS);
     const violation = watchList.findViolation();
     if (violation !== undefined) return this.#confirmViolation(violation);
     const suspects = new Map([...watchList.listSuspects().slice(0, 1), ...this.interrupted]);
-    for (const [attempt, assertion] of suspects) {
-      if (this.#oracle.isOver) return;
-      await this.#confirmSuspect(attempt, assertion);
-      this.interrupted.delete(attempt);
+    const { kills = [], others = [] } = Object.groupBy(suspects, ([{ schedule }]) =>
+      schedule?.kind === 'kill' ? 'kills' : 'others',
+    );
+    // Only a kill can repair the replays before it, so all other suspects share one wait with the first kill.
+    for (const group of [
+      [...kills.slice(0, 1), ...others],
+      ...kills.slice(1).map((each) => [each]),
+    ]) {
+      if (this.#oracle.isOver || !(await this.#confirmSuspects(group))) return;
+      for (const [attempt] of group) this.interrupted.delete(attempt);
       if (this.quietSinceNs !== undefined) return this.interrupted.clear();
       if (!hasTime()) return;
     }
@@ -79,27 +90,36 @@ export class Confirmation {
     this.#countReplays(original, replays, fails);
   }
 
-  /** A suspect that has settled in the meantime is replayed only once, because the next replay would repair it again. */
-  async #confirmSuspect(original: Performed, assertion: string): Promise<void> {
+  /**
+   * A suspect that has settled in the meantime is replayed only once, because the next replay would repair it again. Returns
+   * false if the wait was cut short, which proves nothing.
+   */
+  async #confirmSuspects(suspects: readonly [Performed, string][]): Promise<boolean> {
     const { statuses, settleMs, isStopped, relay } = this.#options;
-    const fails = ({ key, load = [] }: Performed): boolean =>
-      statuses.get(key).pending === assertion || load.some(fails);
-    const replays = await this.#replay(original, fails(original) ? REPLAYS : 1, fails);
-    const findStuck = (): Performed | undefined =>
-      this.#oracle.watchList.findViolation() ? undefined : [original, ...replays].find(fails);
-    this.activity = `waiting up to ${duration(settleMs)} for key ${findStuck()?.key} to settle`;
+    const { watchList, attempts } = this.#oracle;
+    const trials: { runs: Performed[]; fails(attempt: Performed): boolean }[] = [];
+    for (const [original, assertion] of suspects) {
+      const fails = ({ key }: Performed): boolean => statuses.get(key).pending === assertion;
+      const times = fails(original) && trials.length === 0 ? REPLAYS : 1;
+      trials.push({ runs: [original, ...(await this.#replay(original, times, fails))], fails });
+    }
+    const listStuck = (): Performed[] =>
+      watchList.findViolation() ? [] : trials.flatMap(({ runs, fails }) => runs.filter(fails));
     const quietSinceNs = relay.tracer.nowNs();
-    await this.#waitWhile(() => findStuck() !== undefined, settleMs);
+    const dueMs = relay.clock.nowMs() + settleMs;
+    const isOverdue = (): boolean => listStuck().some((each) => watchList.getSeenMs(each) >= dueMs);
     // The verdict also needs a time without any change, which a worker that restarts slowly has shortened.
     const isChanging = ({ key }: Performed): boolean =>
       statuses.measureUnchangedMs(key) < settleMs / 2;
-    await this.#waitWhile(
-      () => findStuck() !== undefined && [...this.#oracle.attempts.values()].some(isChanging),
-      settleMs / 2,
-    );
-    const stuck = findStuck();
-    if (stuck !== undefined && !isStopped()) this.quietSinceNs = quietSinceNs;
-    this.#countReplays(stuck ?? original, replays, fails);
+    const mustWait = (): boolean =>
+      listStuck().length > 0 && (!isOverdue() || [...attempts.values()].some(isChanging));
+    const waitMs = Math.min(1.5 * settleMs + GRACE_MS, this.#getWaitMs());
+    this.activity = `waiting up to ${duration(waitMs)} for key ${listStuck()[0]?.key} to settle`;
+    await this.#waitWhile(mustWait, waitMs);
+    if (isOverdue() && !isStopped()) this.quietSinceNs = quietSinceNs;
+    for (const { runs, fails } of trials)
+      this.#countReplays(runs.find(fails) ?? (runs[0] as Performed), runs.slice(1), fails);
+    return isOverdue() || (listStuck().length === 0 && this.#getWaitMs() > 0);
   }
 
   /** Returns the runs of an attempt's schedule that were covered or failed. */
@@ -111,7 +131,7 @@ export class Confirmation {
     const replays: Performed[] = [];
     this.activity = `replaying the schedule of key ${key}`;
     for (let tries = 0; tries < 2 * times && replays.length < times; tries++) {
-      if (schedule === undefined || !this.#oracle.executor.canRun) break;
+      if (schedule === undefined || !this.#oracle.executor.canRun || this.#getWaitMs() === 0) break;
       const attempt = await this.#oracle.executor.runSchedule(schedule);
       if (attempt.isCovered || fails(attempt)) replays.push(attempt);
     }
@@ -131,9 +151,10 @@ export class Confirmation {
     const { relay, isStopped } = this.#options;
     const isDone = async (): Promise<boolean> => {
       await relay.services.revive();
-      await this.#oracle.review();
+      await this.#oracle.observe();
       return !mustWait();
     };
-    await poll(relay.clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled: isStopped });
+    const isCancelled = (): boolean => isStopped() || this.#getWaitMs() === 0;
+    await poll(relay.clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled });
   }
 }

@@ -1,5 +1,6 @@
 /** Keeps observing the keys of earlier schedules, so that no schedule has to wait until its key has settled. */
-import type { Clock } from '../clock.ts';
+import { OBSERVERS } from '../../test-file/observation-queue.ts';
+import { awaitUnless, type Clock } from '../clock.ts';
 import type { KeyStatuses } from '../key-statuses.ts';
 import type { Performed } from '../schedules/performed.ts';
 
@@ -8,14 +9,27 @@ export const SUSPECT_MS = 3000;
 /** A lease may have to expire before a fault in background work shows. */
 const LATE_MS = 15_000;
 const MIN_INTERVAL_MS = 400;
+const MAX_INTERVAL_MS = 2000;
+/** If observations take this long, the new keys are collected until each observer has one. */
+const SLOW_MS = 1000;
+
+interface Times {
+  readonly addedMs: number;
+  /** When the latest observation began. */
+  seenMs: number;
+}
 
 export class WatchList {
   readonly #statuses: KeyStatuses;
   readonly #clock: Clock;
   readonly #suspectMs: number;
-  readonly #watched = new Map<Performed, { readonly addedMs: number; seenMs: number }>();
+  readonly #isCancelled: () => boolean;
+  readonly #watched = new Map<Performed, Times>();
+  /** After slow observations, the schedules get as much time before the next ones. */
+  #resumeMs = 0;
 
-  constructor(statuses: KeyStatuses, clock: Clock, settleMs: number) {
+  constructor(statuses: KeyStatuses, clock: Clock, settleMs: number, isCancelled: () => boolean) {
+    this.#isCancelled = isCancelled;
     this.#statuses = statuses;
     this.#clock = clock;
     this.#suspectMs = Math.min(SUSPECT_MS, settleMs);
@@ -25,29 +39,43 @@ export class WatchList {
     return [...this.#watched.keys()];
   }
 
+  get isResting(): boolean {
+    return this.#clock.nowMs() < this.#resumeMs;
+  }
+
   async add(attempt: Performed): Promise<void> {
-    await this.#statuses.inspect(attempt.key);
-    const nowMs = this.#clock.nowMs();
-    this.#watched.set(attempt, { addedMs: nowMs, seenMs: nowMs });
+    this.#watched.set(attempt, { addedMs: this.#clock.nowMs(), seenMs: -Infinity });
+    const unseen = this.attempts.filter((each) => this.getSeenMs(each) === -Infinity);
+    if (!this.isResting || unseen.length >= OBSERVERS) await this.#observe(unseen);
+  }
+
+  /** Returns when the latest observation of a key began, or Infinity once it needs no further one. */
+  getSeenMs(attempt: Performed): number {
+    return this.#watched.get(attempt)?.seenMs ?? Infinity;
   }
 
   findViolation(): Performed | undefined {
     return this.attempts.find(({ key }) => this.#statuses.get(key).violated !== undefined);
   }
 
-  /** Returns each suspect with its assertion. */
-  listSuspects(): [Performed, string][] {
+  /** Returns each key that has not settled, with its assertion. */
+  listPending(): [Performed, string][] {
     return this.attempts.flatMap((attempt): [Performed, string][] => {
       const { pending } = this.#statuses.get(attempt.key);
-      const isStuck = this.#statuses.measureUnchangedMs(attempt.key) > this.#suspectMs;
-      return pending !== undefined && isStuck ? [[attempt, pending]] : [];
+      return pending === undefined ? [] : [[attempt, pending]];
+    });
+  }
+
+  listSuspects(): [Performed, string][] {
+    return this.listPending().filter(([attempt]) => {
+      const unseenMs = this.#clock.nowMs() - this.getSeenMs(attempt);
+      return this.#statuses.measureUnchangedMs(attempt.key) - unseenMs > this.#suspectMs;
     });
   }
 
   /** Returns whether a key has neither settled nor become a suspect. */
   hasUndecidedKey(): boolean {
-    const pending = this.attempts.filter(({ key }) => this.#statuses.get(key).pending);
-    return pending.length > this.listSuspects().length;
+    return this.listPending().length > this.listSuspects().length;
   }
 
   /** Returns whether the key may still turn out to violate an assertion. */
@@ -55,19 +83,39 @@ export class WatchList {
     const { violated, pending } = this.#statuses.get(attempt.key);
     const ageMs = this.#clock.nowMs() - (this.#watched.get(attempt)?.addedMs ?? -Infinity);
     const mayBeLate = attempt.hasLateWork && attempt.isReached && attempt.schedule?.kind !== 'race';
-    return violated === undefined && (pending !== undefined || (mayBeLate && ageMs < LATE_MS));
+    const isUndecided = pending !== undefined || this.getSeenMs(attempt) === -Infinity;
+    return violated === undefined && (isUndecided || (mayBeLate && ageMs < LATE_MS));
   }
 
   /** Observes the keys that are due, at intervals that grow with their age, and forgets those that have passed. */
   async review(): Promise<void> {
-    for (const [attempt, times] of this.#watched) {
+    const due: Performed[] = [];
+    for (const [attempt, { addedMs, seenMs }] of this.#watched) {
       if (this.#statuses.get(attempt.key).violated !== undefined) continue;
-      const intervalMs = Math.max(MIN_INTERVAL_MS, (times.seenMs - times.addedMs) / 4);
+      const intervalMs = Math.max(MIN_INTERVAL_MS, (seenMs - addedMs) / 4);
       if (!this.isOpen(attempt)) this.#watched.delete(attempt);
-      else if (this.#clock.nowMs() - times.seenMs > intervalMs) {
-        await this.#statuses.inspect(attempt.key);
-        times.seenMs = this.#clock.nowMs();
-      }
+      else if (this.#clock.nowMs() - seenMs > Math.min(intervalMs, MAX_INTERVAL_MS))
+        due.push(attempt);
     }
+    if (due.length > 0) await this.#observe(due);
+  }
+
+  async #observe(attempts: readonly Performed[]): Promise<void> {
+    const clock = this.#clock;
+    const startMs = clock.nowMs();
+    const left = attempts.values();
+    const work = async (): Promise<void> => {
+      for (const attempt of left) {
+        if (this.#isCancelled()) return;
+        const times = this.#watched.get(attempt);
+        const seenMs = clock.nowMs();
+        await this.#statuses.inspect(attempt.key);
+        if (times !== undefined) times.seenMs = seenMs;
+      }
+    };
+    const observed = Promise.all(Array.from({ length: OBSERVERS }, work));
+    await awaitUnless(clock, observed, this.#isCancelled);
+    const tookMs = clock.nowMs() - startMs;
+    this.#resumeMs = tookMs > SLOW_MS ? clock.nowMs() + tookMs : 0;
   }
 }

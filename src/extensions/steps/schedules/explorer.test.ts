@@ -7,7 +7,7 @@ import { listExecutions } from '../../../checkers/serial/serial-events.ts';
 import { formatTrace } from '../../../checkers/steps/trace-text.ts';
 import { recordInMemory } from '../../../history/recorder.ts';
 import { AssertionOracle, type AssertionOracleOptions } from '../assertions/assertion-oracle.ts';
-import { Budget, type TimeLimits } from '../budget.ts';
+import { Budget, GRACE_MS, type TimeLimits } from '../budget.ts';
 import type { Link } from '../relay/link.ts';
 import { SerialOracle, type SerialOracleOptions } from '../serial/serial-oracle.ts';
 import { Simulation } from '../simulation.case.ts';
@@ -29,6 +29,10 @@ interface Application {
   limits?: TimeLimits;
   /** Whether the second instance rejects every call. */
   hasStandby?: boolean;
+  /** Whether the `eventually` assertion is false for a key. */
+  isPending?: (key: string) => boolean;
+  observeMs?: number;
+  settleMs?: number;
 }
 
 function createContexts(sim: Simulation, { actions, hasStandby = false }: Application) {
@@ -78,22 +82,31 @@ async function explore(sim: Simulation, oracle: Oracle, { kinds = ALL_KINDS }: A
 
 async function assert(sim: Simulation, application: Application) {
   const { observe = () => 0, holds = () => true, limits = LIMITS } = application;
+  const { isPending, observeMs = 0, settleMs = 1000 } = application;
+  const pendingMs = new Map<number, number>();
   const { draws, successes, ...contexts } = createContexts(sim, application);
   const violated = new Set<number>();
   const findings: number[] = [];
   const statuses = {
     async inspect(key: number) {
+      if (observeMs > 0) await sim.sleep(observeMs);
+      if (!isPending?.(`key-${key}`)) pendingMs.delete(key);
+      else if (!pendingMs.has(key)) pendingMs.set(key, sim.nowMs());
       const ok = successes.filter((each) => each === key).length;
       if (!holds(observe(`key-${key}`), ok)) violated.add(key);
-      return violated.has(key) ? 'violated' : 'settled';
+      if (violated.has(key)) return 'violated';
+      return pendingMs.has(key) ? 'pending' : 'settled';
     },
-    get: (key: number) => ({ violated: violated.has(key) ? 'holds' : undefined }),
-    measureUnchangedMs: () => 0,
+    get: (key: number) => ({
+      violated: violated.has(key) ? 'holds' : undefined,
+      pending: pendingMs.has(key) ? 'done' : undefined,
+    }),
+    measureUnchangedMs: (key: number) => sim.nowMs() - (pendingMs.get(key) ?? 0),
   };
   const oracle = new AssertionOracle({
     ...contexts,
     statuses,
-    settleMs: 1000,
+    settleMs,
     rounds: listAssertedRounds(draws),
     budget: new Budget(limits, sim, sim.services),
     onFinding: (key: number) => findings.push(key),
@@ -256,6 +269,28 @@ describe.each([
     expect(new Set(order)).toEqual(new Set(ALL_KINDS));
   });
 
+  test('many slow actions each get every kind of schedule before any gets a second', async () => {
+    const sim = Object.assign(new Simulation(), { startupMs: 3000 });
+    const tried: string[] = [];
+    let action = '';
+    let firstKillMs = Infinity;
+    const work = (name: string) => () => {
+      action = name;
+      return sim.sleep(1000).then(() => sim.sendAll('api', 'A', 'B', 'C'));
+    };
+    const { addFault } = sim.tracer.shapes;
+    sim.tracer.shapes.addFault = (schedule, step) => {
+      if (schedule.kind === 'kill') firstKillMs = Math.min(firstKillMs, sim.nowMs());
+      if (schedule.kind !== 'race') tried.push(`${schedule.kind} ${action}`);
+      sim.isStopped = tried.length === 3 * 8;
+      addFault.call(sim.tracer.shapes, schedule, step);
+    };
+    const actions = Object.fromEntries(Array.from('abcdefgh', (name) => [name, work(name)]));
+    await run(sim, { actions, limits: { ...LIMITS, limitMs: 300_000 } });
+    expect(new Set(tried).size).toBe(3 * 8);
+    expect(firstKillMs).toBeLessThan(70_000);
+  });
+
   test('no schedule follows one from which the application has not recovered', async () => {
     const sim = Object.assign(new Simulation(), { isServing: () => false });
     const { explorer } = await run(sim, { actions: { add: () => sim.sendAll('api', ...WRITES) } });
@@ -291,6 +326,54 @@ describe('the assertions', () => {
     const actions = { add: () => sim.sendAll('api', ...WRITES) };
     const { explorer } = await assert(sim, { actions, limits, kinds: ['race', 'kill'] });
     expect(explorer.reach.missedCrashes).toHaveLength(missed);
+  });
+
+  test.each([1, 2, 3, 4])(
+    'end on time with slow observers and restarts (seed %i)',
+    async (seed) => {
+      const source = random(seed);
+      const sim = Object.assign(new Simulation(), { startupMs: source.between(1000, 9000) });
+      const add = () => sim.sendAll('api', ...WRITES);
+      const observeMs = source.between(5000, 14_000);
+      const { found } = await assert(sim, { actions: { a: add, b: add }, observeMs });
+      expect([found, sim.kills.length > 0]).toEqual([[], true]);
+      expect(sim.nowMs()).toBeLessThan(LIMITS.limitMs + GRACE_MS + 500);
+    },
+  );
+
+  /** An interrupted call leaves its key pending for `repairMs`. */
+  function createJobs(sim: Simulation, repairMs: number): Application {
+    const dueMs = new Map<string, number>();
+    const add = (key: string) =>
+      sim.sendAll('api', 'A', 'B', 'C').catch((error: unknown) => {
+        dueMs.set(key, sim.nowMs() + repairMs);
+        throw error;
+      });
+    const isPending = (key: string) => sim.nowMs() < (dueMs.get(key) ?? 0);
+    return { actions: { add }, isPending, settleMs: 60_000 };
+  }
+
+  test.each([
+    ['is stuck after the whole settling time', 180_000, true],
+    ['is inconclusive if the limit cuts its wait short', 30_000, false],
+  ])('a suspect %s', async (_, limitMs, isStuck) => {
+    const sim = new Simulation();
+    const limits = { ...LIMITS, limitMs };
+    const { oracle } = await assert(sim, { ...createJobs(sim, Infinity), limits });
+    expect(oracle.quietSinceNs !== undefined).toBe(isStuck);
+    expect(oracle.isCutShort).toBe(!isStuck);
+    expect(sim.nowMs()).toBeLessThan(limitMs + GRACE_MS + 500);
+    if (isStuck) expect(sim.nowMs() - oracle.quietSinceNs! / 1e6).toBeGreaterThanOrEqual(60_000);
+  });
+
+  test('the suspects of resets share one wait', async () => {
+    const sim = Object.assign(new Simulation(), { startupMs: 3000 });
+    const jobs = createJobs(sim, 40_000);
+    const limits = { budgetMs: 500_000 };
+    const { oracle } = await assert(sim, { ...jobs, limits, kinds: ['reset', 'kill'] });
+    expect([oracle.quietSinceNs, oracle.gaps, oracle.isCutShort]).toEqual([undefined, [], false]);
+    // Each of the three kills needs a wait of its own, but none of the six resets does.
+    expect(sim.nowMs()).toBeLessThan(5 * 40_000);
   });
 
   test('learn every action even after the budget, unless the run has a time limit', async () => {
@@ -344,6 +427,14 @@ describe('the comparison', () => {
     const { found, explorer } = await compare(sim, { actions: { save }, observe });
     expect([found, Object.keys(explorer.coverage.schedules).length]).toEqual([[], 4]);
     expect(sim.nowMs()).toBeLessThan(3 * 5000);
+  });
+
+  test('counts its waits against its limit', async () => {
+    const sim = Object.assign(new Simulation(), { startupMs: 2000 });
+    const add = () => sim.sleep(500).then(() => sim.sendAll('api', ...WRITES));
+    const { explorer } = await compare(sim, { actions: { a: add, b: add, c: add } }, 60_000);
+    expect(explorer.tasks.omitted).not.toEqual([]);
+    expect(sim.nowMs()).toBeLessThan(60_000 + 2 * 5000);
   });
 
   test('lets no fault meet the background work of a serial run or a race', async () => {

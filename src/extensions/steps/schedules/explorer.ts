@@ -26,8 +26,8 @@ const TURN_SHARES: Readonly<Record<ScheduleKind, number>> = {
   reset: 1 / 4,
   stall: 1 / 4,
 };
-/** However slow the first races are, they leave the rest of the time to the first crashes. */
-const FIRST_RACES_SHARE = 0.85;
+/** The pairs grow with the square of the actions, so after this time, or half of the limit, they yield to the first faults. */
+const FIRST_RACES_MS = 45_000;
 export const REPLAYS = 5;
 
 export class Explorer {
@@ -110,26 +110,37 @@ export class Explorer {
     return candidates.find((each) => each !== undefined && this.#hasTime(each));
   }
 
-  /** The first race of each pair and the first crash of each action never wait for another turn. */
+  #hasTimeForRaces(): boolean {
+    const { budget } = this.#oracle;
+    return budget.usedMs < FIRST_RACES_MS && budget.hasEssentialTime(1 / 2);
+  }
+
+  /** Each action gets one schedule of each kind first. Until then, further ones only fill a turn of the minimum length. */
   async #takeTurn(kind: ScheduleKind): Promise<void> {
     const oracle = this.#oracle;
     const { budget } = oracle;
-    const endMs = budget.usedMs + Math.max(MIN_TURN_MS, TURN_SHARES[kind] * budget.usedMs);
-    const hasFirsts = (): boolean =>
-      this.tasks.hasFirst(kind) &&
-      (kind === 'kill' || (kind === 'race' && budget.hasEssentialTime(FIRST_RACES_SHARE)));
+    // The wait for the turn is no part of it.
+    if (this.#findNext(kind) !== undefined) await oracle.awaitTurn(kind);
+    const startMs = budget.usedMs;
+    const continues = (): boolean => {
+      const isAwaited = TURNS.some((other) => other !== kind && this.tasks.hasFirst(other));
+      if (this.tasks.hasFirst(kind) && (kind !== 'race' || !isAwaited || this.#hasTimeForRaces()))
+        return true;
+      const shareMs = isAwaited ? 0 : TURN_SHARES[kind] * startMs;
+      return budget.usedMs - startMs < Math.max(MIN_TURN_MS, shareMs);
+    };
     do {
       const next = this.#findNext(kind);
       if (next === undefined) break;
       if ('pairs' in next) await this.#beginRound();
-      else if (await oracle.awaitTurn(kind)) await this.#perform(next);
-      else break;
-    } while (budget.usedMs < endMs || hasFirsts());
+      else await this.#perform(next);
+    } while (continues());
     if (!oracle.isOver) await oracle.executor.confirmRecovery();
   }
 
   async #perform(task: Task): Promise<void> {
-    if (this.#oracle.isOver) return;
+    await this.#oracle.awaitTurn(task.schedule.kind);
+    if (!this.#hasTime(task)) return;
     this.tasks.conclude(task, await this.#oracle.perform(task));
     await this.#oracle.review();
   }
@@ -164,7 +175,7 @@ export class Explorer {
   async #raceEarly(round: Round): Promise<void> {
     const oracle = this.#oracle;
     for (const task of listEarlyRaces(round, this.#options.preflight).filter(this.#isAllowed)) {
-      if (oracle.isOver || !oracle.budget.hasEssentialTime(FIRST_RACES_SHARE / 2)) return;
+      if (oracle.isOver || !this.#hasTimeForRaces()) return;
       const performed = await oracle.perform(task);
       if (performed !== undefined) this.tasks.coverEarly(task, performed);
       await oracle.review();

@@ -23,8 +23,8 @@ export interface Oracle {
   continueRounds?(begun: readonly Round[]): void;
   /** Returns whether it can check the result of a schedule. */
   accepts(task: Task): boolean;
-  /** Waits until a schedule of this kind cannot repair or damage a key that is being checked. Returns false if it still could. */
-  awaitTurn(kind: ScheduleKind): Promise<boolean>;
+  /** Waits until a schedule of this kind cannot repair or damage a key that is being checked. */
+  awaitTurn(kind: ScheduleKind): Promise<void>;
   /** Runs a schedule, and begins to check its key. Resolves with undefined if the schedule was not covered. */
   perform(task: Task): Promise<Performed | undefined>;
   /** Observes the keys that are due, without waiting for the others. */

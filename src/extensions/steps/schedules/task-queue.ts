@@ -14,8 +14,10 @@ type Result = Pick<Performed, 'isQueued'>;
 
 interface Entry {
   readonly task: Task;
-  /** Whether it is the first race of its pair, or the first crash of its action. */
+  /** Whether it is the first of its kind for its pair or its action. */
   readonly isFirst: boolean;
+  /** Whether it is the first of its kind for any of its actions, which only some of the first races are. */
+  readonly addsAction: boolean;
   tries: number;
   isCovered: boolean;
 }
@@ -78,11 +80,12 @@ export class TaskQueue {
   /** Of several tasks with one name, only the first is kept. */
   add(task: Task): void {
     if (this.#entries.has(task.name)) return;
-    const { kind } = task.schedule;
-    const subject = `${kind} ${nameSubject(getSubject(task.schedule))}`;
-    const isFirst = (kind === 'race' || kind === 'kill') && !this.#subjects.has(subject);
-    this.#subjects.add(subject);
-    this.#entries.set(task.name, { task, isFirst, tries: 0, isCovered: false });
+    const { kind, first } = task.schedule;
+    const subject = kind === 'race' ? getSubject(task.schedule) : [first.action];
+    const isNew = (name: string): boolean => this.#subjects.size < this.#subjects.add(name).size;
+    const isFirst = isNew(`${kind} ${nameSubject(subject)}`);
+    const addsAction = subject.filter((action) => isNew(`${kind} of ${action}`)).length > 0;
+    this.#entries.set(task.name, { task, isFirst, addsAction, tries: 0, isCovered: false });
     const early = this.#coveredEarly.get(nameEarly(task));
     if (early !== undefined) this.conclude(task, early);
   }
@@ -121,7 +124,7 @@ export class TaskQueue {
   }
 
   #rank(entry: Entry): number {
-    if (this.#leads(entry)) return -1;
+    if (this.#leads(entry)) return entry.addsAction ? -2 : -1;
     const { task, tries } = entry;
     if (this.#isEssential(task)) return tries;
     return (task.isMinor === true ? 2 : 1) * MAX_TRIES + tries;

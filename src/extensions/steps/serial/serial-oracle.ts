@@ -42,7 +42,9 @@ type Calls = readonly PlannedCall[];
 
 /** The optional schedules run only during this time, or a third of the budget. */
 const OPTIONAL_MS = 20_000;
-/** The last confirmations may take this much longer than the budget, and the last observations as long again. */
+/** The limit includes the waits, so it allows for this many settling times, which a turn of each kind needs. */
+const MIN_WAITS = 6;
+/** The last confirmations may take this much longer than the limit, and the last observations as long again once they are due. */
 const OVERTIME_MS = 60_000;
 /** A review of many suspects or large states is slow, so the schedules get this many times as long before the next one. */
 const WORK_PER_REVIEW = 4;
@@ -68,18 +70,26 @@ export class SerialOracle implements Oracle {
   #isSettling = false;
 
   constructor(options: SerialOracleOptions) {
-    const { direct, relay, budgetMs } = options;
+    const { direct, relay, budgetMs, settleMs } = options;
     const { clock } = direct;
     const isStopped = (): boolean => !this.#hasTime(OVERTIME_MS);
     const queue = new SettlingQueue({ ...options, clock });
     this.#options = options;
     this.#queue = queue;
     this.rounds = [...options.rounds];
-    // The waits do not count, because a long settling time would otherwise leave none for the faults.
     this.budget = new Budget(
-      { budgetMs: Math.min(OPTIONAL_MS, budgetMs / 3), limitMs: budgetMs, allowsOvertime: true },
-      { nowMs: () => clock.nowMs() - queue.idleMs },
-      relay?.services ?? { restartMs: 0 },
+      {
+        budgetMs: Math.min(OPTIONAL_MS, budgetMs / 3),
+        limitMs: Math.max(budgetMs, MIN_WAITS * settleMs),
+        allowsOvertime: true,
+      },
+      clock,
+      // Like the restarts, the waits count only against the limit, or they would leave no time for optional schedules.
+      {
+        get restartMs() {
+          return (relay?.services.restartMs ?? 0) + queue.idleMs;
+        },
+      },
     );
     this.executor = new Executor(options);
     this.serialRuns = new SerialRuns({
@@ -126,11 +136,10 @@ export class SerialOracle implements Oracle {
     return followsWrites !== true && !isExempt(getSubject(schedule), this.#options.exemptions);
   }
 
-  async awaitTurn(kind: ScheduleKind): Promise<boolean> {
+  async awaitTurn(kind: ScheduleKind): Promise<void> {
     const hasSuspects = kind !== this.#lastKind && this.#confirmer.hasBatches;
     if (kind !== 'race' && (hasSuspects || this.#queue.excludes(kind))) await this.conclude();
     this.#lastKind = kind;
-    return true;
   }
 
   async perform(task: Task): Promise<Performed | undefined> {
@@ -163,9 +172,9 @@ export class SerialOracle implements Oracle {
   }
 
   async #observe(): Promise<void> {
-    const { direct, isStopped } = this.#options;
+    const { direct, repairMs, isStopped } = this.#options;
     const { clock } = direct;
-    const keys = await this.#queue.observeDue(() => this.#hasTime(2 * OVERTIME_MS));
+    const keys = await this.#queue.observeDue(() => this.#hasTime(2 * OVERTIME_MS + repairMs));
     if (keys.length === 0 || isStopped()) return;
     const startMs = clock.nowMs();
     this.#confirmer.review(this.#queue.isEmpty ? undefined : keys);

@@ -33,7 +33,7 @@ export const RESET_PASSES: readonly Pass[] = [
   },
 ];
 
-/** A kill would repair what the resets have damaged, so the kills come last. */
+/** A kill would repair what the resets have damaged, so it either precedes them or waits until they have been checked. */
 export const KILL_PASS: Pass = {
   activity: 'crashing between two writes',
   repeats: false,

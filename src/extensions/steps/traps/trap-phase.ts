@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../../history/event.ts';
 import type { Plan } from '../../../runner/plan/plan.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
 import type { Progress } from '../../../runner/run/run-record.ts';
+import { LIMIT_MS } from '../plan-steps.ts';
 import type { Reach } from '../step-obligations.ts';
 import { describeFirings, findFirings, listDirectKeys } from './firings.ts';
 import { nameTrap } from './shape-census.ts';
@@ -23,6 +24,8 @@ const ONLY_CENSUS_MS = 3000;
 
 export class TrapPhase {
   isActive = false;
+  /** Whether the timed faults follow a wait that has been cut short. */
+  isCutShort = false;
   readonly #options: TrapPhaseOptions;
   readonly #runner: TrapRunner;
   /** The traps that were known at the end of the first turn. */
@@ -45,7 +48,8 @@ export class TrapPhase {
   }
 
   get progress(): NonNullable<Progress['opening']> {
-    const { candidates, activity = 'setting traps' } = this.#runner;
+    const { candidates, gate } = this.#runner;
+    const activity = gate.activity ?? this.#runner.activity ?? 'setting traps';
     const done = candidates.filter(({ crashed }) => crashed > 0).length;
     return { name: 'traps', done, total: candidates.length, activity };
   }
@@ -70,13 +74,15 @@ export class TrapPhase {
     const runner = this.#runner;
     const known = this.#known;
     const earlier = runner.firings.length;
-    const limits = { budgetMs, allowsOvertime, limitMs: Math.max(budgetMs, leftMs) };
+    const limitMs = Math.max(budgetMs, Math.min(leftMs, LIMIT_MS));
     this.isActive = true;
-    if (known !== undefined) await runner.run(limits, (trap) => !known.has(nameTrap(trap)));
-    else if (only === undefined || !(await runner.replay(only))) {
-      await runner.countShapes(run.plan.steps?.isAlone ? ONLY_CENSUS_MS : CENSUS_MS);
-      await runner.run(limits);
+    if (known !== undefined || only === undefined || !(await runner.replay(only))) {
+      runner.startTurn({ budgetMs, limitMs, allowsOvertime });
+      if (known === undefined)
+        await runner.countShapes(run.plan.steps?.isAlone ? ONLY_CENSUS_MS : CENSUS_MS);
+      await runner.run((trap) => known?.has(nameTrap(trap)) !== true);
     }
+    if (known === undefined) this.isCutShort = runner.gate.isCutShort;
     this.#known = new Set(runner.candidates.map(({ trap }) => nameTrap(trap)));
     this.#wasStoppedInTurn =
       (isStopped() || this.quietSinceNs !== undefined) && runner.firings.length > earlier;

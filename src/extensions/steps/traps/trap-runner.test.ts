@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { random } from '../../../base/random.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
+import { GRACE_MS } from '../budget.ts';
 import { Simulation } from '../simulation.case.ts';
 import { findFirings } from './firings.ts';
 import { nameTrap } from './shape-census.ts';
@@ -11,13 +13,14 @@ interface LoadOptions {
   /** The keys whose `eventually` assertion is false. */
   pending?: Set<number>;
   kinds?: string[];
+  observeMs?: number;
 }
 
 /** Calls an action on a new key every 30 ms. */
 function startLoad(
   sim: Simulation,
   action: (key: number) => Promise<unknown>,
-  { pending, kinds = ['reset', 'kill'] }: LoadOptions = {},
+  { pending, kinds = ['reset', 'kill'], observeMs = 0 }: LoadOptions = {},
 ) {
   let pauses = 0;
   const pause = () => {
@@ -28,7 +31,7 @@ function startLoad(
     run: { load: { pause, stopSurge() {} }, keys: { retire() {} }, nowNs: sim.tracer.nowNs },
     statuses: {
       hasEventually: pending !== undefined,
-      observe: async () => true,
+      observe: async () => observeMs === 0 || sim.sleep(observeMs).then(() => true),
       get: (key: number) => ({ pending: pending?.has(key) ? 'done' : undefined, changedNs: 0 }),
     },
     clock: sim,
@@ -51,10 +54,11 @@ function startLoad(
   return runner;
 }
 
-async function runTraps(sim: Simulation, runner: TrapRunner) {
+async function runTraps(sim: Simulation, runner: TrapRunner, limits = LIMITS) {
   await sim.run(sim.sleep(100));
+  runner.startTurn(limits);
   await sim.run(runner.countShapes(1000));
-  await sim.run(runner.run(LIMITS));
+  await sim.run(runner.run());
   return runner.firings.map(({ trap }) => nameTrap(trap));
 }
 
@@ -97,14 +101,14 @@ test.each([
   },
 );
 
-test('kills follow all resets, and precede only a write that follows another', async () => {
+test('kills come before the resets, and precede only a write that follows another', async () => {
   const sim = new Simulation();
   const runner = startLoad(sim, async (key) => {
     await sim.sendAll('api', `GET key-${key}`, `PUSH key-${key}`);
     await sim.sendAll('worker', 'BEGIN', `CHARGE key-${key}`, 'COMMIT', 'BEGIN', 'SHIP', 'COMMIT');
   });
   const fired = await runTraps(sim, runner);
-  expect(fired.slice(-2).toSorted()).toEqual([
+  expect(fired.slice(0, 2).toSorted()).toEqual([
     'kill request worker → db COMMIT of CHARGE',
     'kill request worker → db COMMIT of SHIP',
   ]);
@@ -184,6 +188,27 @@ test('no job meets two traps, so that one retry suffices', async () => {
   expect(new Set(failures).size).toBe(failures.length);
   expect(runner.gate.quietSinceNs).toBeUndefined();
 });
+
+test.each([1, 2, 3, 4, 5, 6])(
+  'a turn with slow observers, restarts and jobs ends on time, and accuses no key (seed %i)',
+  async (seed) => {
+    const source = random(seed);
+    const sim = Object.assign(new Simulation(), { startupMs: source.between(100, 8000) });
+    const jobMs = source.between(1000, 12_000);
+    const pending = new Set<number>();
+    const action = async (key: number) => {
+      pending.add(key);
+      void sim.sleep(jobMs).then(() => pending.delete(key));
+      await sim.sendAll('api', `INSERT key-${key}`, `PUSH key-${key}`, `MARK key-${key}`);
+    };
+    const runner = startLoad(sim, action, { pending, observeMs: [0, 300, 14_000][seed % 3]! });
+    const fired = await runTraps(sim, runner, { ...LIMITS, limitMs: 60_000 });
+    expect(sim.nowMs()).toBeLessThan(60_000 + GRACE_MS + 500);
+    expect(runner.gate.quietSinceNs).toBeUndefined();
+    if (seed % 3 === 2) expect(runner.gate.isCutShort).toBe(true);
+    else expect(fired[0]).toMatch(/^kill/);
+  },
+);
 
 test('a handshake is never interrupted, and is listed as undisturbed', async () => {
   const sim = new Simulation();

@@ -1,5 +1,4 @@
 /** Sets traps under the ordinary load, one fault at a time, and requires the application to recover from each. */
-import { duration } from '../../../base/format.ts';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Trap } from '../../../checkers/steps/step-events.ts';
 import { describeTrap } from '../../../checkers/steps/trace-text.ts';
@@ -28,6 +27,8 @@ const READ_WAIT_MS = 3000;
 const WAIT_MS = 10_000;
 /** If the request has not succeeded again after this time, the recovery is checked with calls of its own. */
 const RECURRENCE_MS = 2000;
+/** However slow the restarts are, the first kills leave the rest of the time to the resets. */
+const KILLS_SHARE = 2 / 3;
 const REPLAYS = 3;
 const POLL_MS = 5;
 
@@ -46,10 +47,13 @@ export class TrapRunner {
   /** The traps that were set in vain, and those that were so for a repetition. */
   readonly #missed = new Set<string>();
   readonly #tooRare = new Set<string>();
+  /** The time of the current turn, which includes its waits. A replay has no limit. */
+  #turn: Budget;
 
   constructor(options: TrapRunnerOptions) {
     this.#options = options;
     this.gate = new SettlingGate(options);
+    this.#turn = new Budget({ budgetMs: Infinity }, options.clock, options.services);
   }
 
   get candidates(): Candidate[] {
@@ -64,43 +68,38 @@ export class TrapRunner {
     return this.candidates.filter((each) => isRepeatable(each) && this.#needsRepetition(each));
   }
 
+  startTurn(limits: TimeLimits): void {
+    this.#turn = new Budget(limits, this.#options.clock, this.#options.services);
+  }
+
   /** Lets the load run without faults, after the workers have shown that they have started. */
   async countShapes(ms: number): Promise<void> {
     this.activity = 'counting the requests';
     await this.#settleBackgroundWork();
     const { clock, tracer } = this.#options;
-    await poll(clock, () => false, {
-      intervalMs: POLL_MS,
-      timeoutMs: ms,
-      isCancelled: this.#isOver,
-    });
-    const links = Map.groupBy(tracer.links, ({ route }) => nameRoute(route));
+    // Without a claimant, the tracer may skip the connections whose owner is unknown.
+    const detach = tracer.attach(() => false);
+    const polling = { intervalMs: POLL_MS, timeoutMs: ms, isCancelled: this.#isOver };
+    await poll(clock, () => false, polling).finally(detach);
+    const links = Map.groupBy(
+      tracer.listLinks(() => true),
+      ({ route }) => nameRoute(route),
+    );
     for (const [route, { length }] of links) if (length === 1) this.#unpooled.add(route);
   }
 
   /** Sets the traps that are due, or only those that `isSelected` accepts. */
-  async run(limits: TimeLimits, isSelected: (trap: Trap) => boolean = () => true): Promise<void> {
-    const { clock, services } = this.#options;
+  async run(isSelected: (trap: Trap) => boolean = () => true): Promise<void> {
     if (!this.candidates.some(({ trap }) => isSelected(trap))) return;
     // The first trap must not be blamed for what the load or a timed fault has done before it.
     await this.#settle();
     const earlier = this.firings.length;
-    const { budgetMs, limitMs = budgetMs } = limits;
-    const whole = new Budget(limits, clock, services);
-    // However slow the resets are, they leave half of the time to the kills.
-    const resets = new Budget(
-      { ...limits, limitMs: Math.max(budgetMs, limitMs / 2) },
-      clock,
-      services,
-    );
+    await this.#runPass(KILL_PASS, this.#turn.takeShare(KILLS_SHARE), isSelected);
+    const killed = this.firings.length;
+    const resets = this.#turn.takeShare(1);
     for (const pass of RESET_PASSES) await this.#runPass(pass, resets, isSelected);
-    await this.#confirmResets(earlier);
-    const kills = new Budget(
-      { ...limits, limitMs: Math.max(budgetMs, whole.leftMs) },
-      clock,
-      services,
-    );
-    await this.#runPass(KILL_PASS, kills, isSelected);
+    await this.#confirmResets(killed);
+    await this.#runPass(KILL_PASS, this.#turn.takeShare(1), isSelected);
     if (this.firings.length > earlier) await this.#conclude();
   }
 
@@ -123,7 +122,7 @@ export class TrapRunner {
   }
 
   readonly #isOver = (): boolean =>
-    this.#options.isStopped() || this.gate.quietSinceNs !== undefined;
+    this.#options.isStopped() || this.gate.quietSinceNs !== undefined || this.gate.isCutShort;
 
   async #runPass(pass: Pass, budget: Budget, isSelected: (trap: Trap) => boolean): Promise<void> {
     const skipped = pass.repeats ? this.#tooRare : this.#missed;
@@ -131,10 +130,14 @@ export class TrapRunner {
       isSelected(each.trap) &&
       !skipped.has(nameTrap(each.trap)) &&
       (!pass.repeats || this.#needsRepetition(each));
-    while (!this.#isOver() && pass.hasTime(budget)) {
+    // A trap is set only if its keys are likely to settle in the time that is left.
+    const hasTime = (): boolean =>
+      !this.#isOver() && pass.hasTime(budget) && this.#turn.waitMs > this.gate.longestMs;
+    while (hasTime()) {
       const due = this.candidates.filter((each) => pass.includes(each) && isDue(each));
       if (due.length === 0) return;
       await this.#settleBackgroundWork();
+      if (!hasTime()) return;
       this.activity = pass.activity;
       const firstWaitMs = due.every(({ shape }) => shape.kind === 'read') ? READ_WAIT_MS : WAIT_MS;
       const waitMs = Math.min(pass.repeats ? REPETITION_WAIT_MS : firstWaitMs, budget.leftMs);
@@ -222,7 +225,8 @@ export class TrapRunner {
   async #confirmResets(earlierFirings: number): Promise<void> {
     if (this.firings.length === earlierFirings) return;
     await this.#settleBackgroundWork();
-    if (!this.#isOver()) await this.#confirmRecovery(this.firings.slice(earlierFirings));
+    if (this.#options.isStopped() || this.gate.quietSinceNs !== undefined) return;
+    await this.#confirmRecovery(this.firings.slice(earlierFirings));
   }
 
   /** This stops the run if the application does not recover. */
@@ -250,11 +254,7 @@ export class TrapRunner {
   }
 
   async #settle(): Promise<void> {
-    const { activity } = this;
-    if (this.#isOver()) return;
-    this.activity = `waiting up to ${duration(this.#options.settleMs)} for the keys to settle`;
-    await this.gate.pass();
-    this.activity = activity;
+    if (!this.#isOver()) await this.gate.pass(this.#turn.waitMs);
   }
 
   async #waitUnderLoad(isDone: () => boolean, timeoutMs: number): Promise<void> {
