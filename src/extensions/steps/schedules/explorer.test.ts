@@ -291,6 +291,20 @@ describe.each([
     expect(firstKillMs).toBeLessThan(70_000);
   });
 
+  test('the steps that all actions share do not delay the crash at a step of one action', async () => {
+    const sim = Object.assign(new Simulation(), { startupMs: 3000 });
+    const points: string[] = [];
+    const { addFault } = sim.tracer.shapes;
+    sim.tracer.shapes.addFault = (schedule, step) => {
+      if (schedule.kind === 'kill') points.push(step.request.shape);
+      addFault.call(sim.tracer.shapes, schedule, step);
+    };
+    const shared = () => sim.sendAll('api', ...WRITES);
+    const own = () => shared().then(() => sim.sendAll('api', 'OWN'));
+    await run(sim, { actions: { a: shared, b: shared, c: own }, kinds: ['kill'] });
+    expect(points.slice(0, 6).toSorted()).toEqual([...WRITES.slice(1), 'OWN']);
+  });
+
   test('no schedule follows one from which the application has not recovered', async () => {
     const sim = Object.assign(new Simulation(), { isServing: () => false });
     const { explorer } = await run(sim, { actions: { add: () => sim.sendAll('api', ...WRITES) } });

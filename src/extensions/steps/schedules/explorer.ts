@@ -7,7 +7,7 @@ import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog
 import type { Footprint } from './footprint.ts';
 import type { Oracle } from './oracle.ts';
 import { listCalls, type Round } from './rounds.ts';
-import { TaskQueue } from './task-queue.ts';
+import { NEW_PLACE, TaskQueue } from './task-queue.ts';
 
 export interface ExplorerOptions {
   readonly oracle: Oracle;
@@ -115,26 +115,34 @@ export class Explorer {
     return budget.usedMs < FIRST_RACES_MS && budget.hasEssentialTime(1 / 2);
   }
 
-  /** Each action gets one schedule of each kind first. Until then, further ones only fill a turn of the minimum length. */
+  /**
+   * Each action first gets one schedule of each kind, then each step one crash, and then each pair one race. Until then, any
+   * other schedules only fill a turn of the minimum length.
+   */
+  #isTurnOver(kind: ScheduleKind, startMs: number): boolean {
+    const { tasks } = this;
+    const hasPairs = tasks.hasFirst('race', NEW_PLACE);
+    if (kind === 'race' ? hasPairs && this.#hasTimeForRaces() : tasks.hasFirst(kind)) return false;
+    const urgent =
+      TURNS.findLast((each) => tasks.hasFirst(each)) ??
+      (['kill', 'race'] as const).find((each) => tasks.hasFirst(each, NEW_PLACE));
+    const shareMs = urgent === undefined ? TURN_SHARES[kind] * startMs : 0;
+    return (
+      urgent !== kind && this.#oracle.budget.usedMs - startMs >= Math.max(MIN_TURN_MS, shareMs)
+    );
+  }
+
   async #takeTurn(kind: ScheduleKind): Promise<void> {
     const oracle = this.#oracle;
-    const { budget } = oracle;
     // The wait for the turn is no part of it.
     if (this.#findNext(kind) !== undefined) await oracle.awaitTurn(kind);
-    const startMs = budget.usedMs;
-    const continues = (): boolean => {
-      const isAwaited = TURNS.some((other) => other !== kind && this.tasks.hasFirst(other));
-      if (this.tasks.hasFirst(kind) && (kind !== 'race' || !isAwaited || this.#hasTimeForRaces()))
-        return true;
-      const shareMs = isAwaited ? 0 : TURN_SHARES[kind] * startMs;
-      return budget.usedMs - startMs < Math.max(MIN_TURN_MS, shareMs);
-    };
+    const startMs = oracle.budget.usedMs;
     do {
       const next = this.#findNext(kind);
       if (next === undefined) break;
       if ('pairs' in next) await this.#beginRound();
       else await this.#perform(next);
-    } while (continues());
+    } while (!this.#isTurnOver(kind, startMs));
     if (!oracle.isOver) await oracle.executor.confirmRecovery();
   }
 

@@ -14,20 +14,23 @@ type Result = Pick<Performed, 'isQueued'>;
 
 interface Entry {
   readonly task: Task;
-  /** Whether it is the first of its kind for its pair or its action. */
-  readonly isFirst: boolean;
-  /** Whether it is the first of its kind for any of its actions, which only some of the first races are. */
-  readonly addsAction: boolean;
+  /** The names of its actions, and of its pair or its step. Each includes the kind of the schedule. */
+  readonly actions: readonly string[];
+  readonly place: string | undefined;
   tries: number;
   isCovered: boolean;
 }
 
 /** A schedule that was not covered gets one more attempt, after the others. */
 const MAX_TRIES = 2;
+/** The novelty of a schedule is the sum of those of these that apply. */
+export const NEW_PLACE = 1;
+const NEW_ACTION = 2;
 
 export class TaskQueue {
   readonly #entries = new Map<string, Entry>();
-  readonly #subjects = new Set<string>();
+  /** The actions and the places of the schedules so far. */
+  readonly #tried = new Set<string | undefined>([undefined]);
   readonly #coveredEarly = new Map<string, Result>();
   /** The names of the optional races that have to replace one whose second call was queued. */
   readonly #substitutes = new Set<string | undefined>();
@@ -80,12 +83,13 @@ export class TaskQueue {
   /** Of several tasks with one name, only the first is kept. */
   add(task: Task): void {
     if (this.#entries.has(task.name)) return;
-    const { kind, first } = task.schedule;
+    const { kind, first, side, point } = task.schedule;
     const subject = kind === 'race' ? getSubject(task.schedule) : [first.action];
-    const isNew = (name: string): boolean => this.#subjects.size < this.#subjects.add(name).size;
-    const isFirst = isNew(`${kind} ${nameSubject(subject)}`);
-    const addsAction = subject.filter((action) => isNew(`${kind} of ${action}`)).length > 0;
-    this.#entries.set(task.name, { task, isFirst, addsAction, tries: 0, isCovered: false });
+    const actions = subject.map((action) => `${kind} of ${action}`);
+    // The steps of a job queue recur in every action, and must not delay the faults at the application's own writes.
+    const step = task.isOptional === true ? undefined : `${kind} ${side} ${point}`;
+    const place = kind === 'race' ? nameSubject(subject) : step;
+    this.#entries.set(task.name, { task, actions, place, tries: 0, isCovered: false });
     const early = this.#coveredEarly.get(nameEarly(task));
     if (early !== undefined) this.conclude(task, early);
   }
@@ -97,19 +101,26 @@ export class TaskQueue {
 
   /** Returns the next task of a kind, which is marked as optional only if it may be left out for lack of time. */
   peek(kind: ScheduleKind): Task | undefined {
-    const [next] = this.#listLeft(kind).toSorted((a, b) => this.#rank(a) - this.#rank(b));
+    const [next] = this.#listLeft(kind).toSorted(
+      (a, b) => this.#getNovelty(b) - this.#getNovelty(a) || this.#rank(a) - this.#rank(b),
+    );
     return (
-      next && { ...next.task, isOptional: !this.#leads(next) && !this.#isEssential(next.task) }
+      next && {
+        ...next.task,
+        isOptional: this.#getNovelty(next) === 0 && !this.#isEssential(next.task),
+      }
     );
   }
 
-  hasFirst(kind: ScheduleKind): boolean {
-    return this.#listLeft(kind).some((entry) => this.#leads(entry));
+  /** Returns whether a kind has yet to be tried for some action, or with `NEW_PLACE`, also for some pair or step. */
+  hasFirst(kind: ScheduleKind, novelty = NEW_ACTION): boolean {
+    return this.#listLeft(kind).some((entry) => this.#getNovelty(entry) >= novelty);
   }
 
   /** `result` is undefined if the schedule was not covered. */
   conclude({ name, substitute }: Task, result: Result | undefined): void {
     const entry = this.#entries.get(name) as Entry;
+    for (const each of [...entry.actions, entry.place]) this.#tried.add(each);
     entry.tries += 1;
     entry.isCovered = result !== undefined;
     if (result?.isQueued === true) this.#substitutes.add(substitute);
@@ -119,13 +130,14 @@ export class TaskQueue {
     return isOptional !== true || this.#substitutes.has(name);
   }
 
-  #leads({ task, isFirst, tries }: Entry): boolean {
-    return tries === 0 && (isFirst || this.#substitutes.has(task.name));
+  #getNovelty({ task, actions, place, tries }: Entry): number {
+    if (tries > 0) return 0;
+    const isNewPlace = !this.#tried.has(place) || this.#substitutes.has(task.name);
+    const isNewAction = actions.some((each) => !this.#tried.has(each));
+    return (isNewAction ? NEW_ACTION : 0) + (isNewPlace ? NEW_PLACE : 0);
   }
 
-  #rank(entry: Entry): number {
-    if (this.#leads(entry)) return entry.addsAction ? -2 : -1;
-    const { task, tries } = entry;
+  #rank({ task, tries }: Entry): number {
     if (this.#isEssential(task)) return tries;
     return (task.isMinor === true ? 2 : 1) * MAX_TRIES + tries;
   }
@@ -138,7 +150,7 @@ export class TaskQueue {
 
   #listCounted(): Entry[] {
     return [...this.#entries.values()].filter(
-      ({ task, isFirst, tries }) => isFirst || tries > 0 || this.#isEssential(task),
+      ({ task, tries }) => tries > 0 || this.#isEssential(task),
     );
   }
 }
