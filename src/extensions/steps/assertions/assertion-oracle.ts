@@ -131,6 +131,7 @@ export class AssertionOracle implements Oracle {
 
   async review(): Promise<void> {
     if (!this.watchList.isResting) await this.observe();
+    if (this.#confirmation.isDue()) await this.conclude();
   }
 
   /** Observes the keys that are due, however slow that is, and announces the first suspect of each assertion. */
@@ -145,6 +146,7 @@ export class AssertionOracle implements Oracle {
 
   async conclude(): Promise<void> {
     await this.#confirmation.run(() => this.budget.hasTime());
+    this.#confirmation.activity = undefined;
     // Further calls could repair a key that has failed to settle.
     if (!this.isOver) await this.executor.confirmRecovery();
   }

@@ -30,6 +30,8 @@ interface Attempts {
 
 /** How long a replay may take to show a violation in background work. */
 const LATE_VIOLATION_MS = 20_000;
+/** The time for the replays of a suspect, before its settling time. */
+const SPARE_MS = 30_000;
 const POLL_MS = 200;
 
 export class Confirmation {
@@ -48,6 +50,15 @@ export class Confirmation {
     this.#getWaitMs = getWaitMs;
     this.#oracle = oracle;
     this.#options = options;
+  }
+
+  /** Returns whether the schedules must yield to an old suspect, which would otherwise not get its time before the limit. */
+  isDue(): boolean {
+    const { statuses, settleMs } = this.#options;
+    const spareMs = this.#getWaitMs() - settleMs;
+    const isOld = ([{ key }]: [Performed, string]): boolean =>
+      statuses.measureUnchangedMs(key) > settleMs / 2;
+    return spareMs > 0 && spareMs < SPARE_MS && this.#oracle.watchList.listSuspects().some(isOld);
   }
 
   /** The keys that are merely open are left to the observations of the later phases. */
@@ -101,7 +112,10 @@ export class Confirmation {
     for (const [original, assertion] of suspects) {
       const fails = ({ key }: Performed): boolean => statuses.get(key).pending === assertion;
       const times = fails(original) && trials.length === 0 ? REPLAYS : 1;
-      trials.push({ runs: [original, ...(await this.#replay(original, times, fails))], fails });
+      trials.push({
+        runs: [original, ...(await this.#replay(original, times, fails, settleMs + GRACE_MS))],
+        fails,
+      });
     }
     const listStuck = (): Performed[] =>
       watchList.findViolation() ? [] : trials.flatMap(({ runs, fails }) => runs.filter(fails));
@@ -122,16 +136,18 @@ export class Confirmation {
     return isOverdue() || (listStuck().length === 0 && this.#getWaitMs() > 0);
   }
 
-  /** Returns the runs of an attempt's schedule that were covered or failed. */
+  /** Returns the runs of an attempt's schedule that were covered or failed. All but the first leave `reservedMs` of the phase. */
   async #replay(
     { schedule, key }: Performed,
     times: number,
     fails: (attempt: Performed) => boolean,
+    reservedMs = 0,
   ): Promise<Performed[]> {
     const replays: Performed[] = [];
     this.activity = `replaying the schedule of key ${key}`;
     for (let tries = 0; tries < 2 * times && replays.length < times; tries++) {
-      if (schedule === undefined || !this.#oracle.executor.canRun || this.#getWaitMs() === 0) break;
+      const hasTime = this.#getWaitMs() > (replays.length > 0 ? reservedMs : 0);
+      if (schedule === undefined || !this.#oracle.executor.canRun || !hasTime) break;
       const attempt = await this.#oracle.executor.runSchedule(schedule);
       if (attempt.isCovered || fails(attempt)) replays.push(attempt);
     }

@@ -380,6 +380,16 @@ describe('the assertions', () => {
     if (isStuck) expect(sim.nowMs() - oracle.quietSinceNs! / 1e6).toBeGreaterThanOrEqual(60_000);
   });
 
+  test('slow schedules yield to a suspect in time for its whole settling time', async () => {
+    const sim = Object.assign(new Simulation(), { startupMs: 9000 });
+    const jobs = createJobs(sim, Infinity);
+    const other = () => sim.sendAll('api', ...WRITES);
+    const actions = { ...jobs.actions, a: other, b: other, c: other };
+    const { oracle } = await assert(sim, { ...jobs, actions });
+    expect(sim.nowMs() - oracle.quietSinceNs! / 1e6).toBeGreaterThanOrEqual(60_000);
+    expect(sim.nowMs()).toBeLessThan(LIMITS.limitMs + GRACE_MS + 500);
+  });
+
   test('the suspects of resets share one wait', async () => {
     const sim = Object.assign(new Simulation(), { startupMs: 3000 });
     const jobs = createJobs(sim, 40_000);
