@@ -89,8 +89,10 @@ export class AssertionOracle implements Oracle {
   /** Whether a suspect or a key that has never been observed is left to the later phases. */
   get isCutShort(): boolean {
     const { watchList } = this;
-    const hasUnseen = watchList.attempts.some((each) => watchList.getSeenMs(each) === -Infinity);
-    return this.quietSinceNs === undefined && (hasUnseen || watchList.listSuspects().length > 0);
+    return (
+      this.quietSinceNs === undefined &&
+      watchList.unseen.length + watchList.listSuspects().length > 0
+    );
   }
 
   /** When the last fault ended, if a suspect has then had the whole settling time. */
@@ -111,10 +113,10 @@ export class AssertionOracle implements Oracle {
   /** A restart may repair a key, so kills wait until each unsettled key has either settled or become a suspect. */
   async awaitTurn(kind: ScheduleKind): Promise<void> {
     if (kind !== 'kill') return;
-    const isDecided = (): Promise<boolean> =>
-      this.observe().then(() => !this.watchList.hasUndecidedKey());
-    // Every key is observed at least once before the kill.
-    if (await isDecided()) return;
+    const { watchList } = this;
+    if (!watchList.isResting || watchList.unseen.length > 0) await this.observe();
+    const isDecided = (): boolean | Promise<boolean> =>
+      !watchList.hasUndecidedKey() || this.observe().then(() => !watchList.hasUndecidedKey());
     await poll(this.#options.relay.clock, isDecided, {
       intervalMs: POLL_MS,
       timeoutMs: Math.min(KILL_WAIT_MS, this.budget.leftMs),

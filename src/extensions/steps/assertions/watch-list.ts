@@ -39,13 +39,18 @@ export class WatchList {
     return [...this.#watched.keys()];
   }
 
+  get unseen(): Performed[] {
+    return this.attempts.filter((each) => this.getSeenMs(each) === -Infinity);
+  }
+
+  /** Whether the schedules are making up for slow observations. */
   get isResting(): boolean {
     return this.#clock.nowMs() < this.#resumeMs;
   }
 
   async add(attempt: Performed): Promise<void> {
     this.#watched.set(attempt, { addedMs: this.#clock.nowMs(), seenMs: -Infinity });
-    const unseen = this.attempts.filter((each) => this.getSeenMs(each) === -Infinity);
+    const { unseen } = this;
     if (!this.isResting || unseen.length >= OBSERVERS) await this.#observe(unseen);
   }
 
