@@ -95,6 +95,11 @@ export class AssertionOracle implements Oracle {
     );
   }
 
+  /** Whether the limit has prevented the replay of a suspect that a kill may have repaired. */
+  get omitsReplays(): boolean {
+    return this.#confirmation.isCutShort && this.#confirmation.interrupted.size > 0;
+  }
+
   /** When the last fault ended, if a suspect has then had the whole settling time. */
   get quietSinceNs(): number | undefined {
     return this.#confirmation.quietSinceNs;

@@ -39,6 +39,8 @@ export class Confirmation {
   /** The suspects that a later kill may have repaired, with their assertions. */
   readonly interrupted = new Map<Performed, string>();
   activity: string | undefined;
+  /** Whether the latest wait for suspects has ended without a result. */
+  isCutShort = false;
   /** When the last fault ended, if a suspect has then had the whole settling time. */
   quietSinceNs: number | undefined;
   readonly #oracle: Attempts;
@@ -81,7 +83,9 @@ export class Confirmation {
       [...kills.slice(0, 1), ...others],
       ...kills.slice(1).map((each) => [each]),
     ]) {
-      if (this.#oracle.isOver || !(await this.#confirmSuspects(group))) return;
+      if (this.#oracle.isOver) return;
+      this.isCutShort = !(await this.#confirmSuspects(group));
+      if (this.isCutShort) return;
       for (const [attempt] of group) this.interrupted.delete(attempt);
       if (this.quietSinceNs !== undefined) return this.interrupted.clear();
       if (!hasTime()) return;

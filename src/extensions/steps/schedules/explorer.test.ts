@@ -375,7 +375,7 @@ describe('the assertions', () => {
     const limits = { ...LIMITS, limitMs };
     const { oracle } = await assert(sim, { ...createJobs(sim, Infinity), limits });
     expect(oracle.quietSinceNs !== undefined).toBe(isStuck);
-    expect(oracle.isCutShort).toBe(!isStuck);
+    expect([oracle.isCutShort, oracle.omitsReplays]).toEqual([!isStuck, !isStuck]);
     expect(sim.nowMs()).toBeLessThan(limitMs + GRACE_MS + 500);
     if (isStuck) expect(sim.nowMs() - oracle.quietSinceNs! / 1e6).toBeGreaterThanOrEqual(60_000);
   });
