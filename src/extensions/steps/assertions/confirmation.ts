@@ -114,15 +114,19 @@ export class Confirmation {
     const { watchList, attempts } = this.#oracle;
     const trials: { runs: Performed[]; fails(attempt: Performed): boolean }[] = [];
     for (const [original, assertion] of suspects) {
-      const fails = ({ key }: Performed): boolean => statuses.get(key).pending === assertion;
+      const fails = ({ key, load = [] }: Performed): boolean =>
+        statuses.get(key).pending === assertion || load.some(fails);
       const times = fails(original) && trials.length === 0 ? REPLAYS : 1;
       trials.push({
         runs: [original, ...(await this.#replay(original, times, fails, settleMs + GRACE_MS))],
         fails,
       });
     }
+    // If only a key of a run's load is stuck, the wait is for that key.
+    const listFailing = ({ runs, fails }: (typeof trials)[number]): Performed[] =>
+      runs.filter(fails).map((run) => run.load?.find(fails) ?? run);
     const listStuck = (): Performed[] =>
-      watchList.findViolation() ? [] : trials.flatMap(({ runs, fails }) => runs.filter(fails));
+      watchList.findViolation() ? [] : trials.flatMap(listFailing);
     const quietSinceNs = relay.tracer.nowNs();
     const dueMs = relay.clock.nowMs() + settleMs;
     const isOverdue = (): boolean => listStuck().some((each) => watchList.getSeenMs(each) >= dueMs);
