@@ -4,8 +4,8 @@
  *
  *     npm run build && node bench/runtimes.ts [--rounds 5] [--runs 3]
  *
- * A healing counts until its nodes respond again. `--runs` adds that many seeds of whole runs: a plain one of Hermes and of
- * Raft, and the README's run on a cluster that is up.
+ * The time to heal includes the wait until all nodes respond. `--runs` adds that many seeds of whole runs: a plain one of Hermes and of
+ * Raft, and the README's run on a running cluster.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -30,6 +30,7 @@ import { untilListens, untilReady, untilResponds, untilSettled } from './until-r
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
+const WATCH_RETRY_MS = 500;
 const MAINTENANCE_TIMEOUT_MS = 10_000;
 /** How long a killed node may take to respond again after its restart. */
 const RESTART_TIMEOUT_MS = 30_000;
@@ -201,19 +202,22 @@ export class ClusterSystem implements System {
     return nodes.filter((_, i) => results[i]?.status === 'rejected');
   }
 
-  /** A plan relies on this only in the runtimes of `seesDiskWrites`. If it fails, the run lists the crash as not tested. */
+  /** A plan relies on this only in the runtimes of `seesDiskWrites`. */
   onDiskWrite(node: NodeName, fn: () => void): () => void {
     let isWatching = true;
     const watch = async (): Promise<void> => {
       while (isWatching) {
-        if (!(await this.#options.client.call('awaitWrite', { node }))) continue;
-        if (isWatching) fn();
-        await sleep(SAME_WRITE_MS);
+        // The next call reopens a channel that has failed.
+        const hasWritten = await this.#options.client
+          .call('awaitWrite', { node })
+          .catch(() => sleep(WATCH_RETRY_MS, false));
+        if (hasWritten && isWatching) fn();
+        if (hasWritten) await sleep(SAME_WRITE_MS);
       }
     };
     const cancel = (): void => void (isWatching = false);
     this.#timers.add(cancel);
-    watch().catch(() => {});
+    void watch();
     return cancel;
   }
 

@@ -49,7 +49,7 @@ export interface Driver {
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
   link?(from: NodeName, to: NodeName): Promise<Address>;
   readonly proxy?: Links | undefined;
-  /** Implements `local/await-write.ts` for a member whose data directory is not on this machine. */
+  /** Returns whether a member writes to its data directory within a short timeout. It is omitted if that is on this machine. */
   awaitWrite?(node: NodeName): Promise<boolean>;
   /** Sends a request to a member's disk. It needs `disks`. */
   disk?(node: NodeName, request: DiskRequest): Promise<DiskResult>;
@@ -82,7 +82,7 @@ export type CreateDriver<Options> = (
 
 export interface DriverConfig<Options = unknown> extends Pick<
   RuntimeOptions,
-  'links' | 'disks' | 'seed'
+  'links' | 'disks' | 'seed' | 'watchesWrites'
 > {
   /** The cluster's directory. */
   readonly dir: string;

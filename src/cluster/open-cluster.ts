@@ -63,7 +63,7 @@ export async function openCluster(
   onPhase: (phase: string, detail?: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
-  const { name, nodes, basePort, links, disks, regions, seed } = options;
+  const { name, nodes, basePort, links, disks, regions, seed, watchesWrites, timeScale } = options;
   const dir = clusterDir(name);
   const config = {
     ...settings,
@@ -75,6 +75,8 @@ export async function openCluster(
     disks,
     regions,
     seed,
+    watchesWrites,
+    timeScale,
     ports: settings.layout === undefined ? target.ports : undefined,
     // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),

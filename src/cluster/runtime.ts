@@ -54,6 +54,8 @@ export interface RuntimeOptions {
   readonly detached?: boolean;
   /** Whether the supervisor loads the target in advance. That can take seconds, which would delay the first kill. */
   readonly preloadsTarget?: boolean;
+  /** Whether a fault will wait for a node's disk write, so that the driver should be ready to observe those. */
+  readonly watchesWrites?: boolean | undefined;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
   readonly clientTimeoutMs?: number | undefined;
   /** The factor of `--time-scale`. Above 1, it gives the nodes more time to start and to restart. */

@@ -38,7 +38,7 @@ export interface DockerOptions extends EngineOptions {
   readonly memory?: string;
 }
 
-/** The owner of the nodes' data, which the root of a sandbox has no capability to read. */
+/** The owner of the nodes' data, which the root user in a sandbox has no capability to read. */
 const NODE_USER = '65534:65534';
 
 export default function createDriver(config: DriverConfig<DockerOptions>, emit: Emit): Driver {
@@ -155,7 +155,7 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     );
     this.containers.set(node, new NodeContainer(this.context, node, volume));
     this.channel(node).prepare();
-    this.channel(node, NODE_USER).prepare();
+    if (this.config.watchesWrites) this.channel(node, NODE_USER).prepare();
     if (this.config.disks === undefined) return;
     const inspect = ['volume', 'inspect', '--format', '{{.Mountpoint}}', volume];
     const path = (await this.engine.step(`inspect the volume of ${node}`, inspect)).trim();

@@ -1,10 +1,10 @@
-/** One lasting `docker exec` into a sandbox, because starting one takes ten times as long as the commands of a fault. */
+/** A persistent `docker exec` into a sandbox, because starting one takes ten times as long as the commands of a fault. */
 import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { waitAtMost } from '../../base/timers.ts';
+import { UserError } from '../../base/user-error.ts';
 import { Rpc, RpcClosed } from '../control/rpc.ts';
-import { EngineError } from './engine.ts';
 import { INSIDE, insideEntry } from './inside-paths.ts';
 import type { SandboxCalls } from './inside/sandbox-agent.ts';
 
@@ -39,8 +39,8 @@ export class SandboxChannel {
   }
 
   /**
-   * Throws `EngineError` if the channel closes or times out first. The call may then have been executed, but it cannot be
-   * executed after the next one, which reopens the channel.
+   * Throws a `UserError` if the channel closes or times out first. The call may have been executed, or may still be until
+   * a later call has reopened the channel.
    */
   async call<K extends keyof SandboxCalls>(
     op: K,
@@ -57,7 +57,11 @@ export class SandboxChannel {
       return await rpc.call(op, args);
     } catch (error) {
       if (!(error instanceof RpcClosed)) throw error;
-      throw new EngineError(['exec', this.#sandbox], error.message, await stderr);
+      const reason = (await stderr).trim().split('\n').at(-1) || error.message;
+      throw new UserError(
+        `docker exec ${this.#sandbox}: ${reason}`,
+        'Check that this container is running, and that the engine responds.',
+      );
     } finally {
       clearTimeout(timer);
     }

@@ -7,7 +7,7 @@ const MAX_DIRECTORIES = 200;
 /** A caller in another process cannot cancel the wait, so it repeats a short one. */
 const TIMEOUT_MS = 2_000;
 
-/** Resolves with true at the next change in the directory, or with false if there is none for a while. */
+/** Resolves with true at the next change in the directory, or with false if there is none within the timeout. */
 export function awaitWrite(dataDir: string, timeoutMs: number = TIMEOUT_MS): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const timer = setTimeout(resolve, timeoutMs, false);

@@ -98,11 +98,18 @@ describe('fault rules', () => {
   test('are removed once a node responds again, if it did not during the rollback', async () => {
     const site = new FakeIptables();
     const rules = new FaultRules(site);
-    site.refuse = (node) => (node === 'n2' ? { why: 'no response', late: true } : undefined);
+    // The installation succeeds on n1, which then stops responding too.
+    site.refuse = (node, command) =>
+      node === 'n2' || command.endsWith('save') ? { why: 'no response', late: true } : undefined;
     await expect(rules.apply(4, [['n1', 'n2']], drop)).rejects.toThrow('no response');
-    expect(site.rules('n2')).not.toEqual([]);
+    for (const node of ['n1', 'n2']) expect(site.rules(node)).not.toEqual([]);
+    expect(rules.has(4)).toBe(false);
+    const { length } = site.calls;
+    await expect.poll(() => site.calls.length, { timeout: 30_000 }).toBeGreaterThan(length + 1);
     site.refuse = () => undefined;
-    await expect.poll(() => site.rules('n2'), { timeout: 30_000 }).toEqual([]);
+    await expect
+      .poll(() => ['n1', 'n2'].flatMap((node) => site.rules(node)), { timeout: 30_000 })
+      .toEqual([]);
   });
 
   test('can be removed again from the nodes on which removal failed', async () => {

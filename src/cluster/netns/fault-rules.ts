@@ -2,7 +2,6 @@
  * Installs, counts and removes the iptables rules of packet faults, keyed by fault id. Changes to one node's rules are
  * serialized.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
@@ -14,6 +13,7 @@ import {
   formatRemoval,
   type RuleEffect,
 } from './rules.ts';
+import { Rollbacks } from './rollbacks.ts';
 import type { Site } from './site.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 
@@ -24,10 +24,6 @@ export interface RuleCounters {
 }
 
 const SAVE = ['iptables-save', '-c', '-t', 'filter'];
-/** The number of attempts to roll back a failed injection in the background, and the delay before each. */
-const LATE_REMOVALS = 30;
-const LATE_REMOVAL_DELAY_MS = 1_000;
-
 interface RuleFault {
   readonly links: readonly Link[];
   readonly effect: RuleEffect;
@@ -45,6 +41,11 @@ export class FaultRules {
   readonly #active = new Map<number, RuleFault>();
   /** Serializes the changes to each node's rules. */
   readonly #mutex = new KeyedMutex();
+  /** The failed faults whose rules a node may still have. */
+  readonly #abandoned = new Map<NodeName, Set<number>>();
+  readonly #rollbacks = new Rollbacks((node) =>
+    this.#mutex.run(node, () => this.#removeAbandoned(node)),
+  );
 
   constructor(site: Site) {
     this.#site = site;
@@ -56,8 +57,8 @@ export class FaultRules {
   }
 
   /**
-   * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
-   * is already installed.
+   * Installs a fault's rules on all nodes. If it throws, they are removed from each node as soon as that responds. Throws
+   * `ToolError`, or a `RangeError` if the fault is already installed.
    */
   async apply(
     id: number,
@@ -70,19 +71,22 @@ export class FaultRules {
     const rules = this.#build(id, fault);
     this.#applied.set(id, rules);
     this.#active.set(id, fault);
-    const failed = new Map<NodeName, Error>();
+    const errors: Error[] = [];
     const installations = [...rules].map(([node, lines]) =>
       this.#mutex
         .run(node, () => this.#restore(node, formatInstall(id, lines)))
-        .catch((error: Error) => failed.set(node, error)),
+        .catch((error: Error) => errors.push(error)),
     );
     await Promise.all(installations);
-    const [first] = failed.values();
+    const [first] = errors;
     if (first === undefined) return;
     // The rollback includes the nodes that failed, because a killed command may already have taken effect.
     await this.undo(id).catch(() => {});
-    for (const node of failed.keys()) if (rules.delete(node)) void this.#removeLater(id, node);
-    if (rules.size === 0) this.#applied.delete(id);
+    for (const node of rules.keys()) {
+      getOrCreate(this.#abandoned, node, () => new Set<number>()).add(id);
+      this.#rollbacks.schedule(node);
+    }
+    this.#applied.delete(id);
     throw first;
   }
 
@@ -129,6 +133,7 @@ export class FaultRules {
   /** Forgets the rules of a removed node, which disappear with its network. */
   forget(node: NodeName): void {
     for (const nodes of this.#applied.values()) nodes.delete(node);
+    this.#abandoned.delete(node);
     this.#mutex.forget(node);
   }
 
@@ -149,14 +154,12 @@ export class FaultRules {
     return parseCounters(saved, id);
   }
 
-  /** Rules that a failed injection may have left on an unresponsive node must not outlast that, because nothing heals them. */
-  async #removeLater(id: number, node: NodeName): Promise<void> {
-    for (let tries = 0; tries < LATE_REMOVALS; tries++) {
-      await sleep(LATE_REMOVAL_DELAY_MS, undefined, { ref: false });
+  async #removeAbandoned(node: NodeName): Promise<void> {
+    const ids = this.#abandoned.get(node) ?? new Set();
+    for (const id of ids) {
       // A later run may have reused the id.
-      if (this.#applied.get(id)?.has(node)) return;
-      const removal = this.#mutex.run(node, () => this.#remove(id, node));
-      if (await removal.then(Boolean, () => false)) return;
+      if (this.#applied.get(id)?.has(node) !== true) await this.#remove(id, node);
+      ids.delete(id);
     }
   }
 

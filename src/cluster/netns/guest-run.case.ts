@@ -12,7 +12,7 @@ export interface GuestSetup {
   /** The shell text that precedes the command. */
   readonly prefix: string;
   readonly flags: string;
-  /** The further programs that the guest needs. */
+  /** The additional programs that the guest needs. */
   readonly programs: readonly string[];
 }
 

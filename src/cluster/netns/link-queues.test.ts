@@ -101,6 +101,24 @@ describe('queues', () => {
     expect(tc.kernel('n1').root).toBe(false);
   });
 
+  test('rolls back a failed fault once its node responds again', async () => {
+    const tc = new FakeTc();
+    let isResponding = false;
+    const queues = new LinkQueues({
+      addresses: (node) => tc.addresses(node),
+      async run(node, argv, input) {
+        if (isResponding) return tc.run(node, argv, input);
+        if (input !== undefined) await tc.run(node, argv, input);
+        throw new Error('no response');
+      },
+    });
+    const [address] = NETNS.addresses('n2');
+    await expect(queues.apply(1, [A], delay(10))).rejects.toThrow('no response');
+    expect(tc.pass('n1', address)).toHaveLength(1);
+    isResponding = true;
+    await expect.poll(() => tc.pass('n1', address), { timeout: 30_000 }).toEqual([]);
+  });
+
   test('keeps a fault whose removal failed, so that it can be retried', async () => {
     const tc = new FakeTc();
     const queues = new LinkQueues(tc);

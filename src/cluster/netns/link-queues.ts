@@ -11,6 +11,7 @@ import { getOrCreate } from '../../base/get-or-create.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
+import { Rollbacks } from './rollbacks.ts';
 import type { Site } from './site.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import {
@@ -79,6 +80,7 @@ export class LinkQueues {
   readonly #savedCounts = new Map<number, QueueCount[]>();
   /** Serializes the changes to each node. */
   readonly #mutex = new KeyedMutex();
+  readonly #rollbacks = new Rollbacks((node) => this.#reconcile(node));
 
   constructor(site: Site) {
     this.#site = site;
@@ -90,8 +92,8 @@ export class LinkQueues {
   }
 
   /**
-   * Applies a fault on every node that sends on its links, or on none if it throws. Throws a `RangeError` if the id is
-   * already active.
+   * Applies a fault on every node that sends on its links. If it throws, the fault is removed from each node as soon as that
+   * responds. Throws a `RangeError` if the id is already active.
    */
   async apply(id: number, links: readonly Link[], shaping: LinkShaping): Promise<void> {
     if (this.#faults.has(id)) throw new RangeError(`fault ${id} is already active`);
@@ -102,7 +104,9 @@ export class LinkQueues {
     } catch (error) {
       this.#faults.delete(id);
       this.#savedCounts.delete(id);
-      await this.#reconcileSenders(links).catch(() => {});
+      await this.#reconcileSenders(links).catch(() => {
+        for (const [from] of links) this.#rollbacks.schedule(from);
+      });
       throw error;
     }
   }
@@ -146,6 +150,7 @@ export class LinkQueues {
   forget(node: NodeName): void {
     this.#trees.delete(node);
     this.#dirty.delete(node);
+    this.#rollbacks.cancel(node);
     for (const [id, fault] of this.#faults) {
       const links = fault.links.filter(([from]) => from !== node);
       this.#faults.set(id, { ...fault, links });

@@ -198,22 +198,23 @@ describe.skipIf(!netemHere && !emulated)(`netem${skipNote}`, () => {
 
   test('applies both faults of every pair to all packets, in either order', () => {
     expect(report.pairs).toHaveLength(25);
-    for (const { names, counters: both, heard } of report.pairs ?? []) {
+    for (const { names, counters: both, received } of report.pairs ?? []) {
       const label = names.join(', then ');
       const count = (name: string): number => names.filter((each) => each === name).length;
-      const { length } = heard.arrivals;
-      expect(fastest(heard), label).toBeGreaterThanOrEqual(80 * count('delay'));
-      if (count('corrupt') === 0) expect(numbers(heard), label).toBe(heard.sent);
-      else if (count('duplicate') === 0) expectShare(length, heard.sent, 0.6 ** count('corrupt'));
-      expect(length > numbers(heard), label).toBe(count('duplicate') > 0);
+      const { length } = received.arrivals;
+      expect(fastest(received), label).toBeGreaterThanOrEqual(80 * count('delay'));
+      if (count('corrupt') === 0) expect(numbers(received), label).toBe(received.sent);
+      else if (count('duplicate') === 0)
+        expectShare(length, received.sent, 0.6 ** count('corrupt'));
+      expect(length > numbers(received), label).toBe(count('duplicate') > 0);
       for (const [i, name] of names.entries()) {
         const { packetsPassed, packetsExposed, packetsReordered = 0 } = both[i] ?? {};
         if (name === 'rate') expect(packetsPassed, label).toBeGreaterThanOrEqual(length);
-        if (name === 'corrupt') expect(packetsExposed, label).toBeGreaterThanOrEqual(heard.sent);
+        if (name === 'corrupt') expect(packetsExposed, label).toBeGreaterThanOrEqual(received.sent);
         if (name !== 'reorder') continue;
-        expect(overtaken(heard), label).toBeGreaterThan(3);
+        expect(overtaken(received), label).toBeGreaterThan(3);
         if (count('duplicate') === 0)
-          expectShare(packetsReordered, heard.sent, 1 - 0.7 ** count('reorder'));
+          expectShare(packetsReordered, received.sent, 1 - 0.7 ** count('reorder'));
       }
     }
   });

@@ -36,7 +36,7 @@ export interface PairMeasurement {
   /** The names of the shapings in the order of their injection, and their counters. */
   readonly names: readonly string[];
   readonly counters: readonly Measurement['counters'][];
-  readonly heard: Reception;
+  readonly received: Reception;
 }
 
 export interface LabReport {
@@ -204,9 +204,9 @@ async function pairs(lab: Lab): Promise<PairMeasurement[]> {
   for (const names of shapes.flatMap((first) => shapes.map((second) => [first, second]))) {
     for (const [i, name] of names.entries())
       await lab.packets.apply(201 + i, [['n1', 'n2']], SHAPINGS[name] as LinkShaping);
-    const { n2: heard } = await lab.hear(PAIRED);
+    const { n2: received } = await lab.hear(PAIRED);
     const counters = [await lab.packets.undo(201), await lab.packets.undo(202)];
-    measured.push({ names, counters, heard });
+    measured.push({ names, counters, received });
   }
   return measured;
 }

@@ -63,11 +63,11 @@ export function removeFilterLine(priority: number): string {
   return `filter del dev ${DEVICE} parent ${ROOT} protocol ip prio ${priority}`;
 }
 
-/** Returns one reordering that holds a packet whenever either of the two would, for the longer of their delays. */
+/** Returns one reordering that delays a packet whenever either of the two would, for the longer of their delays. */
 export function mergeReorderings(a: LinkShaping, b: LinkShaping): LinkShaping {
   if (a.type !== 'reorder' || b.type !== 'reorder') throw new RangeError('expected reorderings');
-  const share = a.percent + b.percent - (a.percent * b.percent) / 100;
-  return { type: 'reorder', percent: share, delayMs: Math.max(a.delayMs, b.delayMs) };
+  const merged = a.percent + b.percent - (a.percent * b.percent) / 100;
+  return { type: 'reorder', percent: merged, delayMs: Math.max(a.delayMs, b.delayMs) };
 }
 
 /** Returns the tc arguments of the qdisc that implements a shaping. */

@@ -33,6 +33,8 @@ export interface SupervisorConfig
   /** The target's `dataFiles`, and whether it has `faults`. The supervisor cannot reload every target. */
   readonly dataFiles?: readonly string[] | undefined;
   readonly hasFaultPoints: boolean;
+  /** The factor of `--time-scale`. Earlier versions report it only in the options of the built-in store. */
+  readonly timeScale?: number | undefined;
   /** Describes how the supervisor and later commands can reload the target. */
   readonly target: TargetSpec;
   /** The secret that the supervisor needs to start additional nodes. It is never disclosed. */
@@ -46,6 +48,7 @@ export interface ClusterDescription extends Pick<
   | 'runtime'
   | 'location'
   | 'layout'
+  | 'timeScale'
   | 'links'
   | 'target'
   | 'capabilities'
@@ -96,7 +99,7 @@ export interface ControlCalls {
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
   disk: { args: { node: NodeName; request: DiskRequest }; result: DiskResult };
-  /** Returns true at the next write to a member's data directory, and false if there is none for a while. */
+  /** Returns true at the next write to a member's data directory, and false if there is none within a short timeout. */
   awaitWrite: { args: { node: NodeName }; result: boolean };
   /** Returns whether a member serves, even if no client connects to it. */
   serves: { args: { node: NodeName }; result: boolean };

@@ -216,7 +216,7 @@ export class Supervisor {
       capabilities,
       dir,
       logDir,
-      ...given({ layout, startupMs: this.#startupMs }),
+      ...given({ layout, timeScale: this.#config.timeScale, startupMs: this.#startupMs }),
       pid: process.pid,
       startedAt: this.#startedAt,
       kept: this.kept,

@@ -151,7 +151,9 @@ function findCrashObstacle(
   if (data !== 'disk') return 'the target does not declare that its data is on disk';
   if (kinds.includes('power')) return undefined;
   if (!kinds.includes('kill')) return 'kill is not among the faults';
-  return seesWrites ? undefined : "hermes cannot observe the nodes' disk writes in this runtime";
+  return seesWrites
+    ? undefined
+    : 'hermes observes disk writes only on nodes that the run starts locally or in Docker';
 }
 
 /** Draws more handovers than a run usually needs. The others expire at the end of the period, or with the coverage. */

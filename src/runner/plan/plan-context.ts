@@ -43,7 +43,7 @@ export interface PlanContext {
   readonly usualNodes?: number;
   /** The time needed to replace a failed leader. If it is omitted, every fault is assumed to outlast a failover. */
   readonly failoverMs?: number;
-  /** The time scale with which the replicas of a running cluster were started. */
+  /** The time scale with which a running cluster was started. */
   readonly timeScale?: number;
   /** Set if the started cluster has shown that its quorum follows its membership. */
   readonly dynamicQuorum?: boolean;

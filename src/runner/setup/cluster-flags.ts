@@ -2,7 +2,7 @@
 import { given } from '../../base/given.ts';
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { modeOfSpec, nameOfSpec } from '../../cluster/target/restore-target.ts';
-import { isReplica, type UrlFlags } from '../../cluster/target/target-spec.ts';
+import { isReplica, type TargetSpec, type UrlFlags } from '../../cluster/target/target-spec.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import { toTargetArgument } from './user-modules.ts';
 
@@ -19,14 +19,17 @@ export type ClusterFlags = Pick<
  * Returns the flags that select the system of a running cluster. Throws a `UserError` if the cluster is not running.
  */
 export function readClusterFlags(cluster: string): Promise<ClusterFlags> {
-  return withSupervisor(cluster, async (_, { target }) => {
-    if (isReplica(target)) {
-      const { timeScale } = target.options as Pick<ClusterFlags, 'timeScale'>;
-      return { protocol: nameOfSpec(target), ...modeOfSpec(target), ...given({ timeScale }) };
-    }
-    if (target.kind === 'url') return { ...target.flags, ...modeOfSpec(target) };
-    return target.kind === 'other'
-      ? {}
-      : { system: toTargetArgument(target), ...modeOfSpec(target) };
-  });
+  return withSupervisor(cluster, async (_, { target, timeScale }) => ({
+    ...selectSystem(target),
+    ...given({ timeScale }),
+  }));
+}
+
+function selectSystem(target: TargetSpec): ClusterFlags {
+  if (isReplica(target)) {
+    const { timeScale } = target.options as Pick<ClusterFlags, 'timeScale'>;
+    return { protocol: nameOfSpec(target), ...modeOfSpec(target), ...given({ timeScale }) };
+  }
+  if (target.kind === 'url') return { ...target.flags, ...modeOfSpec(target) };
+  return target.kind === 'other' ? {} : { system: toTargetArgument(target), ...modeOfSpec(target) };
 }

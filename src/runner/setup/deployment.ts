@@ -189,6 +189,7 @@ export async function deployOn(
         beforeStart,
         detached: false,
         preloadsTarget: hasHandovers(plan.faults),
+        watchesWrites: plan.faults.some(({ afterWrites }) => afterWrites !== undefined),
         ...getTiming(plan),
       } as const;
       return runtime.open(runTarget, settings, onPhase, signal);

@@ -8,7 +8,7 @@ import { awaitWrite } from '../../local/await-write.ts';
 import { runTool } from '../../netns/tool.ts';
 
 export interface SandboxCalls {
-  /** Responds once no earlier agent can run a command any more. */
+  /** Kills the earlier agents of the channel, with the commands that they are running. */
   ready: { args: Record<never, never>; result: void };
   run: { args: { argv: readonly string[]; input: string }; result: string };
   awaitWrite: { args: { directory: string }; result: boolean };
