@@ -131,9 +131,9 @@ export class RelayRun implements RunExtension {
   createContext(direct: DirectContext): AttemptContext | undefined {
     const { tracer, services, steps, obstacle } = this;
     if (obstacle !== undefined) return undefined;
-    const onInterleaving = (): void => this.#test.clients.sharedSession.dismiss();
+    const { sharedSession } = this.#test.clients;
     const { stallMs } = steps;
-    return { ...direct, tracer, services, stallMs, lateWork: new Map(), onInterleaving };
+    return { ...direct, tracer, services, stallMs, lateWork: new Map(), sharedSession };
   }
 
   /** Describes the connections whose steps no schedule can reach. */

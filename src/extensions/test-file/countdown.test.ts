@@ -13,6 +13,7 @@ test.each([
   [{ backlog: 900 }, { backlog: 885 }, false, false],
   [{ backlog: 900 }, { backlog: 800 }, false, false],
   [{ done: 900 }, { done: 920 }, false, false],
+  [{ retryInS: 310 }, { retryInS: 290 }, false, false],
   [{ lease: 90_000 }, { lease: 70_000 }, false, false],
   [{ lease: 90_000 }, { lease: 70_000 }, true, true],
 ])('%j, then %j, with a declared settle: %s', (earlier, later, declaresSettle, expected) => {

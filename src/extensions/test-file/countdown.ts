@@ -12,7 +12,7 @@ const UNITS_MS = [1, 1000];
 /** This allows for a server that caches its clock. */
 const MARGIN_MS = 100;
 /** A shorter countdown may be that of a lease which the system awaits, and ends before the longest wait for a settled state. */
-const MIN_IGNORED_MS = 240_000;
+const MIN_IGNORED_MS = 300_000;
 
 /** Returns whether every number that has changed has fallen at the rate of the clock. A declared `settle` has to cover any lease. */
 export function isCountdown(
@@ -26,7 +26,7 @@ export function isCountdown(
     UNITS_MS.some(
       (unit) =>
         to < from &&
-        (declaresSettle || from * unit >= MIN_IGNORED_MS) &&
+        (declaresSettle || to * unit >= MIN_IGNORED_MS) &&
         (from - to + 1) * unit >= minMs &&
         (from - to - 1) * unit <= maxMs,
     );

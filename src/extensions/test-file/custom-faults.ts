@@ -54,6 +54,7 @@ export function listCustomFaults({ faults = [] }: Test): CustomFault<unknown>[] 
 export class CustomFaults {
   readonly #environment: FaultEnvironment;
   readonly #active = new Map<number, ActiveFault>();
+  readonly #healings = new Set<Promise<FaultReport>>();
   #nextKillId = FIRST_KILL_ID;
 
   constructor(environment: FaultEnvironment) {
@@ -88,10 +89,15 @@ export class CustomFaults {
     return this.#report(active);
   }
 
-  /** Calls `stop`, and then restarts the services that the fault killed. */
-  async #undo(id: number): Promise<FaultReport> {
-    const active = this.#active.get(id) as ActiveFault;
+  #undo(id: number): Promise<FaultReport> {
+    const healing = this.#heal(this.#active.get(id) as ActiveFault);
     this.#active.delete(id);
+    this.#healings.add(healing);
+    return healing.finally(() => this.#healings.delete(healing));
+  }
+
+  /** Calls `stop`, and then restarts the services that the fault killed. */
+  async #heal(active: ActiveFault): Promise<FaultReport> {
     await active.starting;
     const { definition, started } = active;
     const stop = async (context: FaultContext<unknown>): Promise<unknown> =>
@@ -113,9 +119,13 @@ export class CustomFaults {
     return this.#report(active);
   }
 
-  /** Heals the faults that are still active, because a service that hermes did not start outlives the run. */
+  /** Heals the faults that are still active or being healed, because a service that hermes did not start outlives the run. */
   async undoAll(): Promise<string[]> {
-    const reports = await Promise.all([...this.#active.keys()].map((id) => this.#undo(id)));
+    const started = [...this.#healings];
+    const reports = await Promise.all([
+      ...started,
+      ...[...this.#active.keys()].map((id) => this.#undo(id)),
+    ]);
     return reports.flatMap(({ error }) => error ?? []);
   }
 

@@ -6,11 +6,20 @@ import { joinList } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
 
+/** The tables that the held call of a race has changed, and those of them that another call of its action used meanwhile. */
+export interface Interleaving {
+  readonly data: readonly string[];
+  readonly interleaved: readonly string[];
+}
+
 export class SharedSession {
   /** The cookies of the first request on each key, as `name=value`. */
   readonly #first = new Map<number, readonly string[]>();
   /** The names of the cookies that no request has lacked or changed. */
   #shared: readonly string[] | undefined;
+  /** The tables of each action. One action may hold the lock although another does not. */
+  readonly #data = new Set<string>();
+  readonly #interleaved = new Set<string>();
 
   /** Takes the `cookie` header of an action's request. */
   take(key: number, header: string): void {
@@ -21,14 +30,15 @@ export class SharedSession {
     this.#shared = (this.#shared ?? names).filter((name) => names.includes(name));
   }
 
-  /** Notes that two calls have raced, so that no cookie which all calls share has serialized them. */
-  dismiss(): void {
-    this.#shared = [];
+  takeRace(action: string, { data, interleaved }: Interleaving): void {
+    for (const table of data) this.#data.add(`${action} ${table}`);
+    for (const table of interleaved) this.#interleaved.add(`${action} ${table}`);
   }
 
   listObligations(): Obligation[] {
     const shared = this.#shared ?? [];
-    if (shared.length === 0) return [];
+    const haveInterleaved = this.#data.size > 0 && this.#interleaved.size === this.#data.size;
+    if (shared.length === 0 || haveInterleaved) return [];
     return [
       {
         name: 'separate sessions',
@@ -36,7 +46,7 @@ export class SharedSession {
         reason: 'nothing-to-check',
         problem: `all calls on a key shared the ${shared.length === 1 ? 'cookie' : 'cookies'} ${joinList(shared)}, so the lock of a session may have kept them from racing`,
         remedy:
-          'start the session in "connect" instead of "setup" or "prepare", so that each client has its own',
+          'start the session in "connect" instead of "setup" or "prepare", so that each client has its own; if the state then has the ids of their users, list those paths in atomic\'s ignore',
       },
     ];
   }

@@ -135,8 +135,8 @@ export async function recordRun(
   }
 }
 
-function onAbort({ interrupt }: StopSignals, runner: Runner): () => void {
-  const stop = (): void => runner.interrupt();
+function onAbort({ interrupt, completesChecks }: StopSignals, runner: Runner): () => void {
+  const stop = (): void => runner.interrupt(completesChecks);
   if (interrupt.aborted) stop();
   interrupt.addEventListener('abort', stop, { once: true });
   return () => interrupt.removeEventListener('abort', stop);

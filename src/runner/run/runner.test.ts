@@ -302,6 +302,9 @@ test.each<[string, (system: System) => void]>([
   const { runRecord } = await driveMap(patient, {}, interrupt, {}, tamper);
   expect(runRecord.durationNs).toBeLessThan(atNs + 5.5e9);
   expect(runRecord.obligations).toMatchObject([{ level: 'requested', reason: 'time' }]);
+  const limit = (system: MapSystem, drive: Runner) => system.at(atNs, () => drive.interrupt(true));
+  const { runRecord: whole } = await driveMap(patient, {}, limit, {}, tamper);
+  expect(whole.durationNs).toBeGreaterThan(atNs + 10e9);
 });
 
 test('waits for a fault whose injection outlasts the time limit', async () => {

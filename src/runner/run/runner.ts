@@ -175,14 +175,15 @@ export class Runner {
     return runRecord;
   }
 
-  /** Stops the workload and the faults early, then finishes the run normally unless that needs a wait. It is idempotent. */
-  interrupt(): void {
+  /** Stops the workload and the faults early, and gives the final checks a few seconds or their whole time. It is idempotent. */
+  interrupt(completesChecks: boolean = false): void {
     if (this.#phase === 'done') return;
     const { system, plan } = this.#options;
     this.#isInterrupted = true;
     this.#stopWork();
     // A simulated wait takes no time.
-    if (plan.sim === undefined) system.at(system.nowNs() + INTERRUPTION_NS, () => this.#cutShort());
+    if (completesChecks || plan.sim !== undefined) return;
+    system.at(system.nowNs() + INTERRUPTION_NS, () => this.#cutShort());
   }
 
   /** Ends whatever wait is in progress. A fault can be healed only once its injection is complete. */

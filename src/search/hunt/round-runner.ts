@@ -119,7 +119,8 @@ function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> 
     if (setup.request.adaptive === true && !setup.request.exact && limitMs !== undefined)
       setLongTimeout(() => limit.abort(), limitMs).unref();
   };
-  return fuzzRun(setup, seed, { ...options, interrupt: limit.signal }, { onRunning });
+  const limited = { ...options, interrupt: limit.signal, completesChecks: true };
+  return fuzzRun(setup, seed, limited, { onRunning });
 }
 
 async function join(

@@ -91,7 +91,7 @@ export class AssertionOracle implements Oracle {
     const { watchList } = this;
     return (
       this.quietSinceNs === undefined &&
-      watchList.unseen.length + watchList.listSuspects().length > 0
+      watchList.unobserved.length + watchList.listSuspects().length > 0
     );
   }
 
@@ -119,7 +119,7 @@ export class AssertionOracle implements Oracle {
   async awaitTurn(kind: ScheduleKind): Promise<void> {
     if (kind !== 'kill') return;
     const { watchList } = this;
-    if (!watchList.isResting || watchList.unseen.length > 0) await this.observe();
+    if (!watchList.isThrottled || watchList.unobserved.length > 0) await this.observe();
     const isDecided = (): boolean | Promise<boolean> =>
       !watchList.hasUndecidedKey() || this.observe().then(() => !watchList.hasUndecidedKey());
     await poll(this.#options.relay.clock, isDecided, {
@@ -137,7 +137,7 @@ export class AssertionOracle implements Oracle {
   }
 
   async review(): Promise<void> {
-    if (!this.watchList.isResting) await this.observe();
+    if (!this.watchList.isThrottled) await this.observe();
     if (this.#confirmation.isDue()) await this.conclude();
   }
 

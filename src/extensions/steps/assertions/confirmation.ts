@@ -54,7 +54,7 @@ export class Confirmation {
     this.#options = options;
   }
 
-  /** Returns whether the schedules must yield to an old suspect, which would otherwise not get its time before the limit. */
+  /** Returns whether the schedules must stop for an old suspect, which would otherwise not get its time before the limit. */
   isDue(): boolean {
     const { statuses, settleMs } = this.#options;
     const spareMs = this.#getWaitMs() - settleMs;
@@ -129,7 +129,8 @@ export class Confirmation {
       watchList.findViolation() ? [] : trials.flatMap(listFailing);
     const quietSinceNs = relay.tracer.nowNs();
     const dueMs = relay.clock.nowMs() + settleMs;
-    const isOverdue = (): boolean => listStuck().some((each) => watchList.getSeenMs(each) >= dueMs);
+    const isOverdue = (): boolean =>
+      listStuck().some((each) => watchList.getObservedMs(each) >= dueMs);
     // The verdict also needs a time without any change, which a worker that restarts slowly has shortened.
     const isChanging = ({ key }: Performed): boolean =>
       statuses.measureUnchangedMs(key) < settleMs / 2;

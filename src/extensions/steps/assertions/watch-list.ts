@@ -16,7 +16,7 @@ const SLOW_MS = 1000;
 interface Times {
   readonly addedMs: number;
   /** When the latest observation began. */
-  seenMs: number;
+  observedMs: number;
 }
 
 export class WatchList {
@@ -39,24 +39,24 @@ export class WatchList {
     return [...this.#watched.keys()];
   }
 
-  get unseen(): Performed[] {
-    return this.attempts.filter((each) => this.getSeenMs(each) === -Infinity);
+  get unobserved(): Performed[] {
+    return this.attempts.filter((each) => this.getObservedMs(each) === -Infinity);
   }
 
-  /** Whether the schedules are making up for slow observations. */
-  get isResting(): boolean {
+  /** Whether observations are being throttled, because they are slow. */
+  get isThrottled(): boolean {
     return this.#clock.nowMs() < this.#resumeMs;
   }
 
   async add(attempt: Performed): Promise<void> {
-    this.#watched.set(attempt, { addedMs: this.#clock.nowMs(), seenMs: -Infinity });
-    const { unseen } = this;
-    if (!this.isResting || unseen.length >= OBSERVERS) await this.#observe(unseen);
+    this.#watched.set(attempt, { addedMs: this.#clock.nowMs(), observedMs: -Infinity });
+    const { unobserved } = this;
+    if (!this.isThrottled || unobserved.length >= OBSERVERS) await this.#observe(unobserved);
   }
 
   /** Returns when the latest observation of a key began, or Infinity once it needs no further one. */
-  getSeenMs(attempt: Performed): number {
-    return this.#watched.get(attempt)?.seenMs ?? Infinity;
+  getObservedMs(attempt: Performed): number {
+    return this.#watched.get(attempt)?.observedMs ?? Infinity;
   }
 
   findViolation(): Performed | undefined {
@@ -73,8 +73,8 @@ export class WatchList {
 
   listSuspects(): [Performed, string][] {
     return this.listPending().filter(([attempt]) => {
-      const unseenMs = this.#clock.nowMs() - this.getSeenMs(attempt);
-      return this.#statuses.measureUnchangedMs(attempt.key) - unseenMs > this.#suspectMs;
+      const unobservedMs = this.#clock.nowMs() - this.getObservedMs(attempt);
+      return this.#statuses.measureUnchangedMs(attempt.key) - unobservedMs > this.#suspectMs;
     });
   }
 
@@ -88,18 +88,18 @@ export class WatchList {
     const { violated, pending } = this.#statuses.get(attempt.key);
     const ageMs = this.#clock.nowMs() - (this.#watched.get(attempt)?.addedMs ?? -Infinity);
     const mayBeLate = attempt.hasLateWork && attempt.isReached && attempt.schedule?.kind !== 'race';
-    const isUndecided = pending !== undefined || this.getSeenMs(attempt) === -Infinity;
+    const isUndecided = pending !== undefined || this.getObservedMs(attempt) === -Infinity;
     return violated === undefined && (isUndecided || (mayBeLate && ageMs < LATE_MS));
   }
 
   /** Observes the keys that are due, at intervals that grow with their age, and forgets those that have passed. */
   async review(): Promise<void> {
     const due: Performed[] = [];
-    for (const [attempt, { addedMs, seenMs }] of this.#watched) {
+    for (const [attempt, { addedMs, observedMs }] of this.#watched) {
       if (this.#statuses.get(attempt.key).violated !== undefined) continue;
-      const intervalMs = Math.max(MIN_INTERVAL_MS, (seenMs - addedMs) / 4);
+      const intervalMs = Math.max(MIN_INTERVAL_MS, (observedMs - addedMs) / 4);
       if (!this.isOpen(attempt)) this.#watched.delete(attempt);
-      else if (this.#clock.nowMs() - seenMs > Math.min(intervalMs, MAX_INTERVAL_MS))
+      else if (this.#clock.nowMs() - observedMs > Math.min(intervalMs, MAX_INTERVAL_MS))
         due.push(attempt);
     }
     if (due.length > 0) await this.#observe(due);
@@ -113,9 +113,9 @@ export class WatchList {
       for (const attempt of left) {
         if (this.#isCancelled()) return;
         const times = this.#watched.get(attempt);
-        const seenMs = clock.nowMs();
+        const observedMs = clock.nowMs();
         await this.#statuses.inspect(attempt.key);
-        if (times !== undefined) times.seenMs = seenMs;
+        if (times !== undefined) times.observedMs = observedMs;
       }
     };
     const observed = Promise.all(Array.from({ length: OBSERVERS }, work));

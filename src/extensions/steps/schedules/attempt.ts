@@ -26,8 +26,9 @@ import {
   nameLateWork,
 } from './call-progress.ts';
 import { CallTracker } from './call-tracker.ts';
+import type { SharedSession } from '../../test-file/shared-session.ts';
 import type { Baselines } from './baselines.ts';
-import { haveInterleaved } from './interleaving.ts';
+import { findInterleaving } from './interleaving.ts';
 import type { Performed } from './performed.ts';
 import { type AttributedStep, type Call, createCall, hasResponse } from './call.ts';
 import type { Callers } from './callers.ts';
@@ -49,8 +50,7 @@ export interface AttemptContext {
   readonly lateWork: Map<string, LateWork>;
   readonly baselines: Baselines;
   takeKey(): number;
-  /** Called if the statements of two calls on the application's data have interleaved. */
-  onInterleaving?(): void;
+  readonly sharedSession?: Pick<SharedSession, 'takeRace'>;
   /** Observes a key, and evaluates the assertions. Without this, no further call follows a fault. */
   readonly inspect?: ((key: number) => Promise<KeyState>) | undefined;
 }
@@ -172,9 +172,11 @@ export class Attempt implements Performed {
     this.#resume(first);
     this.#resume(second);
     await this.#finish(first, second);
-    // A stall may outlast the lock of a session.
-    if (stallMs === 0 && haveInterleaved(first, step, overlapping))
-      this.#context.onInterleaving?.();
+    // A stall may outlast the lock of a session, and another action may not take that lock.
+    const { action } = schedule.first;
+    const isEvidence = stallMs === 0 && schedule.second.action === action;
+    const interleaving = findInterleaving(first, step, isEvidence ? overlapping : []);
+    this.#context.sharedSession?.takeRace(action, interleaving);
     this.hasResponses &&= hasResponse(first) && hasResponse(second);
   }
 

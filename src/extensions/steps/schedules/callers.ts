@@ -50,12 +50,9 @@ export class Callers {
     return nodes[Number((slot === 1) !== this.#isSwapped) % nodes.length] as NodeInfo;
   }
 
-  /**
-   * Sets whether each client uses the instance of the other. No call may be in flight. The clients also reconnect to a single
-   * instance, so that equal serial runs show what depends on the client, such as the user that `connect` has logged in.
-   */
+  /** Sets whether each client uses the instance of the other. No call may be in flight. */
   swapNodes(isSwapped: boolean): void {
-    if (isSwapped !== this.#isSwapped) this.close();
+    if (isSwapped !== this.#isSwapped && this.#clients.nodes.length > 1) this.close();
     this.#isSwapped = isSwapped;
   }
 
@@ -67,7 +64,7 @@ export class Callers {
       return true;
     } catch (error) {
       if (error instanceof WorkloadError) throw error;
-      this.close();
+      for (const slot of slots) this.#disconnect(slot);
       return false;
     }
   }

@@ -7,7 +7,7 @@ import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog
 import type { Footprint } from './footprint.ts';
 import type { Oracle } from './oracle.ts';
 import { listCalls, type Round } from './rounds.ts';
-import { NEW_PLACE, TaskQueue } from './task-queue.ts';
+import { NEW_STEP, TaskQueue } from './task-queue.ts';
 
 export interface ExplorerOptions {
   readonly oracle: Oracle;
@@ -121,11 +121,11 @@ export class Explorer {
    */
   #isTurnOver(kind: ScheduleKind, startMs: number): boolean {
     const { tasks } = this;
-    const hasPairs = tasks.hasFirst('race', NEW_PLACE);
+    const hasPairs = tasks.hasFirst('race', NEW_STEP);
     if (kind === 'race' ? hasPairs && this.#hasTimeForRaces() : tasks.hasFirst(kind)) return false;
     const urgent =
       TURNS.findLast((each) => tasks.hasFirst(each)) ??
-      (['kill', 'race'] as const).find((each) => tasks.hasFirst(each, NEW_PLACE));
+      (['kill', 'race'] as const).find((each) => tasks.hasFirst(each, NEW_STEP));
     const shareMs = urgent === undefined ? TURN_SHARES[kind] * startMs : 0;
     return (
       urgent !== kind && this.#oracle.budget.usedMs - startMs >= Math.max(MIN_TURN_MS, shareMs)

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { SharedSession } from '../../test-file/shared-session.ts';
 import type { AttributedStep, Call } from './call.ts';
-import { haveInterleaved } from './interleaving.ts';
+import { findInterleaving } from './interleaving.ts';
 
 /** The step with `!` is held. A statement that names `worker` is sent by one. */
 function toSteps(statements: string): AttributedStep[] {
@@ -22,10 +23,22 @@ test.each([
   ['SET sess:lock!; UPDATE carts; DEL sess:lock', 'SET sess:lock; UPDATE carts', false],
   ['INCR rate!; UPDATE carts', 'INCR rate; UPDATE carts', false],
   ['INCR rate; SELECT FROM config; UPDATE carts!', 'INCR rate; SELECT FROM config', false],
+  ['SELECT FROM carts; UPDATE carts; UPDATE audit!', 'UPDATE audit', false],
   ['UPDATE carts!', 'UPDATE carts SET worker', false],
   ['UPDATE jobs; UPDATE jobs SET worker!', 'UPDATE jobs SET worker', false],
 ])('%s, overlapped by %s, has interleaved: %s', (first, second, expected) => {
   const steps = toSteps(first);
   const { step: held } = steps.find(({ step }) => step.request.text.endsWith('!'))!;
-  expect(haveInterleaved({ steps } as Call, held, toSteps(second))).toBe(expected);
+  const { interleaved } = findInterleaving({ steps } as Call, held, toSteps(second));
+  expect(interleaved.length > 0).toBe(expected);
+});
+
+test('a shared cookie weakens a pass until every action has interleaved on all its data', () => {
+  const session = new SharedSession();
+  session.take(1, 'sid=1');
+  session.takeRace('buy', { data: ['carts', 'stock'], interleaved: ['carts'] });
+  session.takeRace('view', { data: ['stock'], interleaved: ['stock'] });
+  expect(session.listObligations()).toHaveLength(1);
+  session.takeRace('buy', { data: ['carts', 'stock'], interleaved: ['stock'] });
+  expect(session.listObligations()).toEqual([]);
 });

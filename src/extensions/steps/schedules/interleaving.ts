@@ -1,5 +1,6 @@
-/** Decides whether a race has shown that no lock of a session serializes its calls. It is pure. */
+/** Finds the data on which a race has shown that no lock of a session serializes its calls. It is pure. */
 import { listTables } from '../../../checkers/steps/shapes.ts';
+import type { Interleaving } from '../../test-file/shared-session.ts';
 import type { Step } from '../relay/link.ts';
 import { nameGroup } from '../step-obligations.ts';
 import type { AttributedStep, Call } from './call.ts';
@@ -8,24 +9,27 @@ import { getFootprint } from './footprint.ts';
 const SESSION = /sess/i;
 
 /**
- * Returns whether both calls were using the data that the first one writes last. Its earlier writes, such as that of a rate
- * limiter, may precede the lock. `overlapping` has the steps that the second call took while the first was held.
+ * The data of a call are the tables that it reads and writes, or else those that it writes last. Any other write, such as that of
+ * a rate limiter, may be outside the lock. `overlapping` has the steps that the second call took while the first was held.
  */
-export function haveInterleaved(
+export function findInterleaving(
   first: Call,
   held: Step,
   overlapping: readonly AttributedStep[],
-): boolean {
+): Interleaving {
   const service = nameGroup(held.link.route.from);
   const isRelevant = ({ step, isLate }: AttributedStep): boolean =>
     !isLate && nameGroup(step.link.route.from) === service && !SESSION.test(step.request.text);
-  const tables = getFootprint(first.steps.filter(isRelevant))
+  const listUsed = (steps: readonly AttributedStep[]): string[] =>
+    steps.filter(isRelevant).flatMap(({ step }) => listTables(step.request.shape));
+  const written = getFootprint(first.steps.filter(isRelevant))
     .transactions.filter(({ start }) => !start.isLate)
-    .map(({ statements }) => statements.flatMap(listTables).filter(Boolean))
-    .findLast(({ length }) => length > 0);
-  const usesData = (each: AttributedStep): boolean =>
-    isRelevant(each) &&
-    listTables(each.step.request.shape).some((table) => tables?.includes(table));
+    .map(({ statements }) => statements.flatMap(listTables).filter(Boolean));
+  const read = listUsed(first.steps.filter(({ step }) => step.request.kind === 'read'));
+  const updated = written.flat().filter((table) => read.includes(table));
+  const data = updated.length > 0 ? updated : (written.findLast(({ length }) => length > 0) ?? []);
   const reached = first.steps.slice(0, first.steps.findIndex(({ step }) => step === held) + 1);
-  return reached.at(-1)?.isLate === false && reached.some(usesData) && overlapping.some(usesData);
+  const isUsedByBoth = (table: string): boolean =>
+    [reached, overlapping].every((steps) => listUsed(steps).includes(table));
+  return { data, interleaved: reached.at(-1)?.isLate === false ? data.filter(isUsedByBoth) : [] };
 }

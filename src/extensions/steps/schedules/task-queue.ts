@@ -16,20 +16,20 @@ interface Entry {
   readonly task: Task;
   /** The names of its actions, and of its pair or its step. Each includes the kind of the schedule. */
   readonly actions: readonly string[];
-  readonly place: string | undefined;
+  readonly target: string | undefined;
   tries: number;
   isCovered: boolean;
 }
 
 /** A schedule that was not covered gets one more attempt, after the others. */
 const MAX_TRIES = 2;
-/** The novelty of a schedule is the sum of those of these that apply. */
-export const NEW_PLACE = 1;
+/** A schedule's priority is the sum of these weights, for a step and for an action that its kind has not tried. */
+export const NEW_STEP = 1;
 const NEW_ACTION = 2;
 
 export class TaskQueue {
   readonly #entries = new Map<string, Entry>();
-  /** The actions and the places of the schedules so far. */
+  /** The actions and the steps of the schedules so far. */
   readonly #tried = new Set<string | undefined>([undefined]);
   readonly #coveredEarly = new Map<string, Result>();
   /** The names of the optional races that have to replace one whose second call was queued. */
@@ -88,8 +88,8 @@ export class TaskQueue {
     const actions = subject.map((action) => `${kind} of ${action}`);
     // The steps of a job queue recur in every action, and must not delay the faults at the application's own writes.
     const step = task.isOptional === true ? undefined : `${kind} ${side} ${point}`;
-    const place = kind === 'race' ? nameSubject(subject) : step;
-    this.#entries.set(task.name, { task, actions, place, tries: 0, isCovered: false });
+    const target = kind === 'race' ? nameSubject(subject) : step;
+    this.#entries.set(task.name, { task, actions, target, tries: 0, isCovered: false });
     const early = this.#coveredEarly.get(nameEarly(task));
     if (early !== undefined) this.conclude(task, early);
   }
@@ -102,25 +102,25 @@ export class TaskQueue {
   /** Returns the next task of a kind, which is marked as optional only if it may be left out for lack of time. */
   peek(kind: ScheduleKind): Task | undefined {
     const [next] = this.#listLeft(kind).toSorted(
-      (a, b) => this.#getNovelty(b) - this.#getNovelty(a) || this.#rank(a) - this.#rank(b),
+      (a, b) => this.#getPriority(b) - this.#getPriority(a) || this.#rank(a) - this.#rank(b),
     );
     return (
       next && {
         ...next.task,
-        isOptional: this.#getNovelty(next) === 0 && !this.#isEssential(next.task),
+        isOptional: this.#getPriority(next) === 0 && !this.#isEssential(next.task),
       }
     );
   }
 
-  /** Returns whether a kind has yet to be tried for some action, or with `NEW_PLACE`, also for some pair or step. */
-  hasFirst(kind: ScheduleKind, novelty = NEW_ACTION): boolean {
-    return this.#listLeft(kind).some((entry) => this.#getNovelty(entry) >= novelty);
+  /** Returns whether a kind has yet to be tried for some action, or with `NEW_STEP`, also for some pair or step. */
+  hasFirst(kind: ScheduleKind, priority = NEW_ACTION): boolean {
+    return this.#listLeft(kind).some((entry) => this.#getPriority(entry) >= priority);
   }
 
   /** `result` is undefined if the schedule was not covered. */
   conclude({ name, substitute }: Task, result: Result | undefined): void {
     const entry = this.#entries.get(name) as Entry;
-    for (const each of [...entry.actions, entry.place]) this.#tried.add(each);
+    for (const each of [...entry.actions, entry.target]) this.#tried.add(each);
     entry.tries += 1;
     entry.isCovered = result !== undefined;
     if (result?.isQueued === true) this.#substitutes.add(substitute);
@@ -130,11 +130,11 @@ export class TaskQueue {
     return isOptional !== true || this.#substitutes.has(name);
   }
 
-  #getNovelty({ task, actions, place, tries }: Entry): number {
+  #getPriority({ task, actions, target, tries }: Entry): number {
     if (tries > 0) return 0;
-    const isNewPlace = !this.#tried.has(place) || this.#substitutes.has(task.name);
+    const isNewStep = !this.#tried.has(target) || this.#substitutes.has(task.name);
     const isNewAction = actions.some((each) => !this.#tried.has(each));
-    return (isNewAction ? NEW_ACTION : 0) + (isNewPlace ? NEW_PLACE : 0);
+    return (isNewAction ? NEW_ACTION : 0) + (isNewStep ? NEW_STEP : 0);
   }
 
   #rank({ task, tries }: Entry): number {

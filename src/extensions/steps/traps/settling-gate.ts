@@ -23,7 +23,7 @@ export interface GateOptions {
 
 const POLL_MS = 20;
 const MAX_POLL_MS = 1000;
-/** A system that is still working off a backlog gets this long, or twice its settling time. */
+/** A system that is still draining a backlog gets this long, or twice its settling time. */
 const MAX_WAIT_MS = 120_000;
 /** How long failed observations are retried, even if the settling time is shorter. */
 const RETRY_MS = 10_000;
@@ -31,7 +31,7 @@ const RETRY_MS = 10_000;
 export class SettlingGate {
   /** The keys that have had a call since they were last seen to have settled, with the time of its latest event. */
   readonly #unsettled = new Map<number, number>();
-  /** When the load was paused, if a key has then had the whole settling time in vain. */
+  /** When the load was paused, if a key has then had the whole settling time without settling. */
   quietSinceNs: number | undefined;
   /** Whether a wait has ended before it showed whether the keys settle. */
   isCutShort = false;
@@ -96,7 +96,7 @@ export class SettlingGate {
     resume();
   }
 
-  /** Returns whether a key has had the whole settling time in vain. */
+  /** Returns whether a key has had the whole settling time without settling. */
   async #awaitKeys(sinceNs: number, isOver: () => boolean): Promise<boolean> {
     const { run, clock, settleMs } = this.#options;
     while (!isOver()) {

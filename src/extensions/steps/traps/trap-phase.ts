@@ -37,7 +37,7 @@ export class TrapPhase {
     this.#runner = new TrapRunner(options);
   }
 
-  /** When the load ended, if a key has since had the whole settling time in vain. */
+  /** When the load ended, if a key has since had the whole settling time without settling. */
   get quietSinceNs(): number | undefined {
     return this.#runner.gate.quietSinceNs;
   }
