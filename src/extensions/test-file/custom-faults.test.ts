@@ -30,3 +30,25 @@ test('healing waits for a start in progress, and rejects a kill that follows it'
   expect(calls).toEqual(['stop']);
   await expect(context.kill('db')).rejects.toThrow('after the fault had been healed');
 });
+
+test('the end of a run waits for a healing that is in progress', async () => {
+  const stopped = Promise.withResolvers<void>();
+  const definition = { name: 'slow', start: () => 'started', stop: () => stopped.promise };
+  const user = { call: async (run: (context: object) => unknown) => run({}), close: () => {} };
+  const faults = new CustomFaults({
+    system: {},
+    clients: { test: { faults: [definition] }, nodes: [], openUser: async () => user },
+    services: [],
+  } as unknown as FaultEnvironment);
+  const injector = faults.wrap({} as Injector);
+  await new Promise((done) =>
+    injector.inject(buildFault(1, { kind: 'custom', shape: 'slow' }), done),
+  );
+  injector.undo(1, () => {});
+  const healed = faults.undoAll();
+  expect(await Promise.race([healed, new Promise((done) => setImmediate(done, 'waiting'))])).toBe(
+    'waiting',
+  );
+  stopped.resolve();
+  expect(await healed).toEqual([]);
+});

@@ -23,7 +23,7 @@ test.each([
   ['SET sess:lock!; UPDATE carts; DEL sess:lock', 'SET sess:lock; UPDATE carts', false],
   ['INCR rate!; UPDATE carts', 'INCR rate; UPDATE carts', false],
   ['INCR rate; SELECT FROM config; UPDATE carts!', 'INCR rate; SELECT FROM config', false],
-  ['SELECT FROM carts; UPDATE carts; UPDATE audit!', 'UPDATE audit', false],
+  ['SELECT FROM carts; UPDATE carts; UPDATE audit!', 'UPDATE carts; UPDATE audit', false],
   ['UPDATE carts!', 'UPDATE carts SET worker', false],
   ['UPDATE jobs; UPDATE jobs SET worker!', 'UPDATE jobs SET worker', false],
 ])('%s, overlapped by %s, has interleaved: %s', (first, second, expected) => {

@@ -28,8 +28,10 @@ export function findInterleaving(
   const read = listUsed(first.steps.filter(({ step }) => step.request.kind === 'read'));
   const updated = written.flat().filter((table) => read.includes(table));
   const data = updated.length > 0 ? updated : (written.findLast(({ length }) => length > 0) ?? []);
-  const reached = first.steps.slice(0, first.steps.findIndex(({ step }) => step === held) + 1);
+  const at = first.steps.findIndex(({ step }) => step === held);
+  // The call may have released its lock once it no longer needs a table.
+  const periods = [first.steps.slice(0, at + 1), first.steps.slice(at), overlapping];
   const isUsedByBoth = (table: string): boolean =>
-    [reached, overlapping].every((steps) => listUsed(steps).includes(table));
-  return { data, interleaved: reached.at(-1)?.isLate === false ? data.filter(isUsedByBoth) : [] };
+    periods.every((steps) => listUsed(steps).includes(table));
+  return { data, interleaved: first.steps[at]?.isLate === false ? data.filter(isUsedByBoth) : [] };
 }
