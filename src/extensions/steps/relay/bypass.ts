@@ -33,7 +33,7 @@ export function describeConnection(connection: DirectConnection): Bypass {
 export function describeSqlite(service: string, file: string): Bypass {
   return {
     problem: `${service} uses the SQLite database ${file}, whose statements are not steps`,
-    remedy: `if the application supports a database server, name one, as in env: { ${EXAMPLES[5432]} }; otherwise hermes hunt tries more random kills`,
+    remedy: `if the application supports a database server, name one, as in env: { ${EXAMPLES[5432]} }`,
   };
 }
 
