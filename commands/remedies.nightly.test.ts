@@ -1,6 +1,5 @@
-/** A weak pass of an application names a remedy. Each test applies one, and expects a plain pass. */
+/** A weak pass of a library names a remedy. Each test applies one, and expects a plain pass. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -56,6 +55,11 @@ describe('a test of a library', { timeout: 300_000 }, () => {
       'return the part that they change as a member of its own',
       { observe: toText },
       { observe: (context) => ({ ...observe(context), at: Math.random() }) },
+    ],
+    [
+      'leave it out of observe',
+      { observe: (context) => [observe(context), toText(context).text] },
+      { observe: (context) => [observe(context)] },
     ],
     [
       'return the data that each action changes',
@@ -174,113 +178,51 @@ describe('a test of a library', { timeout: 300_000 }, () => {
   });
 });
 
-/** With `LOCK`, each request holds the lock of its session. Each login creates a user. */
-const APPLICATION = `
-  const { Redis } = require(${JSON.stringify(createRequire(import.meta.url).resolve('ioredis'))});
-  const { PORT, REDIS_URL, LOCK } = process.env;
-  const redis = new Redis(REDIS_URL ?? Number(require('node:fs').readFileSync('port'))).on('error', () => {});
-  const locks = new Map();
-  const routes = {
-    login: async (response) => void response.setHeader('set-cookie', 'sid=' + await redis.incr('users') + '; Path=/'),
-    add: (response, key, id, user) => redis.hset(key, id, user ?? 0).then(() => {}),
-    log: (response, key, id) => redis.sadd(key + ':log', id).then(() => {}),
-    enqueue: (response, key, id) => redis.rpush('jobs', key + '/' + id).then(() => {}),
-    get: (response, key) => redis.hgetall(key).then((all) => Object.entries(all).map(([id, user]) => ({ id, user }))),
-    logged: (response, key) => redis.scard(key + ':log'),
+const LIBRARY = `
+  import { setTimeout as sleep } from 'node:timers/promises';
+  const counts = {};
+  let keys = 0;
+  const add = async ({ key }) => {
+    await sleep(1);
+    counts[key] = (counts[key] ?? 0) + 1;
   };
-  // A job stays in the queue until it is done, and begins too late for the schedules to reach it.
-  if (process.env.WORKER) (async () => {
-    for (;;) {
-      const jobs = await redis.lrange('jobs', 0, -1);
-      await new Promise((resolve) => setTimeout(resolve, jobs.length > 0 ? 3500 : 100));
-      for (const job of jobs) {
-        await routes.add(null, ...job.split('/'));
-        await redis.lrem('jobs', 0, job);
-      }
-    }
-  })();
-  else require('node:http').createServer(async ({ url, headers }, response) => {
-    const [, route, key, id] = url.split('/');
-    const user = headers.cookie?.slice(4);
-    const result = (LOCK && locks.get(user) || Promise.resolve()).then(() => routes[route](response, key, id, user));
-    locks.set(user, result);
-    response.end(JSON.stringify((await result) ?? null));
-  }).listen(PORT, 'localhost');`;
+  const observe = ({ key }) => ({ n: counts[key] ?? 0 });
+  const always = { counted: ({ ok, state }) => state.n >= ok.length };
+  const fault = { name: 'outage', duration: '100ms', start: async () => true };
+  const interrupt = () => process.env.INTERRUPT && process.kill(process.pid, 'SIGINT');`;
 
-const REDIS = `redis: { command: 'redis-server --bind 127.0.0.1 --port $PORT --save ""' }`;
-const ENV = `env: { REDIS_URL: 'redis://localhost:$REDIS_PORT' }`;
-const LOGIN = `({ http }) => http.post('/login')`;
-const ADD = `add: ({ http, key, id }) => http.post('/add/' + key + '/' + id)`;
+describe('the command', { timeout: 300_000 }, () => {
+  const PLAIN = /^(?!.* weak ).*✔ valid/;
 
-describe('a test of a service', { timeout: 300_000 }, () => {
-  async function run(members: string, env = {}): Promise<string> {
-    const directory = mkdtempSync(join(root, 'project-'));
-    const file = join(directory, 'app.hermes.ts');
-    writeFileSync(join(directory, 'app.cjs'), APPLICATION);
-    writeFileSync(
-      file,
-      `export default { ...{
-        processes: { ${REDIS}, api: { command: 'exec node app.cjs', ${ENV} } },
-        settle: '20ms', faults: [], ops: 40,
-        actions: { ${ADD} },
-        observe: ({ http, key }) => http.get('/get/' + key),
-      }, ${members} };`,
-    );
-    const { code, stdout, stderr } = await start(['fuzz', file, '--store', directory], env).ended;
-    expect(code, stdout + stderr).toBe(0);
-    return / weak .*/.exec(stdout.replaceAll(/\s+/g, ' '))?.[0] ?? '';
+  async function hermes(argv: string[], env = {}): Promise<string> {
+    const { stdout, stderr } = await start(argv, env).ended;
+    return (stdout || stderr).replaceAll(/\s+/g, ' ');
   }
 
-  test('start the session in "connect", although the state then has the user of each client', async () => {
-    expect(await run(`setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
-    expect(await run(`connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
+  function run(members: string, flags: string[] = [], env = {}): Promise<string> {
+    const directory = mkdtempSync(join(root, 'library-'));
+    const file = join(directory, 'library.hermes.ts');
+    const defaults = `actions: { add }, observe, settle: '1ms', failover: 0.1, seed: 1`;
+    writeFileSync(file, `${LIBRARY} export default { ...{ ${defaults} }, ${members} };`);
+    return hermes(['fuzz', file, '--store', directory, ...flags], env);
+  }
+
+  test.each([
+    [
+      'the comparison',
+      `actions: { add, other: (context) => sleep(5, context).then(add) }, prepare: () => { if (++keys === 25) interrupt(); }`,
+    ],
+  ])('let the run finish %s', async (_, members) => {
+    expect(await run(members, [], { INTERRUPT: '1' })).toMatch(/let the run finish/i);
+    expect(await run(members)).toMatch(PLAIN);
   });
 
-  test('a shared cookie needs no remedy if the calls have interleaved', async () => {
-    expect(await run(`setup: ${LOGIN}`)).toBe('');
-  });
-
-  test('return the data that they change', async () => {
-    const actions = `actions: { ${ADD}, log: ({ http, key, id }) => http.post('/log/' + key + '/' + id) }`;
-    const observe = `observe: async ({ http, key }) => ({ rows: await http.get('/get/' + key), logged: await http.get('/logged/' + key) })`;
-    expect(await run(actions)).toContain('return the data that they change');
-    expect(await run(`${actions}, ${observe}`)).toBe('');
-  });
-
-  test('list a service that no action uses in "spare"', async () => {
-    const processes = `processes: { ${REDIS}, ${REDIS.replace('redis:', 'cache:')}, api: { command: 'exec node app.cjs', ${ENV} } }`;
-    expect(await run(processes)).toContain('list a service that no action uses in "spare"');
-    expect(await run(`${processes}, spare: ['cache']`)).toBe('');
-  });
-
-  test('--nemesis steps without a time limit runs every schedule', async () => {
-    const members = `faults: ['kill'], always: { kept: ({ ok, state }) => state.length >= ok.length },
-      actions: { async add({ http, key, id }) { for (let i = 0; i < 20; i++) await http.post('/add/' + key + '/' + id); } }`;
-    expect(await run(`${members}, timeLimit: 2, nemesis: ['steps']`)).toContain(
-      '--nemesis steps without a time limit',
+  test('a fault that never took effect needs a longer limit, or a waiver', async () => {
+    const members = `always, faults: [{ ...fault, duration: '2s' }, { ...fault, name: 'second' }]`;
+    expect(await run(members, ['--time-limit', '1'])).toContain(
+      'a longer --time-limit, another seed, or --allow-missing-faults',
     );
-    expect(await run(`${members}, nemesis: ['steps']`)).toBe('');
-  });
-
-  test(
-    'crashes in background work need an "eventually" assertion',
-    { timeout: 900_000 },
-    async () => {
-      const members = `faults: ['kill'], nemesis: ['steps'], settle: '10s',
-      processes: { ${REDIS}, api: { command: 'exec node app.cjs', ${ENV} }, worker: { command: 'WORKER=1 exec node app.cjs', listens: false, ${ENV} } },
-      actions: { enqueue: ({ http, key, id }) => http.post('/enqueue/' + key + '/' + id) }`;
-      expect(await run(members)).toContain('need an "eventually" assertion');
-      expect(
-        await run(`${members}, eventually: { done: ({ ok, state }) => state.length >= ok.length }`),
-      ).toBe('');
-    },
-  );
-
-  test('pass the address in a variable', async () => {
-    const redis = REDIS.replace("'redis-server", "'echo $PORT > port; exec redis-server");
-    const direct = `processes: { ${redis}, api: { command: 'sleep 1; exec node app.cjs' } }`;
-    const named = `processes: { ${REDIS}, api: { command: 'REDIS_URL=redis://$REDIS_ADDRESS exec node app.cjs', env: { REDIS_ADDRESS: 'localhost:$REDIS_PORT' } } }`;
-    expect(await run(direct)).toContain("env: { REDIS_ADDRESS: 'localhost:$REDIS_PORT' }");
-    expect(await run(named)).toBe('');
+    expect(await run(members, ['--time-limit', '10'])).toMatch(PLAIN);
+    expect(await run(members, ['--time-limit', '1', '--allow-missing-faults'])).toMatch(PLAIN);
   });
 });

@@ -36,7 +36,8 @@ export const ALL_INSTANCES: Obligation = {
   level: 'default',
   reason: 'not-recovered',
   problem: 'not every instance served before the faults',
-  remedy: 'unless the others are standbys, check their logs and their readiness checks',
+  remedy:
+    'check the logs and the readiness checks of the others; if they are standbys, set "address" to a proxy that routes to the active instance',
 };
 
 /** A system that has not recovered from a fault gets this long again after the final observations. */
