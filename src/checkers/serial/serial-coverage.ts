@@ -121,7 +121,8 @@ export function listUnmet(
   const omitted = (end?.omitted ?? [])
     .map(nameSubject)
     .filter((subject) => !untried.some(({ name }) => name === subject));
-  const moreTime = 'if the time ran out, raise --time-limit or use --shard';
+  const moreTime =
+    'if calls timed out, raise "timeout"; if the time ran out, raise --time-limit or use --shard';
   return [
     ...unconfirmed.map(({ name, why }) => ({
       problem: `a difference of ${name} was not confirmed (${why})`,
