@@ -119,6 +119,12 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     expect(await run(`${MANY_WRITES}, nemesis: ['steps']`)).toBe('');
   });
 
+  test('set a longer --time-limit if the run already has --nemesis steps', async () => {
+    const members = `${MANY_WRITES}, nemesis: ['steps']`;
+    expect(await run(`${members}, timeLimit: 2`)).toContain('set a longer --time-limit');
+    expect(await run(`${members}, timeLimit: 200`)).toBe('');
+  });
+
   test(
     'crashes in background work need an "eventually" assertion',
     { timeout: 900_000 },

@@ -13,6 +13,8 @@ export interface Reach {
   readonly missedCrashes: readonly string[];
   /** What to change if more time would not reach them. */
   readonly crashRemedy?: string;
+  /** The services that take those writes, to which the same remedy applies. */
+  readonly uncrashed?: readonly string[];
   /** The number of recurring writes that no fault has disturbed, although one was allowed to. */
   readonly undisturbedWrites?: number;
   readonly unlearnedActions: readonly string[];
@@ -20,6 +22,7 @@ export interface Reach {
 
 const SCHEDULES = 'the essential schedules';
 const MORE_TIME = '--nemesis steps without a time limit runs every schedule';
+const LONGER_LIMIT = 'set a longer --time-limit; the traps get a fifth of it, or 3 min without one';
 
 /** Returns the name that all instances of a service share. */
 export function nameGroup(service: string): string {
@@ -59,30 +62,33 @@ export function listStepObligations(
   ];
 }
 
-export function listStepEvidence({
-  seen,
-  disturbed,
-  missedCrashes: { length: crashes },
-  crashRemedy = MORE_TIME,
-  undisturbedWrites = 0,
-  unlearnedActions,
-}: Reach): Evidence[] {
+/** `isAlone` is whether the run already has `--nemesis steps`. */
+export function listStepEvidence(reach: Reach, isAlone = false): Evidence[] {
+  const moreTime = isAlone ? LONGER_LIMIT : MORE_TIME;
+  const { seen, disturbed, uncrashed = [], undisturbedWrites = 0, unlearnedActions } = reach;
+  const { missedCrashes, crashRemedy = moreTime } = reach;
+  const crashes = missedCrashes.length;
   const gaps = [
     crashes > 0 && `${plural(crashes, 'crash', 'crashes')} between two writes`,
     undisturbedWrites > 0 && plural(undisturbedWrites, 'recurring write'),
     unlearnedActions.length > 0 && `the steps of ${joinList(unlearnedActions)}`,
   ].filter((gap) => gap !== false);
   return [
+    ...uncrashed.map((service) => ({
+      name: nameSteps(service),
+      isMet: false,
+      remedy: crashRemedy,
+    })),
     ...seen.map((service) => ({
       name: nameSteps(service),
       isMet: disturbed.includes(service),
-      remedy: MORE_TIME,
+      remedy: moreTime,
     })),
     {
       name: SCHEDULES,
       isMet: gaps.length === 0,
       problem: `the run left out ${joinList(gaps)}`,
-      remedy: crashes > 0 ? crashRemedy : MORE_TIME,
+      remedy: crashes > 0 ? crashRemedy : moreTime,
     },
   ];
 }
