@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { UserError } from '../base/user-error.ts';
 import type { Crash } from './crash.ts';
 import type { Row } from './row.ts';
+import type { SimulatedResults } from './simulated/results.ts';
 import type { WanResults } from './wan/wan-figures.ts';
 
 export interface BenchDocument {
@@ -19,6 +20,8 @@ export interface BenchDocument {
   readonly equalCpu: boolean | string;
   readonly rows: readonly Row[];
   readonly crashes: readonly Crash[];
+  /** The simulated results of `--figures paper`. */
+  readonly simulated?: SimulatedResults;
   /** The results of `--figures wan`. */
   readonly wan?: WanResults;
   /** The measurements that failed, if any, with their reasons. */
