@@ -184,8 +184,10 @@ const LIBRARY = `
   import { setTimeout as sleep } from 'node:timers/promises';
   const counts = {};
   let keys = 0;
+  let downUntil = 0;
   const add = async ({ key }) => {
     await sleep(1);
+    if (Date.now() < downUntil) throw new Error('connect ECONNREFUSED');
     counts[key] = (counts[key] ?? 0) + 1;
   };
   const observe = ({ key }) => ({ n: counts[key] ?? 0 });
@@ -214,9 +216,20 @@ describe('the command', { timeout: 300_000 }, () => {
       'the comparison',
       `actions: { add, other: (context) => sleep(5, context).then(add) }, prepare: () => { if (++keys === 25) interrupt(); }`,
     ],
+    [
+      'a recovery',
+      `always, faults: [{ ...fault, start: async () => true, stop: async () => { await sleep(1); interrupt(); downUntil = Date.now() + 2000; } }]`,
+    ],
   ])('let the run finish %s', async (_, members) => {
     expect(await run(members, [], { INTERRUPT: '1' })).toMatch(/let the run finish/i);
     expect(await run(members)).toMatch(PLAIN);
+  });
+
+  test('raise "settle" for a slow recovery', async () => {
+    const members = `always, timeLimit: 2,
+      faults: [{ ...fault, stop: async () => void (downUntil ||= Date.now() + 50_000) }]`;
+    expect(await run(members)).toMatch(/raise "settle"/i);
+    expect(await run(`${members}, settle: '70s'`)).toMatch(PLAIN);
   });
 
   test('a fault that never took effect needs a longer limit, or a waiver', async () => {

@@ -90,9 +90,16 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     return / weak .*/.exec(stdout.replaceAll(/\s+/g, ' '))?.[0] ?? '';
   }
 
-  test('start the session in "connect", although the state then has the user of each client', async () => {
-    expect(await run(`setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
-    expect(await run(`connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
+  test('start the session in "connect"', async () => {
+    const observe = `observe: async ({ http, key }) => (await http.get('/get/' + key)).length`;
+    expect(await run(`${observe}, setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
+    expect(await run(`${observe}, connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
+  });
+
+  test('ignore the user of each client', async () => {
+    const remedy = /atomic: \{ ignore: \[.*?\] \}/.exec(await run(`connect: ${LOGIN}`))?.[0];
+    expect(remedy).toContain('user');
+    expect(await run(`connect: ${LOGIN}, ${remedy}`)).toBe('');
   });
 
   test('a shared cookie needs no remedy if the calls have interleaved', async () => {
@@ -112,11 +119,19 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     expect(await run(`${processes}, spare: ['cache']`)).toBe('');
   });
 
-  test('--nemesis steps without a time limit runs every schedule', async () => {
+  test('--nemesis steps without --time-limit runs every schedule', async () => {
     expect(await run(`${MANY_WRITES}, timeLimit: 2`)).toContain(
-      '--nemesis steps without a time limit',
+      '--nemesis steps without --time-limit',
     );
     expect(await run(`${MANY_WRITES}, nemesis: ['steps']`)).toBe('');
+  });
+
+  test('a service is not called spare if the time ran out before an action was learned', async () => {
+    const members = `faults: ['kill'], always: { kept: ({ ok, state }) => state.length >= ok.length },
+      actions: { add: ({ http, key, id }) => new Promise((resolve) => setTimeout(resolve, 700)).then(() => http.post('/add/' + key + '/' + id)) }`;
+    const weakness = await run(`${members}, timeLimit: 2`);
+    expect(weakness).toContain('the steps of add');
+    expect(weakness).not.toContain('spare');
   });
 
   test('set a longer --time-limit if the run already has --nemesis steps', async () => {

@@ -17,7 +17,7 @@ import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { REAL_CLOCK } from './clock.ts';
 import type { AttemptContext } from './schedules/attempt.ts';
-import { listStepObligations, nameGroup } from './step-obligations.ts';
+import { listOwedServices, listStepObligations, nameGroup } from './step-obligations.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
 
 export type StepsPlan = NonNullable<Plan['steps']>;
@@ -121,6 +121,10 @@ export class RelayRun implements RunExtension {
   async close(): Promise<string[]> {
     this.#relay.close();
     return [];
+  }
+
+  get owedServices(): string[] {
+    return listOwedServices(this.#plan, [...this.#connected]);
   }
 
   get hasWorkers(): boolean {

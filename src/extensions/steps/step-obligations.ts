@@ -21,7 +21,7 @@ export interface Reach {
 }
 
 const SCHEDULES = 'the essential schedules';
-const MORE_TIME = '--nemesis steps without a time limit runs every schedule';
+const MORE_TIME = '--nemesis steps without --time-limit runs every schedule';
 const LONGER_LIMIT = 'set a longer --time-limit; the traps get a fifth of it, or 3 min without one';
 
 /** Returns the name that all instances of a service share. */
@@ -29,15 +29,19 @@ export function nameGroup(service: string): string {
   return service.includes(':') ? service : nameStem(service);
 }
 
+type StepsOfPlan = Pick<Plan, 'steps' | 'services'>;
+
 /** `connected` lists the dependencies that the application has connected to, some of which hermes did not start. */
-export function listStepObligations(
-  { steps, services }: Pick<Plan, 'steps' | 'services'>,
-  connected: readonly string[],
-): Obligation[] {
+export function listOwedServices({ steps, services }: StepsOfPlan, connected: readonly string[]): string[] {
+  const all = [...(steps?.services.race ?? []), ...(services?.data ?? []), ...connected];
+  return all.filter((name) => !services?.spared.includes(name));
+}
+
+export function listStepObligations(plan: StepsOfPlan, connected: readonly string[]): Obligation[] {
+  const { steps, services } = plan;
   // Neither the random runs of a hunt nor a replay is meant to cover the steps.
   if (steps === undefined || steps.budgetMs === 0 || steps.schedule !== undefined) return [];
-  const all = [...steps.services.race, ...(services?.data ?? []), ...connected];
-  const groups = new Set(all.filter((name) => !services?.spared.includes(name)).map(nameGroup));
+  const groups = new Set(listOwedServices(plan, connected).map(nameGroup));
   const remedy = services?.processes
     ? 'hermes relays only the connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'
     : 'hermes relays only the TCP connections without TLS between services; list one that no action uses in "spare"';
