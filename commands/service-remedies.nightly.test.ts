@@ -92,7 +92,9 @@ describe('a test of a service', { timeout: 300_000 }, () => {
 
   test('start the session in "connect"', async () => {
     const observe = `observe: async ({ http, key }) => (await http.get('/get/' + key)).length`;
-    expect(await run(`${observe}, setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
+    expect(await run(`${observe}, setup: ${LOGIN}`, { LOCK: '1' })).toContain(
+      'start the session in "connect"',
+    );
     expect(await run(`${observe}, connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
   });
 

@@ -6,8 +6,8 @@ import { describePlacement } from '../../cluster/regions/regions.ts';
 import { isLibrary, isUnmanaged } from '../../base/deployment-facts.ts';
 
 /**
- * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys · 5 clients,
- * 2,000 operations`.
+ * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys at a time ·
+ * 5 clients, 2,000 operations`.
  */
 export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const { workload, clients } = plan;
@@ -37,7 +37,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
       : (plan.comparison ?? plan.steps)?.isAlone
         ? [`the steps of ${workload.name}`]
         : [
-            `${workload.name} on ${plural(workload.keys, 'key')}`,
+            `${workload.name} on ${plural(workload.keys, 'key')} at a time`,
             `${plural(clients.count, 'client')}, ${limit}`,
           ]),
   ].join(' · ');

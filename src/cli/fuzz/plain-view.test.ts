@@ -1,12 +1,19 @@
 import { expect, test, vi } from 'vitest';
 import { Tally } from '../../runner/run/tally.ts';
-import { plainView, progressLine, runLeftMs, violationText } from './plain-view.ts';
+import {
+  formatOnlineCheck,
+  plainView,
+  progressLine,
+  runLeftMs,
+  violationText,
+} from './plain-view.ts';
 import { PLAN, progress } from './progress.case.ts';
 
-test('a progress line shows the time, operations, outcomes and active faults', () => {
+test('a progress line shows the time, operations, outcomes and the latest fault, if it is new', () => {
   expect(progressLine(PLAN, progress())).toBe(
-    '  1.5 s  600 of 2,000, about 4 s left  ok 540  mismatch 0  fail 60  info 0  partition one {n1 n2 | n3}',
+    '  1.5 s  600 of 2,000, about 4 s left  ok 540  mismatch 0  fail 60  info 0  partition one',
   );
+  expect(progressLine(PLAN, progress(), 1.2e9)).toMatch(/info 0$/);
   expect(progressLine(PLAN, { ...progress(), phase: 'reading' })).toMatch(
     /reading every key on every node$/,
   );
@@ -48,10 +55,10 @@ test("caps the remaining time at the plan's limit, and allows faults to outlast 
 
 test('shows the progress of the online check', () => {
   const followed = { checked: 1200, waiting: 0, left: 0 };
-  expect(progressLine(PLAN, { ...progress(), followed })).toContain('  checked 1,200 events  ');
-  expect(
-    progressLine(PLAN, { ...progress(), followed: { ...followed, waiting: 7, left: 2 } }),
-  ).toContain('  checked 1,200 events, 7 pending, 2 keys deferred  ');
+  expect(formatOnlineCheck({ ...progress(), followed })).toBe('checked 1,200 events');
+  expect(formatOnlineCheck({ ...progress(), followed: { ...followed, waiting: 7, left: 2 } })).toBe(
+    'checked 1,200 events, 7 pending, 2 keys deferred',
+  );
 });
 
 test('prints the seed, the timed set-up steps, and then periodic progress until the check', () => {
@@ -68,12 +75,15 @@ test('prints the seed, the timed set-up steps, and then periodic progress until 
   view.close();
   vi.useRealTimers();
   expect(lines[0]).toBe(
-    'hermes fuzz · seed 7 · hermes, 3 nodes, process · rmw on 10 keys · 5 clients, 2,000 operations',
+    'hermes fuzz · seed 7 · hermes, 3 nodes, process · rmw on 10 keys at a time · 5 clients, 2,000 operations',
   );
   expect(lines[1]).toBe('  skipped loss: TCP has no packets here');
   expect(lines[2]).toMatch(/^ {2}✔ network +\S+ ms$/);
   expect(lines[3]).toMatch(/^ {2}✔ 3 replicas serving +\S+ ms$/);
-  expect(lines.slice(4)).toEqual([progressLine(PLAN, progress()), progressLine(PLAN, progress())]);
+  expect(lines.slice(4)).toEqual([
+    progressLine(PLAN, progress()),
+    progressLine(PLAN, progress(), 1.5e9),
+  ]);
 });
 
 test('escapes control characters', () => {

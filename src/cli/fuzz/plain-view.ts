@@ -9,7 +9,6 @@ import { type CoverageGoal, hasHandovers, scheduleEndNs } from '../../nemesis/fa
 import type { CoverageProgress } from '../../runner/run/coverage.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
-import { formatFaultRecord } from '../../runner/run/fault-record.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
@@ -61,9 +60,13 @@ export function plainView(
       if (plan === undefined) return;
       const activePlan = plan;
       const pollChanges = trackChanges?.(plan);
-      timers.push(
-        setInterval(() => write(progressLine(activePlan, getProgress())), PROGRESS_INTERVAL_MS),
-      );
+      let sinceNs = 0;
+      const writeProgress = (): void => {
+        const progress = getProgress();
+        write(progressLine(activePlan, progress, sinceNs));
+        sinceNs = progress.timeNs;
+      };
+      timers.push(setInterval(writeProgress, PROGRESS_INTERVAL_MS));
       if (pollChanges !== undefined)
         timers.push(setInterval(() => pollChanges(getProgress()).forEach(write), CHANGE_POLL_MS));
     },
@@ -79,23 +82,31 @@ export function warningLine(warning: string): string {
 }
 
 /**
- * Formats a line such as ` 6.0 s 1,204 of 2,000 ok 1,086 mismatch 94 fail 9 info 15 partition one {n1 | n2 n3}`.
+ * Formats a line such as `6.0 s  1,204 of 2,000  ok 1,086  mismatch 94  fail 9  info 15  partition one`. It names only the latest fault,
+ * and only if that began after `sinceNs`, so that long faults do not fill every line of a log.
  */
-export function progressLine(plan: Plan, progress: Progress): string {
-  const { opening } = progress;
+export function progressLine(plan: Plan, progress: Progress, sinceNs = 0): string {
+  const { opening, violation } = progress;
   if (opening !== undefined)
     return `  ${formatSeconds(progress.timeNs, 1)}  ${formatOpening(opening)}`;
-  const faultTexts = activeFaults(progress).map((record) => formatFaultRecord(record, plan.nodes));
-  const phase = progress.phase === 'working' ? faultTexts : [PHASES[progress.phase]];
-  const onlineCheck = formatOnlineCheck(progress);
+  const activity =
+    progress.phase === 'working' ? nameLatestFault(progress, sinceNs) : PHASES[progress.phase];
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress));
   return [
     `  ${formatSeconds(progress.timeNs, 1)}`,
     `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
     ...describeOutcomes(plan, progress),
-    ...(onlineCheck === undefined ? [] : [onlineCheck]),
-    ...phase,
-  ].join('  ');
+    violation && formatOnlineCheck(progress),
+    activity,
+  ]
+    .filter(Boolean)
+    .join('  ');
+}
+
+function nameLatestFault({ faults }: Progress, sinceNs: number): string | undefined {
+  const begun = faults.filter(({ startNs = -1 }) => startNs >= sinceNs);
+  const fault = begun.toSorted((a, b) => Number(a.startNs) - Number(b.startNs)).at(-1)?.fault;
+  return fault && `${fault.kind} ${fault.shape}`.trim();
 }
 
 /** Only a workload has mismatches, and a suite without commands has no outcomes at all. */

@@ -15,10 +15,10 @@ export function openSocket(
     const fail = (error: Error): void => {
       signal.removeEventListener('abort', onAbort);
       socket.destroy();
-      // A server that is down has no Unix socket, which is no problem with a file.
+      // A node that is down has a stale Unix socket or none, and the path of that socket means nothing to a user.
       error.message = error.message.replace(
-        /^connect ENOENT/,
-        'connection refused: nothing listens on',
+        /^connect (?:ENOENT|ECONNREFUSED) \/.*/,
+        'connection refused',
       );
       reject(error);
     };

@@ -32,7 +32,10 @@ export function nameGroup(service: string): string {
 type StepsOfPlan = Pick<Plan, 'steps' | 'services'>;
 
 /** `connected` lists the dependencies that the application has connected to, some of which hermes did not start. */
-export function listOwedServices({ steps, services }: StepsOfPlan, connected: readonly string[]): string[] {
+export function listOwedServices(
+  { steps, services }: StepsOfPlan,
+  connected: readonly string[],
+): string[] {
   const all = [...(steps?.services.race ?? []), ...(services?.data ?? []), ...connected];
   return all.filter((name) => !services?.spared.includes(name));
 }
