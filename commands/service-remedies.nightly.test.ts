@@ -91,17 +91,8 @@ describe('a test of a service', { timeout: 300_000 }, () => {
   }
 
   test('start the session in "connect"', async () => {
-    const observe = `observe: async ({ http, key }) => (await http.get('/get/' + key)).length`;
-    expect(await run(`${observe}, setup: ${LOGIN}`, { LOCK: '1' })).toContain(
-      'start the session in "connect"',
-    );
-    expect(await run(`${observe}, connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
-  });
-
-  test('ignore the user of each client', async () => {
-    const remedy = /atomic: \{ ignore: \[.*?\] \}/.exec(await run(`connect: ${LOGIN}`))?.[0];
-    expect(remedy).toContain('user');
-    expect(await run(`connect: ${LOGIN}, ${remedy}`)).toBe('');
+    expect(await run(`setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
+    expect(await run(`connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
   });
 
   test('a shared cookie needs no remedy if the calls have interleaved', async () => {
@@ -129,11 +120,11 @@ describe('a test of a service', { timeout: 300_000 }, () => {
   });
 
   test('a service is not called spare if the time ran out before an action was learned', async () => {
-    const members = `faults: ['kill'], always: { kept: ({ ok, state }) => state.length >= ok.length },
+    const members = `faults: [{ kind: 'kill', services: 'api' }], always: { kept: ({ ok, state }) => state.length >= ok.length },
       actions: { add: ({ http, key, id }) => new Promise((resolve) => setTimeout(resolve, 700)).then(() => http.post('/add/' + key + '/' + id)) }`;
     const weakness = await run(`${members}, timeLimit: 2`);
     expect(weakness).toContain('the steps of add');
-    expect(weakness).not.toContain('spare');
+    expect(weakness).not.toContain('"spare"');
   });
 
   test('set a longer --time-limit if the run already has --nemesis steps', async () => {

@@ -36,7 +36,7 @@ export function checkRecovery(history: History): Verdict | undefined {
     };
   const doubt =
     unhealed === undefined
-      ? 'That does not prove an outage, because the errors may be intended or hermes stopped early.'
+      ? 'That does not prove an outage, because the errors may be intended or hermes stopped early. If you interrupted it, let the run finish.'
       : `The cause may be that hermes could not heal a ${unhealed.kind} fault.`;
   const why = `${failed.map((each) => describeAttempts(each, recovery.fault)).join(' ')} ${doubt}${advise(failed)}`;
   return { ...BASE, valid: 'unknown', reason: 'not-recovered', why };

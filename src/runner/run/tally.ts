@@ -68,7 +68,7 @@ export class Tally {
 
   takeConnectError(text: string): void {
     this.connectErrors.push(text);
-    this.#error(`connect: ${text}`);
+    this.#error(text.startsWith('connect') ? text : `connect: ${text}`);
   }
 
   take(event: HistoryEvent, invocation: HistoryEvent | undefined): void {
