@@ -1,4 +1,7 @@
-/** Finds the processes that a node has started, which its process group may not contain. */
+/**
+ * Finds the processes that a node has started, which its process group may not contain. Only Linux
+ * reveals their markers, so on macOS a node consists of its process group and its descendants.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
