@@ -92,6 +92,7 @@ export class HandoverLoad implements Pacer {
     this.#options = options;
     this.#nodes = system.nodes.map((node) => {
       const own = workers.filter((worker) => worker.node === node);
+      // A third of the clients only read, so that reads continue while updates are blocked.
       const readers = own.slice(0, Math.max(1, Math.floor(own.length / 3)));
       const writers = own.length > 1 ? own.slice(readers.length) : own;
       return { node, readers, writers, awaitedKey: undefined, keys: [], retryNs: 0 };
