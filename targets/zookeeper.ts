@@ -105,6 +105,8 @@ function zookeeper(mode: string): Target {
     dataFiles: ['version-2/log.*', 'version-2/snapshot.*'],
     failoverMs: 3_000,
     survives: { data: 'disk' },
+    // There are no maintenance operations: `reconfig` needs a setting that changes what every run
+    // writes, and `snapshot` needs the admin server of 3.9.
     knobs: () => KNOBS,
     program,
     async ready(node, signal) {
