@@ -98,6 +98,7 @@ export class RealReproducer implements Reproducer {
         .map((plan) => [JSON.stringify(plan), plan] as const)
         .filter(([text]) => !this.#rejected.has(text)),
     );
+    // An exact run repeats, so once a seed has failed, each candidate needs only one try.
     const maxTries =
       this.#failed === undefined
         ? usualTries * FIRST_PLAN_FACTOR
