@@ -206,7 +206,7 @@ The search that first tries a custom model. It finds an order for most valid his
 checker      310 ms, greedy 5000 keys
 
 handover, handovers, classic
-A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A default run consists of handovers, because most replication bugs need several changes of leader while the logs differ. With --nemesis classic, each fault is healed before the next one starts.
+A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A default run consists of handovers, because most replication bugs need several changes of leader while the logs differ. With --nemesis classic, faults instead have planned durations and gaps, and two of them sometimes overlap.
 handovers    9 to a new majority that then served an update and a read
 
 heal
@@ -525,6 +525,10 @@ rollout
 A fault that replaces all pods of a Kubernetes workload, as kubectl rollout restart does. The servers shut down gracefully, and the system is meant to stay available throughout.
 faults  4 of 4 took effect: delete, rollout
 
+round, rounds
+One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. In hermes bench, a round is instead one measurement of every store, and --rounds sets their number.
+hermes hunt --target etcd --for 10m --verbose
+
 runtime, runtimes, sim, docker
 The environment in which the nodes run: plain processes (process), network namespaces (netns), containers (docker) or the simulator (sim). Workloads and checkers are the same in all four. By default, hermes fuzz uses netns if the machine supports it, and process otherwise.
 hermes fuzz --runtime process
@@ -622,6 +626,11 @@ hermes cluster status
 suspect, suspects
 A possible failure that is not confirmed. In the run of a test file, it is a key that has stopped changing while an eventually assertion is false. It becomes a violation if that lasts for the settling time. In a hunt, it is a run whose system stopped responding or did not recover.
 ? suspect: "every job runs" is false for key 7, whose state has stopped changing
+
+sweep, sweeps
+This term has two meanings. In --nemesis, sweep is a schedule that injects every shape of fault that the system promises to tolerate, in turn and without overlap. In the Hermes protocol, a sweep is a view change that keeps all members and frees the records of deleted keys. It increments the epoch, and writes wait briefly for it.
+hermes fuzz --nemesis sweep
+redis-cli -p 7101 info | grep sweeps
 
 target, system, systems
 The system under test, which is the built-in store, a third-party database or your own server. The command hermes targets lists the databases that hermes can start by itself. For your own, give a Compose file (hermes help compose), manifests (hermes help kubernetes) or a target file. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.

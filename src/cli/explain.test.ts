@@ -53,6 +53,16 @@ test('explains every label of a summary, even if a term or a command has its nam
   }
 });
 
+test.each([
+  ['sweep', ['In --nemesis, sweep is a schedule', 'frees the records of deleted keys']],
+  ['round', ['One part of a hunt', 'In hermes bench']],
+])('explains each meaning of %s', async (term, meanings) => {
+  for (const spelling of [term, `${term}s`]) {
+    const { text } = await runExplain([spelling]);
+    for (const meaning of meanings) expect(text.replaceAll(/\s+/g, ' ')).toContain(meaning);
+  }
+});
+
 test('lists the commands of a topic', async () => {
   expect((await runExplain(['cluster'])).text).toContain('cluster up');
 });
