@@ -26,7 +26,7 @@ const ONE_ATTEMPT = {
 
 /** Thrown when the server rejects a command. */
 export class MongoError extends Error {
-  /** The error code, as listed in MongoDB's `src/mongo/base/error_codes.yml`. */
+  /** The error code, as listed in MongoDB's `mongo/base/error_codes.yml`. */
   readonly code: unknown;
   readonly labels: readonly unknown[];
 

@@ -1,6 +1,6 @@
 /**
  * Converts numeric strings such as "624" to numbers, one event at a time. This is the columnar reader's equivalent of
- * `normalize/canonical-text.ts`.
+ * `conventions/canonical-text.ts`.
  */
 import { IntList } from '../../base/int-list.ts';
 import { canonicalForm } from '../conventions/canonical-text.ts';
