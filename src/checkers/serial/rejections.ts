@@ -24,6 +24,10 @@ export class Rejections {
     this.#successes = new Map(Array.from(groups, ([name, calls]) => [name, summarize(calls)]));
   }
 
+  /**
+   * A result is a rejection if it has an error that no success has, has only null, false or 0, has another member in place of one
+   * that every success has, or lacks the same entries as a serial call that had no effect.
+   */
   classify(call: CompletedCall): ResultKind {
     const { form, error } = call;
     const name = nameSequence([call]);
