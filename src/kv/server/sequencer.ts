@@ -2,6 +2,11 @@
  * Makes the commands of one connection take effect in the order in which they were sent. A protocol orders only the
  * commands that do not overlap, so a command starts when the previous one has completed, and never after it has failed.
  * The rule numbers refer to docs/store/protocol.md.
+ *
+ * With Hermes, writes of different keys cannot overlap even though their INVs leave in order. If n1 sends `SET x 1` and `SET y 1`
+ * while n2 sends `SET y 2` and `SET x 2`, each key breaks its tie by itself (R-1.3), so the result can be x = 1 and y = 2, which no
+ * order explains. A lost INV, a replay after a view change, or a wait in a key's queue can also expose a later write before an
+ * earlier one. Reads cannot overlap either, because one that waits for an Invalid key would be overtaken by the next.
  */
 import { isSameKey } from '../../base/key-view.ts';
 import type { Key, Result } from '../../base/operation.ts';
