@@ -1,7 +1,8 @@
 /**
  * Lets a server pass requests and messages to a state machine without allocating them. Their keys and values stay in the
  * receive buffer, and the objects that refer to them are reused. Such an input is *borrowed*: a message is valid until
- * the end of its step, and a command until its response. The state machine must copy whatever it needs for longer.
+ * the end of its step, and a command until its response. The state machine must copy whatever it needs for longer, with
+ * `copyTs`, `retainBytes`, `retainCommand` or `retainMessage`. That also applies to outgoing messages and pooled records.
  */
 import type { Writer } from '../../base/bytes.ts';
 import type { CommandLike } from '../codec/borrowed-command.ts';

@@ -1,7 +1,8 @@
 /**
  * The interface that every protocol implements. Hosts, the simulator, the explorer, scripts, traces and commands use a
- * protocol only through this object. To add one, create a directory and register it in `protocols.ts`; see
- * docs/store/protocols.md. `solo/` is the smallest complete example.
+ * protocol only through this object. To add one, create a directory and register it in `protocols.ts`.
+ * `solo/` is the smallest complete example, and `abd/` shows the usual layout. A protocol is complete when it passes the
+ * conformance suite in `protocol.case.ts`, which checks the guarantee of each mode and requires every injectable bug to be found.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { KeyLike } from '../../base/key-view.ts';
@@ -91,7 +92,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   /**
    * The protocol's revision number. It starts at 1 and is incremented whenever the state machine responds differently
    * to the same inputs or a codec changes. Traces record it, so that `hermes replay --verify-trace` can distinguish a changed
-   * protocol from nondeterminism.
+   * protocol from nondeterminism. `revisions.test.ts` detects a missing increment, but only for the rules that its simulations
+   * exercise.
    */
   readonly revision: number;
   /** A one-line description for `--help`. */
