@@ -2,7 +2,8 @@
  * Searches a state space breadth first, depth first or by random walks. The search advances in slices so that the
  * caller can report progress, enforce time limits and cancel it.
  *
- * States are numbered in discovery order, so the ids double as the breadth-first queue.
+ * States are numbered in discovery order, so the ids double as the breadth-first queue. The search uses one core, because
+ * sharing its tables of states and transitions between threads would cost more than the transitions themselves.
  */
 import { IntList } from '../../base/int-list.ts';
 import { type Random, random } from '../../base/random.ts';
