@@ -1,5 +1,5 @@
 /**
- * Runs the named traces of docs/store/protocol.md step by step on the real state machines, as in `hermes replay
+ * Runs the named traces of docs/store/findings.md step by step on the real state machines, as in `hermes replay
  * G3`.
  */
 import { globSync } from 'node:fs';

@@ -12,7 +12,7 @@ export interface ExploredConfiguration {
 }
 
 /**
- * The explored configurations; docs/store/protocol.md lists the rules that they cover. The abstract model had one
+ * The explored configurations; docs/store/tla.md explains their names. The abstract model had one
  * key, different ghost state, no retransmitted INVs and no reduction, so its counts are comparable only in magnitude.
  */
 export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [

@@ -6,7 +6,7 @@
 import type { HermesBug } from './bugs.ts';
 
 export interface Finding {
-  /** The finding's identifier, from `F1` to `F7`, as in docs/store/protocol.md. */
+  /** The finding's identifier, from `F1` to `F7`, as in docs/store/findings.md. */
   readonly id: string;
   /** The injectable bugs that restore the rule as it was published. */
   readonly bugs: readonly HermesBug[];
