@@ -43,8 +43,6 @@ describe('a test of a library', { timeout: 300_000 }, () => {
     };
   const lateSecond = (context: Keyed): Promise<void> =>
     sleep(count(`${context.key} log`) > 0 ? 300 : 1, context).then(log);
-  const slowFirst = (context: Keyed): Promise<void> =>
-    sleep(count(context.key) === 0 ? 300 : 1, context).then(add);
 
   /** The members of a test that passes weakly, and those that the remedy replaces. */
   const REMEDIES: [string, Partial<Test>, Partial<Test>][] = [

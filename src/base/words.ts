@@ -440,7 +440,7 @@ A fault that suspends a process with SIGSTOP and later resumes it with SIGCONT. 
 hermes cluster pause n2 && hermes cluster resume n2
 
 pending, deferred
-In the progress line, pending events are recorded but not yet checked, because they wait for operations in flight or for the next check. A deferred key can be checked only after the run. Neither affects the verdict, which covers the whole history.
+In the live view of a run, pending events are recorded but not yet checked, because they wait for operations in flight or for the next check. A deferred key can be checked only after the run. Neither affects the verdict, which covers the whole history.
 checked 2,316 events, 5 pending, 2 keys deferred
 
 percentile, p99, p50, p95, median

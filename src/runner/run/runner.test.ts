@@ -302,9 +302,17 @@ test.each<[string, (system: System) => void]>([
   const { runRecord } = await driveMap(patient, {}, interrupt, {}, tamper);
   expect(runRecord.durationNs).toBeLessThan(atNs + 5.5e9);
   expect(runRecord.obligations).toMatchObject([{ level: 'requested', reason: 'time' }]);
+});
+
+test('the limit of a round leaves the final checks their whole time', async () => {
+  const plan = planOf({ ...withFaults('kill:one'), ops: 100_000 });
+  const atNs = plan.faults[0]!.atNs + 1e6;
   const limit = (system: MapSystem, drive: Runner) => system.at(atNs, () => drive.interrupt(true));
-  const { runRecord: whole } = await driveMap(patient, {}, limit, {}, tamper);
-  expect(whole.durationNs).toBeGreaterThan(atNs + 10e9);
+  const patient = { ...plan, final: { ...plan.final, rejoinMs: 60_000 } };
+  const tamper = (system: System) => void (system.status = (_, done) => done(JOINING));
+  const { runRecord } = await driveMap(patient, {}, limit, {}, tamper);
+  expect(runRecord.durationNs).toBeGreaterThan(atNs + 60e9);
+  expect(runRecord.obligations).toEqual([]);
 });
 
 test('waits for a fault whose injection outlasts the time limit', async () => {
