@@ -23,6 +23,8 @@ export interface SimulatedRow {
   readonly chosen: 'uniform' | 0.99;
   /** The number of requests that each node's clients keep in flight. */
   readonly inFlight: number;
+  /** The rate that the clients offer in Figures 6b and 6c, in requests per second. A saturated store serves less. */
+  readonly rate?: number;
   readonly perSecond: number;
   readonly latency: {
     readonly all: SimulatedLatency;

@@ -5,6 +5,7 @@
 import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { Core, type CpuCosts } from './core.ts';
 import type { NetworkModel } from './network.ts';
 import type { ArmedTimer, Envelope, Watcher } from './watcher.ts';
 import type { World } from './world.ts';
@@ -18,6 +19,8 @@ const FSYNC_US = 500;
 export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
   readonly world: World;
   readonly network: N;
+  /** The core of each initial node. Without a cost model there are none, and steps take no time. */
+  readonly cores: readonly Core[];
   /** The number of messages delivered. */
   delivered = 0;
   /**
@@ -46,10 +49,11 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
 
   /**
    * Attaches the driver to a simulated cluster and its network. `fsyncUs` returns the duration of the next fsync, in
-   * µs.
+   * µs. `costs` enables the cost model.
    */
-  constructor(world: World, network: N, fsyncUs = (): number => FSYNC_US) {
+  constructor(world: World, network: N, fsyncUs = (): number => FSYNC_US, costs?: CpuCosts) {
     this.world = world;
+    this.cores = costs === undefined ? [] : world.hosts.map(() => new Core(costs, this));
     this.syncing = (node) => this.at(world.atUs + fsyncUs(), () => world.durable(node));
     this.network = network;
     this.#stalledUntil = world.hosts.map(() => 0);
@@ -70,7 +74,9 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
   }
 
   sent(envelope: Envelope): void {
-    const { atUs } = this.world;
+    const core = this.cores[envelope.from.id];
+    core?.send(envelope.message);
+    const atUs = core?.nowUs ?? this.world.atUs;
     const first = this.network.arrival(envelope.from.id, envelope.to, atUs, envelope.message);
     if (first === undefined) {
       this.#lost.push(envelope);
@@ -176,6 +182,13 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
       return;
     }
     const node = 'timer' in scheduled ? scheduled.node : scheduled.to;
+    const core = this.cores[node];
+    if (core === undefined) this.#process(node, scheduled);
+    else core.submit(() => this.#process(node, scheduled));
+  }
+
+  #process(node: NodeId, scheduled: Envelope | ArmedTimer): void {
+    const { world } = this;
     if (this.#isStalled(node)) this.#wait(node, scheduled);
     else if ('timer' in scheduled) world.fire(scheduled);
     else this.#deliver(scheduled);
@@ -187,6 +200,7 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
     if (releaseUs !== undefined && releaseUs > this.world.atUs)
       return this.#queue.push(releaseUs, envelope);
     const isDeliverable = this.network.passes?.(envelope.from.id, envelope.to) !== false;
+    if (isDeliverable) this.cores[envelope.to]?.receive(envelope.message);
     if (!isDeliverable || !this.world.deliver(envelope, --envelope.copies > 0))
       return void this.world.drop(envelope);
     this.delivered++;

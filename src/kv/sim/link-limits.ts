@@ -19,7 +19,12 @@ export function scaleLimits(
 
 /** Reports whether a message has several entries or keys. Any other message fits, as it does on a real link. */
 export function isBatch(message: unknown): boolean {
+  return countItems(message) > 1;
+}
+
+/** Returns the number of entries or keys in a message, which is at least 1. */
+export function countItems(message: unknown): number {
   const { entries, items, writes } = message as Readonly<Record<string, unknown>>;
   const batch = entries ?? items ?? writes;
-  return Array.isArray(batch) && batch.length > 1;
+  return Array.isArray(batch) ? Math.max(1, batch.length) : 1;
 }
