@@ -6,6 +6,7 @@
  */
 import type { Writer } from '../../base/bytes.ts';
 import type { CommandLike } from '../codec/borrowed-command.ts';
+import type { KeyMap } from '../table/key-map.ts';
 import type { Input } from './machine.ts';
 
 /** The methods of a protocol that accepts borrowed inputs. */
@@ -23,4 +24,23 @@ export interface InPlaceInputs<S, M> {
   encode(message: M, w: Writer): number;
   /** Announces the next inputs, so that the rows of their keys can be loaded together. */
   prefetch(s: S, inputs: readonly Input<M, unknown, CommandLike>[]): void;
+}
+
+/** The methods of a protocol that accepts borrowed reads, but needs copies of all other inputs. */
+export type InPlaceReads<S> = Pick<InPlaceInputs<S, unknown>, 'prefetch'>;
+
+/** Returns the methods of a protocol that serves reads from a `KeyMap`. */
+export function createInPlaceReads<S>(
+  getKeys: (s: S) => Pick<KeyMap<unknown>, 'expect' | 'prefetch'>,
+): InPlaceReads<S> {
+  return {
+    prefetch(s, inputs) {
+      const keys = getKeys(s);
+      for (const input of inputs) {
+        if (input.kind !== 'request' || input.command.f !== 'get') continue;
+        if (typeof input.command.key !== 'string') keys.expect(input.command.key);
+      }
+      keys.prefetch();
+    },
+  };
 }

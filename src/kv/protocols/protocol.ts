@@ -9,7 +9,7 @@ import type { KeyLike } from '../../base/key-view.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
-import type { InPlaceInputs } from './in-place.ts';
+import type { InPlaceInputs, InPlaceReads } from './in-place.ts';
 import type { ListedTable } from './listing.ts';
 import type { Config, Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
@@ -172,6 +172,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   keyTable?(s: S): ListedTable;
   /** Present if the state machine accepts borrowed inputs. The others receive copies. */
   readonly inPlace?: InPlaceInputs<S, M>;
+  /** Present instead of `inPlace` if the state machine accepts only reads as borrowed inputs. */
+  readonly inPlaceReads?: InPlaceReads<S>;
 
   /** The protocol's transcript format and custom script commands. */
   readonly script: ScriptDialect<S>;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '../../cluster/ports.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
+import type { HostOptions } from './host-options.ts';
 import { openLog } from './log.ts';
 import { ReplicaHost } from './replica-host.ts';
 
@@ -20,6 +21,7 @@ export interface TestHosts extends AsyncDisposable {
 export async function startHosts(
   protocol: Protocol,
   options: readonly Config['options'][],
+  overrides: Partial<Pick<HostOptions, 'mode' | 'timeScale'>> = {},
 ): Promise<TestHosts> {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-hosts-'));
   const addresses = (await freePorts(HOST, options.length)).map((port) => ({ host: HOST, port }));
@@ -44,6 +46,7 @@ export async function startHosts(
         seed: 1,
         log: openLog(`n${id + 1}`, 0, (text) => (logs[id] += text)),
         onFatal: (error) => (logs[id] += error.message),
+        ...overrides,
       }),
     );
   return {

@@ -1,10 +1,13 @@
 import type { HeapProfiler } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 import { connect } from 'node:net';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { encodeRequest } from '../../cluster/wire/resp.ts';
+import { craq } from '../protocols/craq/craq.ts';
 import { hermesDataPath } from '../protocols/hermes/data-path.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { zab } from '../protocols/zab/zab.ts';
 import { startHosts, type TestHosts } from './hosts.case.ts';
 import { eventually } from './replicas.case.ts';
 
@@ -46,8 +49,8 @@ class Pipeline {
   }
 
   /** Sends the requests that were added since the last call, and checks their replies. */
-  async run(node: number): Promise<void> {
-    await using socket = connect(cluster.hosts[node]?.port as number, '127.0.0.1');
+  async run(node: number, { hosts } = cluster): Promise<void> {
+    await using socket = connect(hosts[node]?.port as number, '127.0.0.1');
     socket.write(Buffer.concat(this.requests.splice(0)));
     let received = '';
     for await (const piece of socket.setEncoding('latin1').iterator({ destroyOnReturn: false }))
@@ -57,14 +60,19 @@ class Pipeline {
   }
 }
 
-test('reused requests keep their keys, values and order, also after other clients disconnect', async () => {
+/** Checks the replies to random pipelines, which go to the first `nodes` replicas in turn. */
+async function checkRandomPipelines(
+  replicas: TestHosts,
+  nodes: number,
+  rounds: number,
+): Promise<void> {
   const source = random(1);
   const pipeline = new Pipeline();
   const keys = Array.from({ length: 200 }, (_, i) =>
     `${i}`.padEnd(source.pick([3, 28, 29, 200]), 'k'),
   );
-  for (let round = 0; round < 9; round++) {
-    const abandoned = connect(cluster.hosts[round % 3]?.port as number, '127.0.0.1');
+  for (let round = 0; round < rounds; round++) {
+    const abandoned = connect(replicas.hosts[round % 3]?.port as number, '127.0.0.1');
     const writes = keys.map((key) => encodeRequest(['SET', `other ${key}`, 'abandoned']));
     abandoned.on('error', () => {}).write(Buffer.concat(writes), () => abandoned.resetAndDestroy());
     for (let i = 0; i < 1000; i++) {
@@ -72,9 +80,12 @@ test('reused requests keep their keys, values and order, also after other client
       if (source.chance(2, 3)) pipeline.get(source.pick(keys));
       else pipeline.set(source.pick(keys), `${round}.${i} `.repeat(length).slice(0, length));
     }
-    await pipeline.run(round % 3);
+    await pipeline.run(round % nodes, replicas);
   }
-});
+}
+
+test('reused requests keep their keys, values and order, also after other clients disconnect', () =>
+  checkRandomPipelines(cluster, 3, 9));
 
 /** The size of a boxed number. Only code that is not optimized yet allocates them, so they are not counted. */
 const NUMBER_BYTES = 16;
@@ -146,5 +157,32 @@ test('three replicas allocate no object per INCR of a hot key', async () => {
   await expectNoAllocations(() => {
     for (let i = 0; i < REQUESTS; i++) pipeline.incr('counter');
     return () => pipeline.run(0);
+  });
+});
+
+// A local read of ZAB may be stale on another replica, so its pipelines all go to one.
+describe.each([
+  { protocol: craq.dataPath as Protocol, mode: 'linearizable', nodes: 3, isLocal: true },
+  { protocol: zab as Protocol, mode: 'local', nodes: 1, isLocal: true },
+  { protocol: zab as Protocol, mode: 'linearizable', nodes: 3, isLocal: false },
+])('$protocol.name with $mode reads', ({ protocol, mode, nodes, isLocal }) => {
+  let replicas: TestHosts;
+  beforeAll(async () => {
+    replicas = await startHosts(protocol, [{}, {}, {}], { mode, timeScale: 5 });
+    await eventually(async () => replicas.hosts.every((host) => host.status().state === 'serving'));
+  });
+  afterAll(() => replicas[Symbol.asyncDispose]());
+
+  test('borrowed reads keep their keys, values and order', () =>
+    checkRandomPipelines(replicas, nodes, 2));
+
+  test.runIf(isLocal)('allocates no object per GET', async () => {
+    const pipeline = new Pipeline();
+    for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
+    await pipeline.run(0, replicas);
+    await expectNoAllocations(() => {
+      for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
+      return () => pipeline.run(0, replicas);
+    });
   });
 });

@@ -249,7 +249,8 @@ export class MachineLoop {
     this.#appliedCount += inputs.length;
     const nowUs = this.#readClock();
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
-    if (inputs.length > 1) this.#protocol.inPlace?.prefetch(this.state, inputs);
+    const { inPlace, inPlaceReads } = this.#protocol;
+    if (inputs.length > 1) (inPlace ?? inPlaceReads)?.prefetch(this.state, inputs);
     for (let i = 0; i < inputs.length && this.phase === 'running'; i++) {
       const input = inputs[i] as QueuedInput;
       this.#apply(input.kind === 'request' ? this.#toInput(input, deadlineUs) : input, nowUs);
@@ -261,9 +262,10 @@ export class MachineLoop {
 
   #toInput(request: ClientRequest, deadlineUs: number): MachineInput {
     request.deadlineUs = deadlineUs;
-    return this.#protocol.inPlace === undefined
-      ? retainRequest(request)
-      : (request as MachineInput);
+    const { inPlace, inPlaceReads } = this.#protocol;
+    const isBorrowed =
+      inPlace !== undefined || (inPlaceReads !== undefined && request.command.f === 'get');
+    return isBorrowed ? (request as MachineInput) : retainRequest(request);
   }
 
   #fireTimers(): void {

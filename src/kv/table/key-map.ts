@@ -1,4 +1,6 @@
 /** A `KeyTable` with the interface of a `Map`, for protocols whose stored entries are immutable. */
+import type { BytesLike } from '../../base/byte-view.ts';
+import type { KeyLike, KeyView } from '../../base/key-view.ts';
 import type { Key } from '../../base/operation.ts';
 import { KeyTable, MAX_CACHED_KEYS, NO_ROW, toView } from './key-table.ts';
 
@@ -54,6 +56,21 @@ export class KeyMap<V> {
     const entry = this.#layout.read(this.#table, row);
     if (isSmall) this.#cache.set(key, entry);
     return entry;
+  }
+
+  /** Returns a key's value without copying it, or null if it has none. It is valid only until the next call or change. */
+  borrowValue(key: KeyLike): BytesLike | null {
+    const row = this.#table.find(key);
+    return row === NO_ROW ? null : this.#table.borrowValue(row);
+  }
+
+  /** See `KeyTable.expect`. */
+  expect(key: KeyView): void {
+    this.#table.expect(key);
+  }
+
+  prefetch(): void {
+    this.#table.prefetch();
   }
 
   set(key: Key, entry: V): void {

@@ -2,6 +2,7 @@
 import type { KeyLike } from '../../../base/key-view.ts';
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import { BATCH_BYTES } from '../batching.ts';
+import { createInPlaceReads } from '../in-place.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
@@ -51,6 +52,7 @@ const COMMON = {
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
   countValueBytes: ({ core }: CraqState, key: string) => cleanVersion(core, key).value?.length ?? 0,
+  inPlaceReads: createInPlaceReads(({ core }: CraqState) => core.store),
   keyTable: ({ core }: CraqState) => core.store,
   peek({ core }: CraqState, key: string) {
     const { version, value } = cleanVersion(core, key);

@@ -1,4 +1,5 @@
 /** Reads: any node serves a clean key locally, and queries the tail for the committed version of a dirty key. */
+import type { KeyLike } from '../../../base/key-view.ts';
 import type { Key, NodeRef } from '../../../base/operation.ts';
 import { resend } from '../machine.ts';
 import type { VersionQuery, VersionResponse } from './messages.ts';
@@ -13,11 +14,21 @@ import {
   isOperational,
   unavailableError,
 } from './state.ts';
-import { compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
+import { compareVersions, formatKeyVersion, type Version, type VersionedValue } from './version.ts';
 
-export function read(s: Core, id: number, key: Key, deadlineUs: number): void {
-  const { bugs, mode } = s.config;
+/** Serves a read on an operational node. The key may be borrowed. */
+export function read(s: Core, id: number, key: KeyLike, deadlineUs: number): void {
+  const { out, dirty, store } = s;
   s.counters.reads++;
+  if (out.replyBorrowed === undefined || (dirty.size > 0 && dirty.has(String(key))))
+    return beginRead(s, id, String(key), deadlineUs);
+  // CQ-8 without a copy of the value.
+  if (out.quiet !== true) emitRead(s, id, String(key), cleanVersion(s, String(key)).version);
+  out.replyBorrowed(id, store.borrowValue(key));
+}
+
+function beginRead(s: Core, id: number, key: Key, deadlineUs: number): void {
+  const { bugs, mode } = s.config;
   const pending: PendingRead = { key, deadlineUs, sentUs: s.nowUs };
   s.reads.set(id, pending);
   // CQ-8: a clean key is read locally.
@@ -92,13 +103,10 @@ export function completeRead(s: Core, id: number, { version, value }: VersionedV
   if (pending === undefined) return;
   s.reads.delete(id);
   if (!isOperational(s)) return respond(s, id, unavailableError(s));
-  if (s.out.quiet !== true)
-    s.out.event({
-      type: 'read',
-      key: pending.key,
-      ts: formatKeyVersion(version),
-      op: id,
-      detail: version,
-    });
+  if (s.out.quiet !== true) emitRead(s, id, pending.key, version);
   respond(s, id, { type: 'value', value });
+}
+
+function emitRead({ out }: Core, id: number, key: Key, version: Version): void {
+  out.event({ type: 'read', key, ts: formatKeyVersion(version), op: id, detail: version });
 }

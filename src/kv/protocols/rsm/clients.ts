@@ -4,9 +4,11 @@
  * retransmitted until their deadline.
  */
 import { latin1Bytes } from '../../../base/encodings.ts';
+import type { KeyLike } from '../../../base/key-view.ts';
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
+import { retainCommand } from '../../codec/borrowed-command.ts';
 import { getBatchBytes, takeBatch } from '../batching.ts';
-import { type Config, type Effects, type Input, resend } from '../machine.ts';
+import { type ByteMachine, type Config, type Effects, type Input, resend } from '../machine.ts';
 import { failure } from '../results.ts';
 import type { Forward, ReadIndexRequest, ReadIndexResponse } from './client-messages.ts';
 import { LEASE_TICK_MS, toSessionCommand } from './client-table.ts';
@@ -138,17 +140,18 @@ export class ClientHandler<S extends ClientFacingState> {
 
   request(s: S, { id, command, deadlineUs }: RequestInput): void {
     const { clients } = s;
-    const pending: Request = { id, command, deadlineUs, sentUs: null };
     armTick(s);
+    // Until it first hears from a leader, a restarted node may have an older state than it has already returned to
+    // clients.
+    if (command.f === 'get' && s.config.mode === 'local' && clients.ready)
+      return serveRead(s, id, command.key);
+    const pending: Request = { id, command: retainCommand(command), deadlineUs, sentUs: null };
     if (command.f === 'get') return this.#read(s, pending);
     clients.writes.set(++clients.made, pending);
     this.#forward(s, [clients.made], false);
   }
 
   #read(s: S, request: Request): void {
-    // Until it first hears from a leader, a restarted node may have an older state than it has already returned to
-    // clients.
-    if (s.config.mode === 'local' && s.clients.ready) return serveRead(s, request);
     s.clients.reads.push(request);
     if (s.clients.batch === null) this.#requestReadIndex(s);
   }
@@ -222,7 +225,7 @@ export class ClientHandler<S extends ClientFacingState> {
     while (clients.batch !== null && s.commit >= (clients.batch.index ?? Infinity)) {
       const { reads } = clients.batch;
       Object.assign(clients, { batch: null, ready: true });
-      for (const item of reads) serveRead(s, item);
+      for (const { id, command } of reads) serveRead(s, id, command.key);
       this.#requestReadIndex(s);
     }
   }
@@ -276,15 +279,16 @@ function sendWrites(
 const INDETERMINATE = failure('UNKNOWN', 'it was not carried out in time, and may be later');
 const EXPIRED = failure('EXPIRED', 'no leader answered in time');
 
-function serveRead({ store, config, out }: ClientFacingState, { id, command }: Request): void {
-  const { machine } = config;
-  // For a user-defined state machine, the key holds the query. The response need not wait for the local disk, because
-  // the applied state is durable on a majority.
-  const result: Result =
-    machine === undefined
-      ? { type: 'value', value: store.values.get(command.key) ?? null }
-      : callMachine(() => machine.query(latin1Bytes(command.key)));
-  out.reply(id, result, 0);
+/** The response need not wait for the local disk, because the applied state is durable on a majority. */
+function serveRead({ store, config, out }: ClientFacingState, id: number, key: KeyLike): void {
+  if (config.machine !== undefined) out.reply(id, queryMachine(config.machine, key), 0);
+  else if (out.replyBorrowed !== undefined) out.replyBorrowed(id, store.values.borrowValue(key));
+  else out.reply(id, { type: 'value', value: store.values.get(String(key)) ?? null }, 0);
+}
+
+/** For a user-defined state machine, the key holds the query. In `serveRead`, this closure would make every read allocate. */
+function queryMachine(machine: ByteMachine, key: KeyLike): Result {
+  return callMachine(() => machine.query(latin1Bytes(String(key))));
 }
 
 /** Responds to the client of an update that has been applied. */

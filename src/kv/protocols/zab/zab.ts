@@ -1,6 +1,7 @@
 /** ZAB, the atomic broadcast protocol of ZooKeeper. */
 import { nodeName } from '../../../base/node-name.ts';
 import { BATCH_BYTES } from '../batching.ts';
+import { createInPlaceReads } from '../in-place.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
@@ -59,6 +60,7 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
     },
   ],
   survives: { data: 'disk', clocks: 'free' },
+  inPlaceReads: createInPlaceReads(({ store }) => store.values),
   bugs: ZAB_BUGS,
   show: formatZabMessage,
   ...leaderAnnotations('epoch', 'looking'),
