@@ -47,6 +47,27 @@ test('a short benchmark reports metrics, writes a page with charts and leaves no
   expect((await bench('--compare', file).ended).code).toBe(254);
 });
 
+test('--figures paper simulates and measures every figure, and writes a section for each', async () => {
+  const page = join(dir, 'paper.html');
+  const short = ['--time', '0.1', '--warm-up', '0', '--rounds', '1', '--keys', '300'];
+  const flags = ['--figures', 'paper', '--protocol', 'hermes,craq', '--cpus', 'none', ...short];
+  const { child, ended } = bench(...flags, '--json', '--page', page);
+  const { code, stdout, stderr } = await ended;
+  expect(code, stderr).toBe(0);
+  const { rows, crashes, missing } = JSON.parse(stdout) as BenchDocument;
+  expect(missing).toEqual([]);
+  const measured = new Set(rows.flatMap(({ figures = [] }) => figures));
+  expect([...measured].toSorted()).toEqual(['5a', '5b', '6a', '6b', '6c', '7', '8']);
+  expect(crashes.map(({ store }) => store)).toEqual(['hermes']);
+  const text = readFileSync(page, 'utf8');
+  expect(text.match(/id="figure-/g)).toHaveLength(8);
+  expect(text.match(/Simulated: (agrees|disagrees|has)/g)).toHaveLength(6);
+  // One round gives no estimate of the noise, so nothing measured is published.
+  expect(text).toContain('Measured: omitted');
+  expect(text).not.toContain('<title>Measured</title>');
+  expect(leftoverProcesses(child.pid)).toEqual([]);
+}, 600_000);
+
 test('Ctrl-C stops the benchmark and destroys its cluster', async () => {
   const { child, ended } = bench(...SMALL, '--time', '60');
   await expect

@@ -7,7 +7,7 @@ import { HermesCommand } from '../src/cli/hermes-command.ts';
 export default class BenchCommand extends HermesCommand {
   static override summary = 'compare the throughput and latency of stores under the same load';
   static override description =
-    'Starts a cluster for each store, applies the same load to each in turn, and destroys the clusters. Each metric is the median over the rounds, shown with its spread.';
+    'Starts a cluster for each store, applies the same load to each in turn, and destroys the clusters. Each metric is the median over the rounds, shown with its spread. Latency is also reported separately for reads, writes and read-modify-writes.';
   static override examples = [
     '<%= config.bin %> bench --quick',
     '<%= config.bin %> bench --protocol hermes,raft --nodes 3 --keys 1000 --quick',

@@ -35,6 +35,9 @@ test('benchmarks two protocols in turn, and both serve requests', async () => {
     expect(row.perSecond.all).toHaveLength(2);
     expect(row.perSecond.least).toBeGreaterThan(0);
     expect(row.latencyMs['50']).toBeGreaterThan(0);
+    const { read, write, rmw } = row.byKind ?? {};
+    expect(read?.count).toBeGreaterThan(rmw?.count ?? Infinity);
+    expect(write?.p99Ms.all).toHaveLength(2);
     expect(row).toMatchObject({ failed: 0, error: null, unordered: true });
   }
   const turns = steps.filter((text) => text.includes('round')).map((text) => text.split(':')[0]);

@@ -127,13 +127,23 @@ export function measureOutage(
   };
 }
 
+/** The number of measurement intervals per point of a chart. */
+const BIN = 5;
+
+export function throughputOverTime({ steps }: Crash): { ms: number; perSecond: number }[] {
+  return Array.from({ length: Math.floor(steps.length / BIN) }, (_, bin) => ({
+    ms: bin * BIN * STEP_MS,
+    perSecond: rate(steps.slice(bin * BIN, (bin + 1) * BIN)),
+  }));
+}
+
 function rate(steps: readonly number[]): number {
   const responses = steps.reduce((sum, each) => sum + each, 0);
   return (responses * 1000) / (STEP_MS * Math.max(1, steps.length));
 }
 
 /** Returns the round with the median outage, together with the range of outages over all rounds. */
-function combineRounds(rounds: readonly Crash[]): Crash {
+export function combineRounds(rounds: readonly Crash[]): Crash {
   const sorted = rounds.toSorted((a, b) => a.outageMs.median - b.outageMs.median);
   const outageMs = computeSpread(rounds.map((each) => each.outageMs.median));
   return { ...(sorted[Math.floor((sorted.length - 1) / 2)] as Crash), outageMs };

@@ -1,11 +1,9 @@
-/**
- * Reproduces the figures of the Hermes paper: throughput by write ratio with uniform and skewed keys, latency by
- * throughput, scaling with the number of replicas, and the failure of a replica. It also varies the number of requests
- * in flight, which dominates the results on small machines.
- */
-import { type Crash, measureCrash } from './crash.ts';
+/** Repeats the experiments of Figures 5 to 9 of the Hermes paper on real replicas. */
+import { combineRounds, type Crash, measureCrash } from './crash.ts';
 import { Lab, estimateSetupMs, estimateMeasurementMs, type BenchContext } from './lab.ts';
-import type { Row } from './row.ts';
+import type { Mix } from './mix.ts';
+import { SCALING_WRITES, VALUE_SIZES, WRITE_RATIOS } from './paper.ts';
+import type { FigureName, Row } from './row.ts';
 import type { Store } from './store.ts';
 import type { Subject } from './subject.ts';
 import type { Load } from './turn.ts';
@@ -21,38 +19,43 @@ export interface FiguresPlan {
 }
 
 const NODES = 5;
-const WRITES = [1, 5, 20, 50, 100];
-const DEPTHS = [1, 4, 64];
 const SIZES = [3, 7];
-const SIZE_WRITES = [1, 20];
 /** The cluster sizes at which third-party stores are compared with the first protocol. */
 const EXTERNAL_SIZES = [3, 5];
 const EXTERNAL_WRITES = [5, 50];
-/** The request rates for the latency measurements, as fractions of a store's peak throughput. */
+/** The request rates of Figure 6a, and of Figures 6b and 6c, as fractions of the slowest store's peak throughput. */
 const RATE_FRACTIONS = [0.25, 0.5, 0.75];
+const LATENCY_FRACTION = 0.5;
+/** The measurement that finds that peak. */
+const PROBE = { warmMs: 100, measureMs: 400 };
 const CRASH = { warmMs: 1000, measureMs: 6000 };
+/** Each round of Figure 9 needs a new cluster, so it has fewer rounds. */
+const MAX_CRASH_ROUNDS = 3;
+
+/** The stores that Figures 6b and 6c compare, and the store of Figures 8 and 9. */
+const hasLatencyFigure = ({ name }: Subject): boolean => name === 'hermes' || name === 'craq';
+const isHermes = ({ name }: Subject): boolean => name === 'hermes';
 
 /** The size of the largest cluster, which determines each replica's CPU share. */
 export const MAX_REPLICAS = Math.max(NODES, ...SIZES);
 
 /** Estimates the duration of the benchmark, in ms. */
 export function estimateFiguresMs({ subjects, others, load, rounds }: FiguresPlan): number {
-  const loads = 2 * WRITES.length + DEPTHS.length + 2 * RATE_FRACTIONS.length;
-  const measurementMs = rounds * estimateMeasurementMs(load);
-  const setupMs = estimateSetupMs(subjects);
-  const paper = setupMs + subjects.length * measurementMs * loads;
-  const sizes = SIZES.length * (setupMs + subjects.length * measurementMs * SIZE_WRITES.length);
-  const comparedStoreCount = others.length + 1;
-  const externalReadyMs = estimateSetupMs([...others, ...subjects.slice(0, 1)]);
-  const externalMs =
-    EXTERNAL_SIZES.length *
-    (externalReadyMs + comparedStoreCount * measurementMs * EXTERNAL_WRITES.length);
+  const rowMs = rounds * estimateMeasurementMs(load);
+  const probeMs = estimateMeasurementMs(PROBE);
+  const hermes = subjects.filter(isHermes);
+  const sweep = 2 * WRITE_RATIOS.length;
+  const loads = sweep + RATE_FRACTIONS.length + SIZES.length * SCALING_WRITES.length;
+  const external = others.length === 0 ? [] : [...subjects.slice(0, 1), ...others];
+  const crashMs = estimateSetupMs(hermes) + hermes.length * estimateMeasurementMs(CRASH);
   return (
-    paper +
-    sizes +
-    (others.length === 0 ? 0 : externalMs) +
-    setupMs +
-    subjects.length * estimateMeasurementMs(CRASH)
+    (1 + SIZES.length) * estimateSetupMs(subjects) +
+    subjects.length * (loads * rowMs + probeMs) +
+    subjects.filter(hasLatencyFigure).length * sweep * (rowMs + probeMs) +
+    hermes.length * VALUE_SIZES.length * rowMs +
+    EXTERNAL_SIZES.length *
+      (estimateSetupMs(external) + external.length * EXTERNAL_WRITES.length * rowMs) +
+    Math.min(rounds, MAX_CRASH_ROUNDS) * crashMs
   );
 }
 
@@ -63,92 +66,112 @@ export interface Figures {
   readonly missing: readonly string[];
 }
 
-export function paperFigures(
-  { subjects, others, load, rounds }: FiguresPlan,
-  context: BenchContext,
-): Promise<Figures> {
-  const withWrites = (writes: number): Load => ({ ...load, mix: { ...load.mix, writes } });
-  return Lab.with(context, async (lab) => {
-    const rows: Row[] = [];
-    const measure = async (stores: readonly Store[], loads: readonly Load[]): Promise<void> => {
-      for (const each of loads) rows.push(...(await lab.rounds(stores, each, rounds)));
-    };
-    const failedMeasurements: string[] = [];
-    const attempt = async (what: string, work: () => Promise<void>): Promise<void> => {
-      try {
-        await work();
-      } catch (error) {
-        context.signal.throwIfAborted();
-        failedMeasurements.push(`${what}: ${(error as Error).message}`);
-        context.progress(`skipped: ${failedMeasurements.at(-1)}`);
-      }
-    };
-    await attempt(`${NODES} replicas`, () =>
-      lab.withStores(subjects, NODES, load, async (stores) => {
-        const uniform = WRITES.map(withWrites);
-        await measure(stores, uniform);
-        await measure(
-          stores,
-          uniform.map((each) => ({ ...each, mix: { ...each.mix, chosen: 0.99 } })),
-        );
-        await measure(
-          stores,
-          DEPTHS.map((depth) => ({ ...withWrites(20), depth })),
-        );
-        await measureLatencies(lab, stores, withWrites(5), rows, rounds);
-      }),
-    );
-    for (const nodes of SIZES)
-      await attempt(`${nodes} replicas`, () =>
-        lab.withStores(subjects, nodes, load, (stores) =>
-          measure(stores, SIZE_WRITES.map(withWrites)),
-        ),
-      );
-    for (const nodes of others.length > 0 ? EXTERNAL_SIZES : [])
-      await attempt(`third-party stores on ${nodes} nodes`, () =>
-        lab.withStores([...subjects.slice(0, 1), ...others], nodes, load, (stores) =>
-          measure(stores, EXTERNAL_WRITES.map(withWrites)),
-        ),
-      );
-    const crashes: Crash[] = [];
-    for (const subject of subjects)
-      await attempt(`${subject.name} without its leader`, async () => {
-        crashes.push(
-          await measureCrash(lab, subject, NODES, { ...withWrites(5), ...CRASH }, 'leader'),
-        );
-      });
-    return { rows, crashes, missing: failedMeasurements };
-  });
+export function paperFigures(plan: FiguresPlan, context: BenchContext): Promise<Figures> {
+  return Lab.with(context, (lab) => new Experiments(lab, plan).run());
 }
 
-/**
- * Measures open-loop latency. All stores first run at fractions of the slowest store's peak throughput, so that they
- * see the same load. The faster stores then run at fractions of their own peak.
- */
-async function measureLatencies(
-  lab: Lab,
-  stores: readonly Store[],
-  load: Load,
-  rows: Row[],
-  rounds: number,
-): Promise<void> {
-  const peakThroughputs = stores.map(({ subject }) => {
-    const row = rows.find(
-      ({ store, mix, depth }) =>
-        store === subject.name &&
-        mix.writes === load.mix.writes &&
-        mix.chosen === load.mix.chosen &&
-        depth === load.depth,
+class Experiments {
+  readonly #lab: Lab;
+  readonly #plan: FiguresPlan;
+  readonly #rows: Row[] = [];
+  readonly #crashes: Crash[] = [];
+  readonly #missing: string[] = [];
+
+  constructor(lab: Lab, plan: FiguresPlan) {
+    this.#lab = lab;
+    this.#plan = plan;
+  }
+
+  async run(): Promise<Figures> {
+    const { subjects, others, load } = this.#plan;
+    const lab = this.#lab;
+    await this.#attempt(`${NODES} replicas`, () =>
+      lab.withStores(subjects, NODES, load, (stores) => this.#measureFiveReplicas(stores)),
     );
-    return row?.perSecond.median ?? 0;
-  });
-  const slowest = Math.min(...peakThroughputs);
-  const withRate = (rate: number): Load => ({ ...load, rate: Math.max(1, Math.round(rate)) });
-  for (const fraction of RATE_FRACTIONS)
-    rows.push(...(await lab.rounds(stores, withRate(fraction * slowest), rounds)));
-  for (const [i, store] of stores.entries())
-    for (const fraction of RATE_FRACTIONS) {
-      const rate = fraction * (peakThroughputs[i] as number);
-      if (rate > slowest) rows.push(...(await lab.rounds([store], withRate(rate), rounds)));
+    for (const nodes of SIZES)
+      await this.#attempt(`${nodes} replicas`, () =>
+        lab.withStores(subjects, nodes, load, async (stores) => {
+          for (const writes of SCALING_WRITES)
+            await this.#measure(['7'], stores, this.#withMix({ writes }));
+        }),
+      );
+    for (const nodes of others.length > 0 ? EXTERNAL_SIZES : [])
+      await this.#attempt(`third-party stores on ${nodes} nodes`, () =>
+        lab.withStores([...subjects.slice(0, 1), ...others], nodes, load, async (stores) => {
+          for (const writes of EXTERNAL_WRITES)
+            await this.#measure([], stores, this.#withMix({ writes }));
+        }),
+      );
+    for (const subject of subjects.filter(isHermes))
+      await this.#attempt('the failure of a replica', () => this.#measureFailure(subject));
+    return { rows: this.#rows, crashes: this.#crashes, missing: this.#missing };
+  }
+
+  async #measureFiveReplicas(stores: readonly Store[]): Promise<void> {
+    for (const writes of WRITE_RATIOS) {
+      const figures: FigureName[] = SCALING_WRITES.includes(writes) ? ['5a', '7'] : ['5a'];
+      await this.#measure(figures, stores, this.#withMix({ writes }));
     }
+    for (const writes of WRITE_RATIOS)
+      await this.#measure(['5b'], stores, this.#withMix({ writes, chosen: 0.99 }));
+    await this.#measureLatency('6a', stores, { writes: 5 }, RATE_FRACTIONS);
+    const pair = stores.filter(({ subject }) => hasLatencyFigure(subject));
+    for (const writes of WRITE_RATIOS)
+      await this.#measureLatency('6b', pair, { writes }, [LATENCY_FRACTION]);
+    for (const writes of WRITE_RATIOS)
+      await this.#measureLatency('6c', pair, { writes, chosen: 0.99 }, [LATENCY_FRACTION]);
+    // This comes last, because it leaves large values in the store.
+    const hermes = stores.filter(({ subject }) => isHermes(subject));
+    for (const valueBytes of VALUE_SIZES)
+      await this.#measure(['8'], hermes, this.#withMix({ writes: 100, valueBytes }));
+  }
+
+  /**
+   * Offers all stores the same rates. A connection has one request in flight, because a read would otherwise wait for the
+   * response to an earlier write. CPU is not limited, because the pauses of a throttled replica would dominate.
+   */
+  async #measureLatency(
+    figure: FigureName,
+    stores: readonly Store[],
+    mix: Partial<Mix>,
+    fractions: readonly number[],
+  ): Promise<void> {
+    const load = { ...this.#withMix(mix), depth: 1, cores: undefined };
+    let peak = Infinity;
+    for (const store of stores)
+      peak = Math.min(peak, (await this.#lab.turn(store, { ...load, ...PROBE })).perSecond);
+    for (const fraction of fractions) {
+      const rate = Math.max(1, Math.round(fraction * peak));
+      await this.#measure([figure], stores, { ...load, rate });
+    }
+  }
+
+  async #measureFailure(subject: Subject): Promise<void> {
+    const load = { ...this.#withMix({ writes: 5 }), ...CRASH };
+    const rounds: Crash[] = [];
+    while (rounds.length < Math.min(this.#plan.rounds, MAX_CRASH_ROUNDS))
+      rounds.push(await measureCrash(this.#lab, subject, NODES, load, 'leader'));
+    this.#crashes.push(combineRounds(rounds));
+  }
+
+  async #measure(figures: FigureName[], stores: readonly Store[], load: Load): Promise<void> {
+    const rows = await this.#lab.rounds(stores, load, this.#plan.rounds);
+    this.#rows.push(...rows.map((row) => ({ ...row, figures })));
+  }
+
+  #withMix(mix: Partial<Mix>): Load {
+    const { load } = this.#plan;
+    return { ...load, mix: { ...load.mix, ...mix } };
+  }
+
+  async #attempt(what: string, work: () => Promise<void>): Promise<void> {
+    const { signal, progress } = this.#lab.context;
+    try {
+      await work();
+    } catch (error) {
+      signal.throwIfAborted();
+      this.#missing.push(`${what}: ${(error as Error).message}`);
+      progress(`skipped: ${this.#missing.at(-1)}`);
+    }
+  }
 }

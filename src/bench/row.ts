@@ -1,7 +1,10 @@
 /** Aggregates the measurements of one store under one load over all rounds. */
-import { Histogram } from '../base/histogram.ts';
+import { REQUEST_KINDS, type RequestKind } from './load/requests.ts';
 import type { Subject } from './subject.ts';
-import type { Limit, Load, Turn } from './turn.ts';
+import { type Limit, type Load, mergeHistograms, type Turn } from './turn.ts';
+
+/** The figures of the Hermes paper that `--figures paper` reproduces. */
+export type FigureName = '5a' | '5b' | '6a' | '6b' | '6c' | '7' | '8' | '9';
 
 /** The median and range of a set of measurements. */
 export interface Spread {
@@ -10,6 +13,14 @@ export interface Spread {
   readonly most: number;
   /** The measurements in their original order. */
   readonly all: readonly number[];
+}
+
+/** The latency of one kind of request, in the rounds that had any. */
+export interface KindLatency {
+  /** The number of requests in all rounds. */
+  readonly count: number;
+  readonly p50Ms: Spread;
+  readonly p99Ms: Spread;
 }
 
 export interface Row
@@ -21,6 +32,8 @@ export interface Row
    * machine conditions.
    */
   readonly session: number;
+  /** With `--figures paper`, the figures that the row belongs to. */
+  readonly figures?: readonly FigureName[];
   readonly store: string;
   readonly nodes: number;
   /** Whether the requests in flight on a connection were independent, because it had sent `HERMES ORDER OFF`. */
@@ -34,6 +47,8 @@ export interface Row
   readonly p99Ms: Spread;
   /** The latency percentiles over all rounds. */
   readonly latencyMs: Readonly<Record<string, number>>;
+  /** The latency of each kind of request that occurred. Results from earlier versions do not have it. */
+  readonly byKind?: Readonly<Partial<Record<RequestKind, KindLatency>>>;
   readonly failed: number;
   readonly error: string | null;
   /** The CPU time per response in µs, or null if it is unavailable. */
@@ -50,8 +65,7 @@ export function buildRow(
   { mix, clients, depth, rate, cores, regions }: Load,
   turns: readonly Turn[],
 ): Row {
-  const latency = new Histogram();
-  for (const turn of turns) latency.merge(turn.latency);
+  const latency = mergeHistograms(turns.map((turn) => turn.latency));
   const cpu = turns.flatMap(({ cpuUs }) => cpuUs ?? []);
   return {
     session,
@@ -72,6 +86,7 @@ export function buildRow(
     latencyMs: Object.fromEntries(
       PERCENTS.map((percent) => [percent, rounded(latency.percentile(percent) / 1e6)]),
     ),
+    byKind: summarizeKinds(turns),
     failed: turns.reduce((sum, { failed }) => sum + failed, 0),
     error: turns.find(({ error }) => error !== undefined)?.error ?? null,
     cpuUs:
@@ -83,6 +98,20 @@ export function buildRow(
           },
     limit: mostFrequent(turns.map(({ limit }) => limit)),
   };
+}
+
+function summarizeKinds(turns: readonly Turn[]): NonNullable<Row['byKind']> {
+  const byKind: Partial<Record<RequestKind, KindLatency>> = {};
+  for (const [i, kind] of REQUEST_KINDS.entries()) {
+    const rounds = turns
+      .flatMap((turn) => turn.latencies[i] ?? [])
+      .filter(({ count }) => count > 0);
+    if (rounds.length === 0) continue;
+    const spread = (percent: number): Spread =>
+      computeSpread(rounds.map((round) => round.percentile(percent) / 1e6));
+    byKind[kind] = { count: mergeHistograms(rounds).count, p50Ms: spread(50), p99Ms: spread(99) };
+  }
+  return byKind;
 }
 
 export function computeSpread(values: readonly number[]): Spread {

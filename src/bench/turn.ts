@@ -5,6 +5,7 @@ import type { Generators } from './generators.ts';
 import type { Address } from '../cluster/driver.ts';
 import type { Regions } from '../cluster/regions/regions.ts';
 import type { LoadOrder, LoadReport } from './load/order.ts';
+import { REQUEST_KINDS } from './load/requests.ts';
 import type { Mix } from './mix.ts';
 import { readCpuMs, machineCpuMs } from './processes.ts';
 import type { Store } from './store.ts';
@@ -34,6 +35,8 @@ export interface Turn {
   readonly failed: number;
   readonly error: string | undefined;
   readonly latency: Histogram;
+  /** The latencies for each of `REQUEST_KINDS`. */
+  readonly latencies: readonly Histogram[];
   /** The number of responses in each interval of `STEP_MS`. */
   readonly steps: readonly number[];
   /** The CPU time per response in µs, for all nodes and for the busiest one, if it is available. */
@@ -123,8 +126,10 @@ function coresBetween([from, to]: readonly CpuTime[]) {
 }
 
 function mergeReports(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: Load): Turn {
-  const latency = new Histogram();
-  for (const report of reports) latency.merge(report.latency);
+  const latencies = REQUEST_KINDS.map((_, kind) =>
+    mergeHistograms(reports.flatMap((report) => report.latencies[kind] ?? [])),
+  );
+  const latency = mergeHistograms(latencies);
   const responses = reports.reduce((sum, each) => sum + each.responses, 0);
   const perSecond = (responses * 1000) / load.measureMs;
   const cores = coresBetween(cpu);
@@ -137,6 +142,7 @@ function mergeReports(reports: readonly LoadReport[], cpu: readonly CpuTime[], l
     failed: reports.reduce((sum, { failed }) => sum + failed, 0),
     error: reports.find(({ error }) => error !== undefined)?.error,
     latency,
+    latencies,
     steps: Array.from(reports[0]?.steps ?? [], (_, step) =>
       reports.reduce((sum, { steps }) => sum + (steps[step] as number), 0),
     ),
@@ -150,6 +156,12 @@ function mergeReports(reports: readonly LoadReport[], cpu: readonly CpuTime[], l
       cores?.machine,
     ),
   };
+}
+
+export function mergeHistograms(parts: LoadReport['latencies']): Histogram {
+  const merged = new Histogram();
+  for (const part of parts) merged.merge(part);
+  return merged;
 }
 
 /** Finds the bottleneck. `nodes` holds the fraction of its CPU limit that each node used. */

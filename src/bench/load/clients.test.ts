@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { Histogram } from '../../base/histogram.ts';
+import { mergeHistograms } from '../turn.ts';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
 import { DEFAULT_MIX } from '../mix.ts';
 import { Clients } from './clients.ts';
 import type { Address } from '../../cluster/driver.ts';
 import { type LoadOrder, type LoadReport, STEP_MS } from './order.ts';
-import { drawRequests } from './requests.ts';
+import { drawRequests, READ, RMW, WRITE } from './requests.ts';
 
 const PAUSE_MS = 300;
 const MEASURE_MS = 1000;
@@ -58,7 +58,11 @@ async function startPausingServer(atMs: number): Promise<PausingServer> {
   return address;
 }
 
-async function runClients(address: Address, order: Partial<LoadOrder>): Promise<LoadReport> {
+async function runClients(
+  address: Address,
+  order: Partial<LoadOrder>,
+  requests = drawRequests(mix, 'a', 1000),
+): Promise<LoadReport> {
   const clients = new Clients(
     {
       wireProtocol: { type: 'resp' },
@@ -72,7 +76,7 @@ async function runClients(address: Address, order: Partial<LoadOrder>): Promise<
       work: 'fill',
       ...order,
     },
-    drawRequests(mix, 'a', 1000),
+    requests,
   );
   closers.push(() => clients.close());
   await clients.connect();
@@ -80,9 +84,7 @@ async function runClients(address: Address, order: Partial<LoadOrder>): Promise<
 }
 
 function percentile(report: LoadReport, percent: number): number {
-  const latency = new Histogram();
-  latency.merge(report.latency);
-  return latency.percentile(percent) / 1e6;
+  return mergeHistograms(report.latencies).percentile(percent) / 1e6;
 }
 
 /** Computes the expected latencies directly: a request scheduled during the pause waits until it ends. */
@@ -103,15 +105,15 @@ test('open loop: measures latency from the scheduled time when the store stalls'
     const exact = expected[Math.ceil((expected.length * percent) / 100) - 1] as number;
     expect(percentile(report, percent)).toBeGreaterThan(exact * 0.9 - 5);
   }
-  expect(report.latency.count).toBeGreaterThanOrEqual(rate * 0.99);
+  expect(mergeHistograms(report.latencies).count).toBeGreaterThanOrEqual(rate * 0.99);
   expect(report.failed).toBe(0);
 });
 
 test('closed loop: only the requests in flight observe the pause', async () => {
   const report = await runClients(await startPausingServer(200), {});
-  const slow = report.latency.count * (1 - slowShare(report));
+  const slow = mergeHistograms(report.latencies).count * (1 - slowShare(report));
   expect(slow).toBeLessThanOrEqual(4.5);
-  expect(report.latency.max / 1e6).toBeGreaterThan(PAUSE_MS * 0.9);
+  expect(mergeHistograms(report.latencies).max / 1e6).toBeGreaterThan(PAUSE_MS * 0.9);
 });
 
 /** Returns the fraction of requests that took most of the pause to complete. */
@@ -128,7 +130,7 @@ function slowShare(report: LoadReport): number {
 
 test('counts a request without a response at its latency so far', async () => {
   const report = await runClients(await startPausingServer(500), { rate: 100, depth: 1 });
-  expect(report.latency.count).toBeGreaterThanOrEqual(99);
+  expect(mergeHistograms(report.latencies).count).toBeGreaterThanOrEqual(99);
   expect(report.responses).toBeLessThanOrEqual(100);
 });
 
@@ -144,3 +146,33 @@ test('the response counts per interval add up to the total', async () => {
     steps.slice(middle - 10, middle + 10).filter((each) => each > 0).length,
   ).toBeLessThanOrEqual(4);
 });
+
+test.each([undefined, 2000])(
+  'records each kind of request separately at the rate %s',
+  async (rate) => {
+    const received = [0, 0, 0];
+    const server = createServer((socket) => {
+      const parser = new RequestParser();
+      socket.on('error', () => {});
+      socket.on('data', (bytes) => {
+        parser.push(bytes as Buffer);
+        // GET, SET and SET … GET have two, three and four words. The last is never answered.
+        for (let words = parser.next(); words !== undefined; words = parser.next()) {
+          received[words.length - 2]!++;
+          if (words.length < 4) socket.write('+OK\r\n');
+        }
+      });
+    }).listen(0, '127.0.0.1');
+    closers.push(() => server.close());
+    await once(server, 'listening');
+    const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+    const kinds = Uint8Array.of(READ, READ, READ, WRITE, WRITE, RMW);
+    const requests = { ...drawRequests(mix, 'a', kinds.length), kinds };
+    const { latencies } = await runClients(address, { rate, depth: 1 }, requests);
+    const [reads, writes, rmws] = latencies.map(({ count }) => count) as [number, number, number];
+    // Each connection stops at its first read-modify-write, after which an open loop only queues its requests.
+    expect(received).toEqual([6, 4, 2]);
+    if (rate === undefined) expect([reads, writes, rmws]).toEqual(received);
+    else expect([reads / rmws, writes / rmws].map(Math.round)).toEqual([3, 2]);
+  },
+);

@@ -10,6 +10,7 @@ import type { LoadOrder, LoadReport } from './order.ts';
 import { type Pace, recordedPace, steadyPace } from './pace.ts';
 import { LoadStats } from './load-stats.ts';
 import type { Requests } from './requests.ts';
+import { createStamp } from './stamp.ts';
 
 /** The backoff after an error response and between connection attempts. */
 const BACKOFF_MS = 10;
@@ -73,10 +74,10 @@ export class Clients implements Listener {
     for (const connection of this.#connections) connection.close();
   }
 
-  onResponse(connection: Connection, due: number, error: string | undefined): void {
+  onResponse(connection: Connection, stamp: number, error: string | undefined): void {
     const now = this.#time();
     if (error === undefined) {
-      this.#stats.recordResponse(due, now);
+      this.#stats.recordResponse(stamp, now);
       this.#sendNext(connection, now);
       return;
     }
@@ -140,8 +141,16 @@ export class Clients implements Listener {
   }
 
   #send(connection: Connection, due: number): void {
-    connection.send(this.#next, due);
-    if (++this.#next === this.#requests.kinds.length) this.#next = 0;
+    const i = this.#next;
+    connection.send(i, this.#takeRequest(due));
+  }
+
+  /** Returns the stamp of the next request, and advances to the one after it. */
+  #takeRequest(due: number): number {
+    const { kinds } = this.#requests;
+    const kind = kinds[this.#next] as number;
+    if (++this.#next === kinds.length) this.#next = 0;
+    return createStamp(due, kind);
   }
 
   /** Waits for outstanding responses. Requests that still have none are recorded with their latency so far. */
@@ -152,9 +161,10 @@ export class Clients implements Listener {
       this.#backlog.length > 0 || this.#connections.some((connection) => connection.inFlight > 0);
     while (outstanding() && performance.now() < end) await until(performance.now() + 5);
     const now = performance.now();
-    for (const due of this.#backlog.values()) this.#stats.recordPending(due, now);
+    for (const due of this.#backlog.values())
+      this.#stats.recordLatency(this.#takeRequest(due), now);
     for (const connection of this.#connections)
-      for (const due of connection.pendingTimes()) this.#stats.recordPending(due, now);
+      for (const stamp of connection.pendingTimes()) this.#stats.recordLatency(stamp, now);
   }
 
   #time(): number {

@@ -9,7 +9,7 @@ import type { Values } from './values.ts';
 
 /** Receives the events of a connection. */
 export interface Listener {
-  /** Called for each response with the request's scheduled time and its error, if any. */
+  /** Called for each response with the number that was passed to `send` as `due`, and the error, if any. */
   onResponse(connection: Connection, due: number, error: string | undefined): void;
   /** Called after all responses in a chunk of input have been reported. */
   turned(connection: Connection): void;

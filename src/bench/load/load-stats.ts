@@ -1,9 +1,11 @@
 /** Collects a generator's latencies and response counts during the measurement period. */
 import { Histogram } from '../../base/histogram.ts';
 import { type LoadReport, STEP_MS } from './order.ts';
+import { REQUEST_KINDS } from './requests.ts';
+import { getDueMs, getKind } from './stamp.ts';
 
 export class LoadStats {
-  readonly #latency = new Histogram();
+  readonly #latencies = REQUEST_KINDS.map(() => new Histogram());
   readonly #steps: Uint32Array;
   readonly #fromMs: number;
   readonly #toMs: number;
@@ -22,8 +24,8 @@ export class LoadStats {
    * Records a response. Throughput counts responses that arrive within the period; latency counts requests that were
    * scheduled within it, however late they complete.
    */
-  recordResponse(due: number, now: number): void {
-    if (this.#isInPeriod(due)) this.#latency.add(Math.max(0, Math.round((now - due) * 1e6)));
+  recordResponse(stamp: number, now: number): void {
+    this.recordLatency(stamp, now);
     if (!this.#isInPeriod(now)) return;
     this.#responses++;
     // Clamp the index, because rounding can place a response at the very end of the period past the last interval.
@@ -31,9 +33,11 @@ export class LoadStats {
     this.#steps[step] = (this.#steps[step] as number) + 1;
   }
 
-  /** Records a request that never got a response, using its latency so far as a lower bound. */
-  recordPending(due: number, now: number): void {
-    if (this.#isInPeriod(due)) this.#latency.add(Math.round((now - due) * 1e6));
+  /** Records a request's latency so far, which is a lower bound if it never gets a response. */
+  recordLatency(stamp: number, now: number): void {
+    const due = getDueMs(stamp);
+    if (!this.#isInPeriod(due)) return;
+    (this.#latencies[getKind(stamp)] as Histogram).add(Math.max(0, Math.round((now - due) * 1e6)));
   }
 
   failed(error: string, now: number, requests = 1): void {
@@ -47,7 +51,7 @@ export class LoadStats {
       responses: this.#responses,
       failed: this.#failed,
       error: this.#error,
-      latency: this.#latency,
+      latencies: this.#latencies,
       steps: this.#steps,
       busy,
     };

@@ -49,8 +49,8 @@ export interface LoadReport {
   readonly failed: number;
   /** The error of the first failed request, if any. */
   readonly error: string | undefined;
-  /** The latencies from scheduled time to response, in ns. */
-  readonly latency: Pick<Histogram, 'counts' | 'count' | 'max'>;
+  /** The latencies from scheduled time to response, in ns, for each of `REQUEST_KINDS`. */
+  readonly latencies: readonly Pick<Histogram, 'counts' | 'count' | 'max'>[];
   /** The number of responses in each interval of `STEP_MS`. */
   readonly steps: Uint32Array;
   /** The generator's event-loop utilization, from 0 to 1. */

@@ -12,6 +12,10 @@ export const RMW = 2;
 /** A write that creates a key before the measurement. */
 export const ADD = 3;
 
+/** The names of the kinds that are measured, in the order of their numbers. */
+export const REQUEST_KINDS = ['read', 'write', 'rmw'] as const;
+export type RequestKind = (typeof REQUEST_KINDS)[number];
+
 export interface Requests {
   /** The kind of each request: `READ`, `WRITE`, `RMW` or `ADD`. */
   readonly kinds: Uint8Array;

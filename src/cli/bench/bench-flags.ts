@@ -32,11 +32,8 @@ export async function buildBenchPlan(flags: BenchFlags): Promise<BenchPlan> {
   return { subjects, nodes, loads, rounds: resolveRounds(flags) };
 }
 
-/**
- * The protocols that the Hermes paper compares. ZAB appears twice: with stale local reads, as in the paper, and with
- * linearizable reads.
- */
-const PAPER_PROTOCOLS = 'hermes,craq,zab:local,zab';
+/** The protocols that the Hermes paper compares. As there, ZAB's reads are local and may be stale. */
+const PAPER_PROTOCOLS = 'hermes,craq,zab:local';
 /** The flags whose values `--figures` varies. */
 const VARIED_FLAGS = 'nodes writes rmws ycsb request-file key-dist rate crash'.split(
   ' ',

@@ -8,6 +8,7 @@ import { crashes, estimateCrashesMs } from '../../bench/crash.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import { estimateFiguresMs, paperFigures } from '../../bench/paper-figures.ts';
 import type { BenchContext } from '../../bench/lab.ts';
+import { simulatePaperFigures } from '../../bench/simulated/simulate-paper-figures.ts';
 import type { Load } from '../../bench/turn.ts';
 import { estimateWanMs, wanFigures } from '../../bench/wan/wan-figures.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
@@ -27,7 +28,7 @@ interface Work {
   readonly limitsCpu: boolean;
   run(
     context: BenchContext,
-  ): Promise<Partial<Pick<BenchDocument, 'rows' | 'crashes' | 'wan' | 'missing'>>>;
+  ): Promise<Partial<Pick<BenchDocument, 'rows' | 'crashes' | 'simulated' | 'wan' | 'missing'>>>;
 }
 
 export async function runBenchSession(flags: BenchFlags, view: BenchView): Promise<BenchDocument> {
@@ -68,10 +69,16 @@ async function planWork(flags: BenchFlags): Promise<Work> {
   if (flags.figures !== undefined) {
     const plan = await buildFiguresPlan(flags);
     const limitsCpu = plan.load.cores !== undefined;
+    // The paper has no regions, so such results get the ordinary page and are not compared with it.
+    const isComparable = plan.load.regions === undefined;
     return {
-      ms: estimateFiguresMs(plan),
+      ms: estimateFiguresMs(plan) + (isComparable ? SIMULATION_MS : 0),
       limitsCpu,
-      run: (context) => paperFigures(plan, context),
+      // The simulation ends first, because it would take a core from the replicas.
+      run: async (context) => ({
+        ...(isComparable && { simulated: await simulatePaperFigures(context) }),
+        ...(await paperFigures(plan, context)),
+      }),
     };
   }
   const plan = await buildBenchPlan(flags);
@@ -97,6 +104,7 @@ async function planWork(flags: BenchFlags): Promise<Work> {
   };
 }
 
+const SIMULATION_MS = 60_000;
 const CRASH_MS = 8_000;
 const CRASH_ROUNDS = 3;
 

@@ -76,7 +76,7 @@ export const BENCH_FLAGS = {
   figures: Flags.option({
     options: ['paper', 'wan'] as const,
     description:
-      'paper reproduces the figures of the Hermes paper; wan compares the latency of all protocols across regions',
+      'paper simulates and measures Figures 5 to 9 of the Hermes paper, and compares them with it; wan compares the latency of all protocols across regions',
   })(),
   runtime: Flags.option({
     options: ['sim', 'process'] as const,

@@ -1,8 +1,7 @@
 /** Builds the charts of a benchmark, one for each parameter that varied while the others were constant. */
-import type { Crash } from '../../bench/crash.ts';
+import { type Crash, throughputOverTime } from '../../bench/crash.ts';
 import { formatDistribution } from '../../bench/mix.ts';
-import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
-import { loadKey, throughputRatio } from '../../bench/ratio.ts';
+import { loadKey } from '../../bench/ratio.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 import { type Chart, type Point, type Series, seriesColor } from '../charts/line-chart.ts';
 
@@ -20,15 +19,13 @@ interface Axis {
 const keysText = ({ mix }: Row): string =>
   mix.chosen === 'uniform' ? 'uniform keys' : `${formatDistribution(mix.chosen)} keys`;
 
-const OVER_WRITES: Axis = {
-  name: 'writes (%)',
-  of: ({ mix }) => mix.writes,
-  without: (row) => ({ ...row, mix: { ...row.mix, writes: 0 } }),
-  title: (row) => `${row.nodes} replicas, ${keysText(row)}`,
-};
-
 const AXES: readonly Axis[] = [
-  OVER_WRITES,
+  {
+    name: 'writes (%)',
+    of: ({ mix }) => mix.writes,
+    without: (row) => ({ ...row, mix: { ...row.mix, writes: 0 } }),
+    title: (row) => `${row.nodes} replicas, ${keysText(row)}`,
+  },
   {
     name: 'replicas',
     across: true,
@@ -96,50 +93,15 @@ function latency(rows: readonly Row[], title: string, of: (row: Row) => Spread):
   );
 }
 
-/** Builds the charts of Hermes's throughput relative to other protocols, as measured and as published. */
-export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
-  const closedLoopRows = rows.filter(({ rate }) => rate === null);
-  const key = (row: Row): string => `${row.session} ${loadKey(OVER_WRITES.without(row))}`;
-  return groups(closedLoopRows, key).flatMap((group) => {
-    const hermes = group.filter(({ store }) => store === 'hermes');
-    const series = PAPER_RIVALS.flatMap((competitor, i): Series[] => {
-      const pairs = hermes.flatMap((hermesRow) => {
-        const other = group.find(
-          (row) => row.store === competitor && loadKey(row) === loadKey(hermesRow),
-        );
-        const ratio = other && throughputRatio(hermesRow, other);
-        const paper = paperRatio(competitor, hermesRow);
-        return ratio === undefined || paper === undefined ? [] : [{ own: hermesRow, ratio, paper }];
-      });
-      if (pairs.length < 2) return [];
-      const measured = pairs.map(({ own: row, ratio }) => point(row.mix.writes, ratio));
-      const published = pairs.map(({ own: row, paper }) => ({ x: row.mix.writes, y: paper }));
-      const color = seriesColor(i + 1);
-      return [
-        { name: competitor, color, shape: i + 1, line: 'plain', points: sorted(measured) },
-        { name: `${competitor}, paper`, color, line: 'dashed', points: sorted(published) },
-      ];
-    });
-    if (series.length === 0) return [];
-    const title = `Hermes relative to others: ${OVER_WRITES.title(group[0] as Row)}`;
-    return [{ title, x: OVER_WRITES.name, y: 'throughput ratio', series, end: 'steps' }];
-  });
-}
-
-/** The number of measurement intervals per chart point. */
-const BIN = 5;
-
 export function crashCharts(crashes: readonly Crash[]): readonly Chart[] {
   const label = storeLabeler(crashes);
   return crashes.map((crash, i) => {
-    const { victim, steps, stepMs, killedMs, revivedMs } = crash;
+    const { victim, killedMs, revivedMs } = crash;
     const store = label(crash);
-    const points = Array.from({ length: Math.floor(steps.length / BIN) }, (_, bin) => {
-      const responses = steps
-        .slice(bin * BIN, (bin + 1) * BIN)
-        .reduce((sum, each) => sum + each, 0);
-      return { x: (bin * BIN * stepMs) / 1000, y: (responses * 1000) / (BIN * stepMs) };
-    });
+    const points = throughputOverTime(crash).map(({ ms, perSecond }) => ({
+      x: ms / 1000,
+      y: perSecond,
+    }));
     return {
       title: `${store}: ${victim} crash`,
       x: 'seconds',
@@ -173,7 +135,7 @@ function onePerX(points: readonly Point[]): Point[] {
   return points.filter(({ x }, i) => points.findIndex((each) => each.x === x) === i);
 }
 
-function point(x: number, { median, least, most }: Spread): Point {
+export function point(x: number, { median, least, most }: Spread): Point {
   return { x, y: median, least, most };
 }
 

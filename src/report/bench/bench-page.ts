@@ -3,43 +3,50 @@ import { availableParallelism } from 'node:os';
 import { count, duration } from '../../base/format.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import type { Row } from '../../bench/row.ts';
-import { CHART_STYLE, type Chart, chart } from '../charts/line-chart.ts';
-import { type Html, html, trusted } from '../html/html.ts';
+import type { Chart } from '../charts/line-chart.ts';
+import { type Html, html } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';
-import { benchCharts, crashCharts, storeLabeler, ratioCharts } from './bench-charts.ts';
+import { benchCharts, crashCharts, storeLabeler } from './bench-charts.ts';
 import {
   LOAD_COLUMNS,
   performanceCells,
   cpuCells,
+  kindCells,
+  kindHeading,
   limitText,
+  listKinds,
   loadCells,
   UNORDERED_REMARK,
 } from './cells.ts';
+import { BENCH_STYLE, chartGrid } from './chart-grid.ts';
+import { paperSections } from './paper-sections.ts';
 import { ratioTables } from './ratio-table.ts';
-
-export const BENCH_STYLE = [
-  CHART_STYLE,
-  '.wide td{white-space:nowrap}',
-  '.charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(420px,100%),1fr));gap:8px 24px}',
-  '.charts figure{margin:8px 0}.charts figure svg{min-width:0}.charts .head{font-size:14px}',
-].join('\n');
 
 /** Returns the HTML page of a benchmark's results. */
 export function benchPage(document: BenchDocument): string {
   const { rows, crashes, missing = [] } = document;
-  const body = html`<h1>Throughput and latency benchmark</h1>
+  const isPaper = document.simulated !== undefined;
+  const otherRows = isPaper ? rows.filter(({ figures = [] }) => figures.length === 0) : rows;
+  const tables = html`${crashTable(document)} ${ratioTables(rows)} ${rowTable(rows)}`;
+  const body = html`<h1>
+      ${isPaper ? 'The figures of the Hermes paper' : 'Throughput and latency benchmark'}
+    </h1>
     ${renderConditions(document)}
     ${missing.map((text) => html`<p class="doubt">Not measured: ${text}</p>`)}
-    ${chartSection('Throughput and latency', benchCharts(rows))}
-    ${chartSection('Hermes relative to other protocols, measured and published', ratioCharts(rows), PAPER_NOTE)}
-    ${chartSection('Replica failure', crashCharts(crashes), OUTAGE_NOTE)} ${crashTable(document)}
-    ${ratioTables(rows)} ${rowTable(rows)}`;
+    ${isPaper && paperSections(document)}
+    ${chartSection('Throughput and latency', benchCharts(otherRows))}
+    ${
+      isPaper
+        ? html`<details>
+            <summary>Raw measurements, including those that were omitted</summary>
+            ${tables}
+          </details>`
+        : [chartSection('Replica failure', crashCharts(crashes), OUTAGE_NOTE), tables]
+    }`;
   return page('hermes bench', body, { style: BENCH_STYLE, script: '' });
 }
 
-const PAPER_NOTE =
-  'Dashed lines are the published results on five 20-core servers with RDMA (Katsarakis et al., ASPLOS 2020, Figures 5 and 7).';
 const OUTAGE_NOTE = 'Total throughput of all replicas.';
 
 function renderConditions({
@@ -89,12 +96,6 @@ function chartSection(title: string, charts: readonly Chart[], remark = ''): Htm
   </section>`;
 }
 
-export function chartGrid(charts: readonly Chart[]): Html {
-  return html`<div class="charts">
-    ${charts.map((each) => html`<figure>${trusted(chart({ width: 520, ...each }))}</figure>`)}
-  </div>`;
-}
-
 function crashTable({ crashes }: BenchDocument): Html | undefined {
   if (crashes.length === 0) return undefined;
   const columns = ['', 'killed', 'outage', 'ops/s before', 'ops/s while down'];
@@ -114,10 +115,12 @@ function crashTable({ crashes }: BenchDocument): Html | undefined {
 
 function rowTable(rows: readonly Row[]): Html | undefined {
   if (rows.length === 0) return undefined;
+  const kinds = listKinds(rows);
+  const latencies = ['p50', 'p99', 'p99.9', ...kinds.map(kindHeading)];
   const columns = [
     { name: 'store' },
     ...LOAD_COLUMNS,
-    ...['target/s', 'ops/s', '±', 'p50', 'p99', 'p99.9', 'CPU µs', 'busiest'].map((name) => ({
+    ...['target/s', 'ops/s', '±', ...latencies, 'CPU µs', 'busiest'].map((name) => ({
       name,
       numeric: true,
     })),
@@ -129,6 +132,7 @@ function rowTable(rows: readonly Row[]): Html | undefined {
     row.rate === null ? '' : typeof row.rate === 'number' ? count(row.rate) : row.rate,
     ...performanceCells(row),
     duration(row.latencyMs['99.9'] ?? 0),
+    ...kindCells(row, kinds),
     ...cpuCells(row),
     limitText(row),
     row.durability,
@@ -138,8 +142,8 @@ function rowTable(rows: readonly Row[]): Html | undefined {
     <h2>All measurements</h2>
     ${table(columns, lines)}
     <p class="soft">
-      CPU time is per operation, for all replicas and for the busiest one. The limit is the
-      bottleneck.
+      The latencies by kind of request are in ms. CPU time is per operation, for all replicas and
+      for the busiest one. The limit is the bottleneck.
     </p>
   </section>`;
 }

@@ -8,7 +8,16 @@ import type { Row } from '../../bench/row.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
 import { aligned } from '../text.ts';
 import { storeLabeler } from './bench-charts.ts';
-import { performanceCells, cpuCells, limitText, UNORDERED_REMARK } from './cells.ts';
+import {
+  performanceCells,
+  cpuCells,
+  kindCells,
+  kindHeading,
+  limitText,
+  listKinds,
+  UNORDERED_REMARK,
+} from './cells.ts';
+import { agreementText } from './paper-text.ts';
 import { wanText } from './wan-text.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';
 
@@ -24,6 +33,7 @@ export function benchText(document: BenchDocument): string {
     ]),
     ...(wan === undefined ? [] : wanText(wan)),
     ...crashText(crashes),
+    ...agreementText(document),
     ...remarks(rows),
     ...missing.map((text) => `Not measured: ${text}`),
     ...(!(wan && isSimulated(wan)) && loadBefore > availableParallelism() / 2
@@ -54,15 +64,19 @@ function formatHeading({ nodes, mix, clients, depth, rate, cores, regions }: Row
 }
 
 function table(rows: readonly Row[]): string[] {
-  const head = ['', 'ops/s', '', 'p50', 'p99', 'CPU µs', 'limit', 'durability'];
+  const kinds = listKinds(rows);
+  const numeric = ['ops/s', '', 'p50', 'p99', ...kinds.map(kindHeading), 'CPU µs'];
+  const head = ['', ...numeric, 'limit', 'durability'];
   const cells = rows.map((row) => [
     row.store,
     ...performanceCells(row),
+    ...kindCells(row, kinds),
     cpuCells(row)[0],
     limitText(row),
     row.durability,
   ]);
-  return aligned([head, ...cells], [1, 2, 3, 4, 5]).map((line) => `  ${line}`);
+  const numericColumns = numeric.map((_, i) => i + 1);
+  return aligned([head, ...cells], numericColumns).map((line) => `  ${line}`);
 }
 
 function remarks(rows: readonly Row[]): string[] {

@@ -1,5 +1,6 @@
 /** Formats benchmark rows as table cells. */
 import { count, duration } from '../../base/format.ts';
+import { REQUEST_KINDS, type RequestKind } from '../../bench/load/requests.ts';
 import { formatDistribution } from '../../bench/mix.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 
@@ -22,6 +23,24 @@ export function loadCells({ nodes, mix, clients, depth }: Row): string[] {
 export function performanceCells({ perSecond, p50Ms, p99Ms }: Row): string[] {
   const rate = count(Math.round(perSecond.median));
   return [rate, spreadText(perSecond), duration(p50Ms.median), duration(p99Ms.median)];
+}
+
+/** Returns the kinds of request that the rows have measured separately. */
+export function listKinds(rows: readonly Row[]): RequestKind[] {
+  return REQUEST_KINDS.filter((kind) => rows.some(({ byKind }) => byKind?.[kind] !== undefined));
+}
+
+/** Formats the p50 and p99 latencies of each kind in ms, such as `0.12/3.4`. */
+export function kindCells({ byKind }: Row, kinds: readonly RequestKind[]): string[] {
+  const format = ({ median }: Spread): number => Number(median.toPrecision(median < 100 ? 2 : 3));
+  return kinds.map((kind) => {
+    const latency = byKind?.[kind];
+    return latency === undefined ? '' : `${format(latency.p50Ms)}/${format(latency.p99Ms)}`;
+  });
+}
+
+export function kindHeading(kind: RequestKind): string {
+  return `${kind} p50/p99`;
 }
 
 /** Formats the CPU time per response, for all replicas and for the busiest. */

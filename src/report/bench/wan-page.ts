@@ -7,7 +7,7 @@ import { type Chart, seriesColor } from '../charts/line-chart.ts';
 import { type Html, html } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';
-import { BENCH_STYLE, chartGrid } from './bench-page.ts';
+import { BENCH_STYLE, chartGrid } from './chart-grid.ts';
 import {
   describeSetup,
   formatCell,

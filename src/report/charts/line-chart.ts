@@ -24,7 +24,7 @@ export interface Series {
   readonly color: string;
   /** The index of the marker shape. If it is undefined, only the line is drawn. */
   readonly shape?: number;
-  /** How to join the points. `dashed` marks data that was not measured locally. */
+  /** How to join the points. `dashed` distinguishes two series of one colour. */
   readonly line?: 'plain' | 'dashed';
   readonly points: readonly Point[];
 }
@@ -41,8 +41,8 @@ export interface Chart {
   readonly end?: number | 'steps';
   /** With `steps`, the label of each x value, which is then an index into this list. */
   readonly stepLabels?: readonly string[];
-  /** Whether the y axis is logarithmic and in ms. Otherwise it is linear from 0. */
-  readonly latencies?: true;
+  /** Whether the y axis is logarithmic, and in ms unless this says otherwise. By default, it is linear from 0. */
+  readonly latencies?: true | 'µs';
   /** The limit of a linear y axis. Larger values are drawn at its top, whose label says so. */
   readonly maxY?: number;
   readonly width?: number;
@@ -107,7 +107,7 @@ export function chart(of: Chart, style = ''): string {
   const { title, series, faults = [], width = WIDTH } = of;
   const right = width - RIGHT;
   const [x, columns] = xScale(of, right);
-  const [y, rows] = of.latencies === true ? latencyScale(series) : countScale(of);
+  const [y, rows] = of.latencies === undefined ? countScale(of) : latencyScale(of);
   const legend = layOutLegend(series, right);
   const height = BASE + 56 + LEGEND_ROW * (1 + Math.max(0, ...legend.map(({ row }) => row)));
   const hasFewPoints = series.reduce((sum, { points }) => sum + points.length, 0) < FEW_POINTS;
@@ -129,7 +129,7 @@ export function chart(of: Chart, style = ''): string {
     ...legend.flatMap(({ of, at, row }) => [
       stroke(
         of,
-        of.line === 'dashed' ? 'mark dashed' : 'mark',
+        of.line === 'dashed' && of.shape === undefined ? 'mark dashed' : 'mark',
         `M${at} ${BASE + 54 + row * LEGEND_ROW}${markerPath(of, hasFewPoints)}`,
       ),
       `<text x="${at + 9}" y="${BASE + 58 + row * LEGEND_ROW}">${escapeXml(of.name)}</text>`,
@@ -175,7 +175,7 @@ function countScale({ series, maxY = Infinity }: Chart): Scale {
 }
 
 /** Returns a logarithmic scale between the powers of ten that enclose all values. */
-function latencyScale(series: readonly Series[]): Scale {
+function latencyScale({ series, latencies }: Chart): Scale {
   const [least, most] = valueRange(series);
   const from = Math.max(-2, Math.floor(Math.log10(Math.min(least, 1000))));
   const to = Math.max(from + 1, Math.ceil(Math.log10(Math.max(most, 0.01))));
@@ -185,7 +185,8 @@ function latencyScale(series: readonly Series[]): Scale {
   const values = Array.from({ length: to - from }, (_, i) =>
     tickDigits.map((digit) => digit * 10 ** (from + i)),
   );
-  return [y, [...values.flat(), 10 ** to].map((ms) => [y(ms), duration(ms)])];
+  const format = latencies === 'µs' ? formatCompact : duration;
+  return [y, [...values.flat(), 10 ** to].map((value) => [y(value), format(value)])];
 }
 
 /** Returns the lowest and highest values, including error bars. */
