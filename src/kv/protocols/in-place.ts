@@ -36,7 +36,9 @@ export function createInPlaceReads<S>(
   return {
     prefetch(s, inputs) {
       const keys = getKeys(s);
-      for (const input of inputs) {
+      // An iterator would allocate until this function is optimized.
+      for (let i = 0; i < inputs.length; i++) {
+        const input = inputs[i]!;
         if (input.kind !== 'request' || input.command.f !== 'get') continue;
         if (typeof input.command.key !== 'string') keys.expect(input.command.key);
       }
