@@ -1,6 +1,25 @@
-/** The reasons why the simulated figures differ from those of the paper. */
+/** The reasons why the simulated figures differ from those of the paper. docs/store/simulator.md has the experiments. */
 import type { SimulatedRow } from './results.ts';
 
 export const SIMULATED_EXPLANATIONS: Partial<Record<SimulatedRow['figure'], string>> = {
-  '5a': 'With one core per node and saturated cores, only the CPU time per request matters, and the three protocols need a similar amount.',
+  '5a':
+    'These clients saturate every core, so throughput depends on the CPU time of a write, which is similar for Hermes and CRAQ, and not on its latency; Figure 6a shows Hermes ahead with fewer requests in flight. ' +
+    "The authors' CRAQ also sends messages for flow control, which ours leaves to TCP. " +
+    "Our ZAB batches its acknowledgements and runs on one core, so the model has no cost for ordering writes across many threads, and does not reproduce the paper's gap to ZAB.",
+  '5b':
+    'Skew slows CRAQ, because reads of a key that is being written must query the tail, and it lets Hermes coalesce writes to the same key. ' +
+    'Both effects are smaller than in the paper, whose servers read a popular key several times faster than others and have many more threads that compete for it. ' +
+    'ZAB is unaffected, because its reads may be stale and never wait.',
+  '6a':
+    'The 99th percentile is the latency of a write, which takes one round trip in Hermes, two from a ZAB follower, and a pass along the chain in CRAQ. ' +
+    'Near saturation, every message also waits for a core, and all three reach a similar peak, as in Figure 5a.',
+  '6b':
+    "The clients offer somewhat less than CRAQ's peak throughput, whereas the paper uses the peak itself. " +
+    'The peaks of Hermes and CRAQ are close here, so at that load the latencies of both would be mostly queueing.',
+  '6c':
+    'A read of a key that is being written waits for up to one round trip: for the validation in Hermes, and for the tail in CRAQ. ' +
+    "CRAQ's slowest reads are much slower in the paper, which runs it at its peak throughput, where the queries wait for a saturated tail.",
+  '7':
+    'Each added node serves reads, but also processes every write, so more nodes help most when writes are rare, and they overload the ZAB leader when writes are frequent. ' +
+    'Unlike in the paper, CRAQ keeps up with Hermes, because a longer chain adds latency but no work per node, and these clients keep enough requests in flight to hide that latency.',
 };

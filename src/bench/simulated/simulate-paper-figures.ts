@@ -5,7 +5,7 @@ import type { SimulatedResults, SimulatedRow } from './results.ts';
 import { type CostModel, type SimulatedLoad, simulateLoad } from './simulate-load.ts';
 
 /** The CPU costs are those of real Hermes replicas. docs/store/simulator.md gives the measurement. */
-export const COSTS: CostModel = { requestUs: 1.5, messageUs: 0.5, linkUs: 25 };
+export const COSTS: CostModel = { requestUs: 2, messageUs: 0.5, linkUs: 25 };
 
 const STORES = ['hermes', 'craq', 'zab:local'] as const;
 const WRITES = [0, 1, 5, 20, 50, 75, 100];
