@@ -43,6 +43,9 @@ test('omits a ratio and its points if the rounds differ by more than the effect'
     outcome: 'omitted',
     points: [],
   });
+  expect(evaluateLead([140, 140, 140], [100, 0, 100]).findings).toMatchObject([
+    { outcome: 'omitted' },
+  ]);
   expect(evaluateLead([140], [100])).toMatchObject({ outcome: 'omitted', points: [] });
 });
 

@@ -77,12 +77,19 @@ export const OUTAGE: Ratio = {
 
 /** Interleaved rounds are divided in pairs. Otherwise, any round could have been compared with any other. */
 function divide(at: string, over?: FigurePoint, under?: FigurePoint): Comparison[] {
-  if (over === undefined || under === undefined || over.y.least * under.y.least === 0) return [];
+  if (over === undefined || under === undefined) return [];
   const isPaired = over.group === under.group && over.y.all.length === under.y.all.length;
   const ratios = over.y.all.flatMap((y, round) =>
-    (isPaired ? under.y.all.slice(round, round + 1) : under.y.all).map((divisor) => y / divisor),
+    (isPaired ? under.y.all.slice(round, round + 1) : under.y.all).map(
+      (divisor) => nonZero(y) / nonZero(divisor),
+    ),
   );
   return [{ at, value: computeSpread(ratios), points: [over, under] }];
+}
+
+/** A round without any response counts as one request per second, so that it shows up as noise. */
+function nonZero(y: number): number {
+  return y === 0 ? 1 : y;
 }
 
 function select(points: readonly FigurePoint[], name: string): FigurePoint[] {

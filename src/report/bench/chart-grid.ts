@@ -4,8 +4,10 @@ import { type Html, html, trusted } from '../html/html.ts';
 
 export const BENCH_STYLE = [
   CHART_STYLE,
-  '.wide td{white-space:nowrap}.verdict{font-weight:600}',
+  '.wide td{white-space:nowrap}',
   '.charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(420px,100%),1fr));gap:8px 24px}',
+  // A figure whose measurement was omitted has one chart, which must not grow to the full width.
+  '[id^=figure-] .charts{grid-template-columns:repeat(auto-fill,minmax(min(420px,100%),1fr))}',
   '.charts figure{margin:8px 0}.charts figure svg{min-width:0}.charts .head{font-size:14px}',
 ].join('\n');
 

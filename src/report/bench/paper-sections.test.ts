@@ -70,7 +70,7 @@ test('says why a noisy figure is omitted, in the page and in the text', () => {
   expect(listCharts(section)).not.toContain('Measured');
   expect(section).toContain('(0.90–2.0)');
   for (const text of [section, benchText(document)])
-    expect(text).toContain('Measured: omitted. Of 1 ratio, 1 varied more between rounds');
+    expect(text).toContain('Measured: omitted. Of 1 ratio, 1 did not exceed the noise');
   expect(getSection(document, '8')).toContain('This figure was not measured.');
 });
 

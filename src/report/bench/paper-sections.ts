@@ -47,7 +47,8 @@ export function paperSections(document: BenchDocument): Html {
         Only ratios are compared. A ratio matches (✔) if it has the paper's direction and is within
         a factor of ${TOLERANCE} of the paper's, or reaches the paper's lower bound. Otherwise, it
         differs in size (~) or in direction (✘). A measured ratio is omitted, with its points, if
-        its rounds differ by a larger factor than the effect that it shows.
+        its rounds differ by a larger factor than the effect that it shows, or if it has only one
+        round. Parentheses give the range of the rounds.
       </p>
     </section>
     ${FIGURES.map((figure) => renderFigure(figure, document))}`;
@@ -58,7 +59,7 @@ function renderFigure(figure: Figure, document: BenchDocument): Html {
   const messages = messagePoints(figure, document);
   const charts = [
     buildChart(figure, 'Published', figure.published),
-    ...evaluations.map(({ source, points }) => buildChart(figure, capitalize(source), points)),
+    ...evaluations.map((evaluation) => buildResultChart(figure, evaluation)),
     buildChart(
       { ...figure, y: 'throughput' },
       'Simulated: messages at the busiest node',
@@ -80,8 +81,15 @@ function renderFigure(figure: Figure, document: BenchDocument): Html {
 function renderAgreement({ name }: Figure, evaluation: Evaluation): Html {
   const { outcome, source } = evaluation;
   const explanation = outcome === 'agrees' ? undefined : EXPLANATIONS[source][name];
-  return html`<p class="verdict ${STYLES[outcome][0]}">${describeAgreement(evaluation)}</p>
+  return html`<p class="${STYLES[outcome][0]}">${describeAgreement(evaluation)}</p>
     ${explanation !== undefined && html`<p class="soft">${explanation}</p>`}`;
+}
+
+function buildResultChart(figure: Figure, { source, points, findings }: Evaluation): Chart {
+  const chart = buildChart(figure, capitalize(source), points);
+  if (findings.every(({ outcome }) => outcome !== 'omitted')) return chart;
+  // A line would suggest values for the omitted points.
+  return { ...chart, series: chart.series.map(({ line: _, ...series }) => series) };
 }
 
 function buildChart(
@@ -106,6 +114,8 @@ function buildChart(
 }
 
 const STORE_ORDER = ['hermes', 'craq', 'zab'];
+/** The markers of each store's solid and dashed series. */
+const SHAPES = [2, 0, 4, 1, 3, 5];
 
 /** A store has one colour on the whole page, except for its reads. A second series of the same colour is dashed. */
 function styleSeries(figure: Figure, name: string): Omit<Series, 'name' | 'points'> {
@@ -113,7 +123,11 @@ function styleSeries(figure: Figure, name: string): Omit<Series, 'name' | 'point
   const color = seriesColor(name.includes('read') ? STORE_ORDER.length + store : store);
   if (figure.name === '9') return { color, line: 'plain' };
   const isDashed = /p99|20 %/.test(name);
-  return { color, shape: isDashed ? 3 : 2, line: isDashed ? 'dashed' : 'plain' };
+  return {
+    color,
+    shape: SHAPES[2 * store + Number(isDashed)] ?? 0,
+    line: isDashed ? 'dashed' : 'plain',
+  };
 }
 
 /** Renders one column for each place in the figure, and one row for each ratio and source. */
@@ -150,7 +164,7 @@ function ratioTable(figure: Figure, evaluations: readonly Evaluation[]): Html {
 function renderFinding({ outcome, value: { median, least, most, all } }: Finding): Html {
   const [name, sign] = STYLES[outcome];
   const range =
-    all.length > 1 && html` <span class="soft">(${formatRatio(least)}–${formatRatio(most)})</span>`;
+    all.length > 1 && html`<div class="soft">(${formatRatio(least)}–${formatRatio(most)})</div>`;
   return html`<span class="${name}">${sign} ${outcome !== 'omitted' && formatRatio(median)}</span
     >${range}`;
 }

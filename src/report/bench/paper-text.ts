@@ -18,7 +18,7 @@ const COUNTED: Readonly<Record<Outcome, string>> = {
   agrees: "matched the paper's",
   direction: 'differed only in size',
   disagrees: 'differed in direction',
-  omitted: 'varied more between rounds than the effect, or had only one round',
+  omitted: 'did not exceed the noise (omitted)',
 };
 
 /** Evaluates the sources that have results for a figure. */
