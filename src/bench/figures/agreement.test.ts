@@ -27,6 +27,7 @@ test.each([
   [170, 'agrees'],
   [180, 'direction'],
   [105, 'direction'],
+  [101, 'disagrees'],
   [95, 'disagrees'],
 ])("a throughput of %d against 100 is compared with the paper's 1.4: %s", (hermes, outcome) => {
   expect(evaluateLead([hermes], [100], 'simulated').outcome).toBe(outcome);
@@ -46,6 +47,7 @@ test('omits a ratio and its points if the rounds differ by more than the effect'
   expect(evaluateLead([140, 140, 140], [100, 0, 100]).findings).toMatchObject([
     { outcome: 'omitted' },
   ]);
+  expect(evaluateLead([250, 9000], [100, 1]).outcome).toBe('omitted');
   expect(evaluateLead([140], [100])).toMatchObject({ outcome: 'omitted', points: [] });
 });
 

@@ -1,5 +1,5 @@
 /** The two rules of the paper's figures: which measurements are published, and whether they agree with the paper. */
-import type { Spread } from '../row.ts';
+import { median, type Spread } from '../row.ts';
 import type { Figure } from './figures.ts';
 import type { Comparison, FigurePoint, Ratio } from './ratios.ts';
 
@@ -24,6 +24,8 @@ export interface Evaluation {
 
 /** The factor by which a ratio may differ from the paper's. */
 export const TOLERANCE = 1.25;
+/** The factor below which neither side leads. */
+export const TIE = 1.03;
 const WORST_FIRST = ['disagrees', 'direction', 'agrees'] as const;
 
 export function evaluate(
@@ -78,14 +80,16 @@ function compareWithPaper(
   value: number,
   expected: number,
 ): Outcome {
-  const hasSameDirection = Math.sign(value - neutral) === Math.sign(expected - neutral);
+  const direction = (x: number): number => (factor(x, neutral) < TIE ? 0 : Math.sign(x - neutral));
+  const hasSameDirection = direction(value) === direction(expected);
   const isClose = atLeast === undefined ? factor(value, expected) <= TOLERANCE : value >= atLeast;
   if (isClose && (hasSameDirection || expected === neutral)) return 'agrees';
   return hasSameDirection ? 'direction' : 'disagrees';
 }
 
-function effect({ neutral = 1 }: Ratio, { median }: Spread): number {
-  return factor(median, neutral);
+/** Takes the median of the logarithms, because one outlier would dominate the mean of two middle rounds. */
+function effect({ neutral = 1 }: Ratio, { all }: Spread): number {
+  return factor(Math.exp(median(all.map(Math.log))), neutral);
 }
 
 /** Returns the larger number divided by the smaller. */

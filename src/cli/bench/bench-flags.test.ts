@@ -93,7 +93,7 @@ test.each<[Partial<BenchFlags>, string]>([
 
 test('--figures selects the protocols of the paper and rejects flags that it varies', async () => {
   const plan = await buildFiguresPlan({ ...defaults, quick: true });
-  expect(plan.subjects.map(({ name }) => name)).toEqual(['hermes', 'craq', 'zab:local', 'zab']);
+  expect(plan.subjects.map(({ name }) => name)).toEqual(['hermes', 'craq', 'zab:local']);
   expect(plan.rounds).toBe(3);
   await expect(buildFiguresPlan({ ...defaults, writes: '5' })).rejects.toThrow(
     'with --writes, which it varies itself',

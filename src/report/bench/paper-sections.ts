@@ -5,6 +5,7 @@ import {
   type Evaluation,
   type Finding,
   type Outcome,
+  TIE,
   TOLERANCE,
 } from '../../bench/figures/agreement.ts';
 import { MEASURED_EXPLANATIONS } from '../../bench/figures/explanations.ts';
@@ -46,9 +47,9 @@ export function paperSections(document: BenchDocument): Html {
       <p>
         Only ratios are compared. A ratio matches (✔) if it has the paper's direction and is within
         a factor of ${TOLERANCE} of the paper's, or reaches the paper's lower bound. Otherwise, it
-        differs in size (~) or in direction (✘). A measured ratio is omitted, with its points, if
-        its rounds differ by a larger factor than the effect that it shows, or if it has only one
-        round. Parentheses give the range of the rounds.
+        differs in size (~) or in direction (✘), and a lead below ${TIE} is a tie. A measured ratio
+        is omitted, with its points, if its rounds differ by a larger factor than the effect that it
+        shows, or if it has only one round. Parentheses give the range of the rounds.
       </p>
     </section>
     ${FIGURES.map((figure) => renderFigure(figure, document))}`;
