@@ -78,7 +78,8 @@ export class Lab {
         const { makeGroup, signal } = this.context;
         const store = await Store.open(subject, { nodes, timeScale, regions }, makeGroup, signal);
         stores.push(store);
-        await this.#prepare(store, load);
+        await fillStore(store, load, this.#generators, signal);
+        await this.warmUp(store, load);
       }
       return await work(stores);
     } finally {
@@ -125,9 +126,8 @@ export class Lab {
     );
   }
 
-  /** Loads the keys and applies an unthrottled load once, to warm up the store's JIT compiler. */
-  async #prepare(store: Store, load: Load): Promise<void> {
-    await fillStore(store, load, this.#generators, this.context.signal);
+  /** Applies a load once without a CPU limit, because the store's JIT compiler would use up a small share. */
+  async warmUp(store: Store, load: Load): Promise<void> {
     const measureMs = store.subject.warmUpMs;
     const unthrottled = { cores: undefined, rate: undefined, warmMs: 0, measureMs };
     await this.turn(store, { ...load, ...unthrottled });

@@ -50,6 +50,7 @@ export function estimateFiguresMs({ subjects, others, load, rounds }: FiguresPla
   const crashMs = estimateSetupMs(hermes) + hermes.length * estimateMeasurementMs(CRASH);
   return (
     (1 + SIZES.length) * estimateSetupMs(subjects) +
+    subjects.reduce((sum, { warmUpMs }) => sum + warmUpMs, 0) +
     subjects.length * (loads * rowMs + probeMs) +
     subjects.filter(hasLatencyFigure).length * sweep * (rowMs + probeMs) +
     hermes.length * VALUE_SIZES.length * rowMs +
@@ -108,6 +109,9 @@ class Experiments {
   }
 
   async #measureFiveReplicas(stores: readonly Store[]): Promise<void> {
+    // Conflicts run code that the base load hardly reaches.
+    for (const store of stores)
+      await this.#lab.warmUp(store, this.#withMix({ writes: 20, chosen: 0.99 }));
     for (const writes of WRITE_RATIOS) {
       const figures: FigureName[] = SCALING_WRITES.includes(writes) ? ['5a', '7'] : ['5a'];
       await this.#measure(figures, stores, this.#withMix({ writes }));

@@ -5,7 +5,8 @@ export const SIMULATED_EXPLANATIONS: Partial<Record<SimulatedRow['figure'], stri
   '5a':
     'These clients saturate every core, so throughput depends on the CPU time of a write, which is similar for Hermes and CRAQ, and not on its latency; Figure 6a shows Hermes ahead with fewer requests in flight. ' +
     "The authors' CRAQ also sends messages for flow control, which ours leaves to TCP. " +
-    "Our ZAB batches its acknowledgements and runs on one core, so the model has no cost for ordering writes across many threads, and does not reproduce the paper's gap to ZAB.",
+    "The paper's ZAB completes about 15 million writes per second at every write ratio from 20 % up, which points to a serial stage: ZAB orders all writes, whereas the 20 threads of a Hermes server write independently. " +
+    'A node with one core is serial in every protocol, so the model cannot show that gap.',
   '5b':
     'Skew slows CRAQ, because reads of a key that is being written must query the tail, and it lets Hermes coalesce writes to the same key. ' +
     'Both effects are smaller than in the paper, whose servers read a popular key several times faster than others and have many more threads that compete for it. ' +
