@@ -6,11 +6,11 @@ import { type Word, WORDS } from '../../src/base/words.ts';
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
-    'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
+    'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
   '[Concepts](../guides/concepts.md)': 'anomaly, inconclusive, linearizable, signature, wasted',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'bridge, clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
+    'bridge, clock, corrupt, delete, disconnect, disk, effective, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
   '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
@@ -33,8 +33,8 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
     'action, always, assertion, custom, eventually, http, no-recovery, observation, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
-    'ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown',
-  '[Workloads](workloads.md)': 'mutex, workload',
+    'ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown',
+  '[Workloads](workloads.md)': 'damaged-value, mutex, workload',
 };
 
 const INTRODUCTION = `# Glossary
