@@ -94,4 +94,7 @@ test('the brief coverage keeps only the gaps that the user can close', () => {
     '1 of 2 recurring requests disturbed',
     'not covered: the connections that use TLS',
   ]);
+  expect(describeCoverage(coverage, false, true)).toEqual([
+    'not covered: the connections that use TLS',
+  ]);
 });

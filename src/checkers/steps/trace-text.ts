@@ -146,12 +146,15 @@ export function describeCoverage(
   ];
   return [
     ...covered,
-    ...describeRequests(coverage),
+    ...describeRequests(coverage, listsRequests || !isBrief),
     ...omissions.map((gap) => `not covered: ${gap}`),
   ];
 }
 
-function describeRequests({ requests, traps, isReplay }: Coverage): string[] {
+function describeRequests(
+  { requests, traps, isReplay }: Coverage,
+  countsRequests: boolean,
+): string[] {
   const { total = 0, undisturbed = [] } = requests ?? {};
   const { resets = 0, kills = 0 } = traps ?? {};
   const faults = [
@@ -160,7 +163,8 @@ function describeRequests({ requests, traps, isReplay }: Coverage): string[] {
   ].filter((each) => each !== false);
   return [
     faults.length > 0 && `${joinList(faults)} by traps`,
-    total > 0 &&
+    countsRequests &&
+      total > 0 &&
       !isReplay &&
       `${count(total - undisturbed.length)} of ${plural(total, 'recurring request')} disturbed`,
   ].filter((line) => line !== false);

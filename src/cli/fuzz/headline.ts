@@ -31,7 +31,9 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
     seeds,
     isLibrary(plan)
       ? 'a library'
-      : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
+      : plan.services?.processes && !plan.exact
+        ? `${system}, ${plural(plan.services.processes.ports.length, 'process', 'processes')}`
+        : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
     ...(plan.suite?.mode === 'commands'
       ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
       : (plan.comparison ?? plan.steps)?.isAlone
