@@ -111,3 +111,10 @@ test('reports unmatched rows and a different machine', () => {
   });
   expect(compare(before, { ...before, rows: [] }).valid).toBe('unknown');
 });
+
+test('pairs repeated measurements of a load in order', () => {
+  const once = measurement('a', 2);
+  const twice = { ...once, rows: [...once.rows, ...measurement('b', 2, () => 2).rows] };
+  expect(compare(twice, twice)).toMatchObject({ valid: true, unmatched: 0 });
+  expect(compare(twice, once)).toMatchObject({ valid: true, unmatched: once.rows.length });
+});

@@ -33,8 +33,10 @@ const FALSE_POSITIVE_RATE = 0.02;
 const MIN_CHANGE = 0.03;
 
 export function compare(before: BenchDocument, after: BenchDocument): Comparison {
+  // Two figures of the paper may measure the same load, so equal keys are paired in order.
+  const unpaired = Map.groupBy(after.rows, rowKey);
   const pairs = before.rows.flatMap((row) => {
-    const matchingRow = after.rows.find((other) => rowKey(other) === rowKey(row));
+    const matchingRow = unpaired.get(rowKey(row))?.shift();
     return matchingRow === undefined ? [] : [[row, matchingRow] as const];
   });
   const metrics = pairs.flatMap(([one, other]) =>
