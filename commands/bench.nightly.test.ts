@@ -63,7 +63,7 @@ test('--figures paper simulates and measures every figure, and writes a section 
   expect(text.match(/id="figure-/g)).toHaveLength(8);
   expect(text.match(/Simulated: (agrees|disagrees|has)/g)).toHaveLength(6);
   // One round gives no estimate of the noise, so nothing measured is published.
-  expect(text).toContain('Measured: omitted');
+  expect(text).toContain('Measured: inconclusive');
   expect(text).not.toContain('<title>Measured</title>');
   expect(leftoverProcesses(child.pid)).toEqual([]);
 }, 600_000);

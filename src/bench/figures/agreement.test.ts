@@ -106,3 +106,20 @@ test.each([
   ]);
   expect(findings).toMatchObject([{ value: { median: ratio }, outcome }]);
 });
+
+test('a figure does not agree if an omitted ratio differs from the paper', () => {
+  const evaluateWith = (hermes: number[]) =>
+    evaluate(getFigure('5a'), 'measured', [
+      point('hermes', 20, [140, 140]),
+      point('craq', 20, [100, 100]),
+      point('hermes', 50, hermes),
+      point('craq', 50, [100, 100, 100]),
+    ]).outcome;
+  expect(evaluateWith([99, 100, 101])).toBe('omitted');
+  expect(evaluateWith([100, 150, 200])).toBe('agrees');
+});
+
+test('omits a lead over a store that did not respond in most rounds', () => {
+  expect(evaluateLead([140, 140, 140], [100, 0, 0]).outcome).toBe('omitted');
+  expect(evaluateLead([140, 140, 140], [0, 0, 0]).outcome).toBe('omitted');
+});

@@ -18,7 +18,7 @@ export interface Evaluation {
   readonly findings: readonly Finding[];
   /** The points that may be published. */
   readonly points: readonly FigurePoint[];
-  /** The worst outcome of the ratios that were not omitted. */
+  /** The worst outcome of all ratios, or `omitted` if only omitted ratios have that outcome. */
   readonly outcome: Outcome;
 }
 
@@ -33,18 +33,20 @@ export function evaluate(
   source: Source,
   points: readonly FigurePoint[],
 ): Evaluation {
+  const outcomes = new Set<Outcome>();
   const findings = figure.ratios.flatMap((ratio) => {
     const published = ratio.compare(figure.published);
     return ratio.compare(points).flatMap((comparison): Finding[] => {
       const expected = published.find(({ at }) => at === comparison.at)?.value.median;
       if (expected === undefined) return [];
-      const isNoise = source === 'measured' && !isRepeatable(ratio, comparison.value);
-      const outcome = isNoise
-        ? 'omitted'
-        : compareWithPaper(ratio, comparison.value.median, expected);
-      return [{ ...comparison, ratio, outcome }];
+      const isNoise = source === 'measured' && !isRepeatable(ratio, comparison);
+      const outcome = compareWithPaper(ratio, comparison.value.median, expected);
+      outcomes.add(outcome);
+      return [{ ...comparison, ratio, outcome: isNoise ? 'omitted' : outcome }];
     });
   });
+  // Any noise exceeds the effect of a tie, so omitting a ratio must not improve the outcome of its figure.
+  const worst = WORST_FIRST.find((each) => outcomes.has(each));
   return {
     source,
     findings,
@@ -53,13 +55,14 @@ export function evaluate(
         ? isPublishable(point, findings)
         : figure.published.some(({ series }) => series === point.series),
     ),
-    outcome:
-      WORST_FIRST.find((each) => findings.some(({ outcome }) => outcome === each)) ?? 'omitted',
+    outcome: findings.find(({ outcome }) => outcome === worst)?.outcome ?? 'omitted',
   };
 }
 
 /** Returns whether the rounds differ by a smaller factor than the effect. One round says nothing about the noise. */
-function isRepeatable(ratio: Ratio, value: Spread): boolean {
+function isRepeatable(ratio: Ratio, { value, points }: Comparison): boolean {
+  // A round without any response would count as an enormous effect.
+  if (points.some(({ y }) => y.least === 0)) return false;
   return value.all.length > 1 && factor(value.most, value.least) < effect(ratio, value);
 }
 

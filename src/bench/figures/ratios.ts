@@ -87,7 +87,7 @@ function divide(at: string, over?: FigurePoint, under?: FigurePoint): Comparison
   return [{ at, value: computeSpread(ratios), points: [over, under] }];
 }
 
-/** A round without any response counts as one request per second, so that it shows up as noise. */
+/** A round without any response counts as one request per second, so that its ratio is finite. */
 function nonZero(y: number): number {
   return y === 0 ? 1 : y;
 }

@@ -70,8 +70,8 @@ test('says why a noisy figure is omitted, in the page and in the text', () => {
   expect(listCharts(section)).not.toContain('Measured');
   expect(section).toContain('(0.90–2.0)');
   for (const text of [section, benchText(document)])
-    expect(text).toContain('Measured: omitted. Of 1 ratio, 1 did not exceed the noise');
-  expect(getSection(document, '8')).toContain('This figure was not measured.');
+    expect(text).toContain('Measured: inconclusive. Of 1 ratio, 1 did not exceed the noise');
+  expect(getSection(document, '8')).toContain('No ratio of this figure was measured.');
 });
 
 test('compares the latency of reads and writes separately', () => {
@@ -113,7 +113,7 @@ test('compares value sizes, and the outage with the failure timeout', () => {
   expect(section).toContain('Measured: agrees');
   expect(listCharts(section)).toEqual(['Published', 'Measured']);
   expect(getSection(createDocument([], [crash([10, 500, 900])]), '9')).toContain(
-    'Measured: omitted',
+    'Measured: inconclusive',
   );
 });
 

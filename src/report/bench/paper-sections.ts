@@ -49,7 +49,9 @@ export function paperSections(document: BenchDocument): Html {
         a factor of ${TOLERANCE} of the paper's, or reaches the paper's lower bound. Otherwise, it
         differs in size (~) or in direction (✘), and a lead below ${TIE} is a tie. A measured ratio
         is omitted, with its points, if its rounds differ by a larger factor than the effect that it
-        shows, or if it has only one round. Parentheses give the range of the rounds.
+        shows, or if it has only one round or a round without responses. A figure is inconclusive if
+        an omitted ratio would have made the agreement worse. Parentheses give the range of the
+        rounds.
       </p>
     </section>
     ${FIGURES.map((figure) => renderFigure(figure, document))}`;
@@ -73,7 +75,7 @@ function renderFigure(figure: Figure, document: BenchDocument): Html {
     <h2>Figure ${figure.name}: ${figure.title}</h2>
     <p><b>The paper:</b> ${figure.claim}</p>
     ${evaluations.map((evaluation) => renderAgreement(figure, evaluation))}
-    ${!isMeasured && html`<p class="soft">This figure was not measured.</p>`}
+    ${!isMeasured && html`<p class="soft">No ratio of this figure was measured.</p>`}
     ${chartGrid(charts.filter(({ series }) => series.length > 0))}
     ${ratioTable(figure, evaluations)}
   </section>`;

@@ -11,7 +11,7 @@ const VERDICTS: Readonly<Record<Outcome, string>> = {
   agrees: 'agrees with the paper',
   direction: "has the paper's ranking, but other factors",
   disagrees: 'disagrees with the paper',
-  omitted: 'omitted',
+  omitted: 'inconclusive',
 };
 
 const COUNTED: Readonly<Record<Outcome, string>> = {
