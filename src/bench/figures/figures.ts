@@ -41,7 +41,7 @@ export interface Figure {
 }
 
 const MILLION = 1e6;
-const STORES = ['hermes', ...paper.PAPER_RIVALS] as const;
+export const STORES = ['hermes', ...paper.PAPER_RIVALS] as const;
 
 function point(series: string, x: number | string, y: number): FigurePoint {
   return { series, x: Number(x), y: computeSpread([y]) };

@@ -5,13 +5,18 @@ import type { BenchDocument } from '../document.ts';
 import { loadKey } from '../ratio.ts';
 import { computeSpread, type Row, type Spread } from '../row.ts';
 import type { SimulatedRow } from '../simulated/results.ts';
-import type { Figure, Sample } from './figures.ts';
+import { type Figure, type Sample, STORES } from './figures.ts';
 import type { FigurePoint } from './ratios.ts';
+
+/** Returns whether the paper measured this store. None of its stores syncs to disk. */
+export function isPaperStore({ store, durability }: Row): boolean {
+  return STORES.some((each) => each === store) && durability !== 'synced to disk';
+}
 
 export function measuredPoints(figure: Figure, { rows, crashes }: BenchDocument): FigurePoint[] {
   if (figure.name === '9') return crashes.flatMap(crashPoints);
   return rows
-    .filter(({ figures }) => figures?.includes(figure.name))
+    .filter((row) => isPaperStore(row) && row.figures?.includes(figure.name))
     .flatMap((row) => plot(figure, fromMeasured(row), `${row.session} ${loadKey(row)}`));
 }
 

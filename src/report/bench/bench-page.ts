@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { count, duration } from '../../base/format.ts';
 import type { BenchDocument } from '../../bench/document.ts';
+import { isPaperStore } from '../../bench/figures/points.ts';
 import type { Row } from '../../bench/row.ts';
 import type { Chart } from '../charts/line-chart.ts';
 import { type Html, html } from '../html/html.ts';
@@ -27,7 +28,10 @@ import { ratioTables } from './ratio-table.ts';
 export function benchPage(document: BenchDocument): string {
   const { rows, crashes, missing = [] } = document;
   const isPaper = document.simulated !== undefined;
-  const otherRows = isPaper ? rows.filter(({ figures = [] }) => figures.length === 0) : rows;
+  const isInFigure = ({ figures = [] }: Row): boolean => figures.length > 0;
+  // The paper's figures cannot show other stores, so those need the ordinary charts.
+  const showsAllStores = isPaper && rows.filter(isInFigure).every(isPaperStore);
+  const otherRows = showsAllStores ? rows.filter((row) => !isInFigure(row)) : rows;
   const tables = html`${crashTable(document)} ${ratioTables(rows)} ${rowTable(rows)}`;
   const body = html`<h1>
       ${isPaper ? 'The figures of the Hermes paper' : 'Throughput and latency benchmark'}

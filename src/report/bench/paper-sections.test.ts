@@ -126,3 +126,15 @@ test('renders and compares a result that has no latencies by kind of request', a
     expect(text).not.toMatch(/NaN|undefined|p50\/p99/);
   expect(compare(document, old).valid).toBe(true);
 });
+
+test.each<[string, Partial<Row>]>([
+  ['raft', {}],
+  ['zab:local', { durability: 'synced to disk' }],
+])('charts %s %j without comparing it with the paper', (store, more) => {
+  const rows = [5, 20].flatMap((writes) => [
+    row('hermes', writes, 340, { figures: ['5a'] }),
+    row(store, writes, 100, { figures: ['5a'], ...more }),
+  ]);
+  expect(getSection(createDocument(rows), '5a')).not.toContain('Measured');
+  expect(listCharts(benchPage(createDocument(rows)))).toContain('5 replicas, uniform keys');
+});
