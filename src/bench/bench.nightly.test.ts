@@ -38,6 +38,7 @@ test('benchmarks two protocols in turn, and both serve requests', async () => {
     const { read, write, rmw } = row.byKind ?? {};
     expect(read?.count).toBeGreaterThan(rmw?.count ?? Infinity);
     expect(write?.p99Ms.all).toHaveLength(2);
+    expect(read?.p99Ms.median).toBeGreaterThan(read?.p50Ms.median ?? Infinity);
     expect(row).toMatchObject({ failed: 0, error: null, unordered: true });
   }
   const turns = steps.filter((text) => text.includes('round')).map((text) => text.split(':')[0]);

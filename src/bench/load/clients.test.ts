@@ -174,5 +174,8 @@ test.each([undefined, 2000])(
     expect(received).toEqual([6, 4, 2]);
     if (rate === undefined) expect([reads, writes, rmws]).toEqual(received);
     else expect([reads / rmws, writes / rmws].map(Math.round)).toEqual([3, 2]);
+    // A request without a response has waited for the rest of the run.
+    if (rate === undefined)
+      expect(latencies.map(({ max }) => max / 1e6 > MEASURE_MS)).toEqual([false, false, true]);
   },
 );
