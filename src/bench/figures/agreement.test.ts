@@ -104,7 +104,8 @@ test.each([
     point('craq', 200, [us]),
     point('craq', 400, [9000]),
   ]);
-  expect(findings).toMatchObject([{ value: { median: ratio }, outcome }]);
+  expect(findings.map(({ at }) => at)).toEqual(['at the lowest load', 'at the highest load']);
+  expect(findings.slice(1)).toMatchObject([{ value: { median: ratio }, outcome }]);
 });
 
 test('a figure does not agree if an omitted ratio differs from the paper', () => {

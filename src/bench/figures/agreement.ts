@@ -85,7 +85,9 @@ function compareWithPaper(
 ): Outcome {
   const direction = (x: number): number => (factor(x, neutral) < TIE ? 0 : Math.sign(x - neutral));
   const hasSameDirection = direction(value) === direction(expected);
-  const isClose = atLeast === undefined ? factor(value, expected) <= TOLERANCE : value >= atLeast;
+  // The paper's own plot of ZAB is below its bound at the lowest load.
+  const bound = atLeast && Math.min(atLeast, expected);
+  const isClose = bound === undefined ? factor(value, expected) <= TOLERANCE : value >= bound;
   if (isClose && (hasSameDirection || expected === neutral)) return 'agrees';
   return hasSameDirection ? 'direction' : 'disagrees';
 }

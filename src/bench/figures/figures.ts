@@ -3,7 +3,7 @@ import * as paper from '../paper.ts';
 import { computeSpread, type FigureName, type Spread } from '../row.ts';
 import {
   alongSeries,
-  atHighestLoad,
+  atEqualLoads,
   byWrites,
   type FigurePoint,
   OUTAGE,
@@ -93,7 +93,7 @@ const TAIL_LATENCY: Figure = {
   published: Object.entries(paper.TAIL_BY_LOAD).flatMap(([store, byLoad]) =>
     Object.entries(byLoad).map(([load, us]) => point(store, MILLION * Number(load), us)),
   ),
-  ratios: paper.PAPER_RIVALS.map((rival) => atHighestLoad(rival, 'hermes', paper.TAIL_FACTOR)),
+  ratios: paper.PAPER_RIVALS.map((rival) => atEqualLoads(rival, 'hermes', paper.TAIL_FACTOR)),
   locate: ({ store, load }) => ({ series: store, x: load }),
   plot: ({ latencies }) => [['', latencies.get('all p99')]],
 };

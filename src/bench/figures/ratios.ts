@@ -50,17 +50,20 @@ export function alongSeries(series: string, over: number, under: number, unit: s
   };
 }
 
-/** Divides one series by another at the highest throughput that both reach. */
-export function atHighestLoad(over: string, under: string, atLeast: number): Ratio {
+/** Divides one series by another at the lowest and the highest throughput that both reach. */
+export function atEqualLoads(over: string, under: string, atLeast: number): Ratio {
   return {
     name: `${over} ÷ ${under}`,
     atLeast,
     compare(points) {
-      return select(points, over)
-        .flatMap((point) =>
-          divide('at the highest load', point, interpolate(points, under, point.x)),
-        )
-        .slice(-1);
+      const divideAll = (at: string): Comparison[] =>
+        select(points, over).flatMap((point) =>
+          divide(at, point, interpolate(points, under, point.x)),
+        );
+      return [
+        ...divideAll('at the lowest load').slice(0, -1).slice(0, 1),
+        ...divideAll('at the highest load').slice(-1),
+      ];
     },
   };
 }

@@ -152,7 +152,9 @@ function ratioTable(figure: Figure, evaluations: readonly Evaluation[]): Html {
         name,
         'published',
         ...cells(own, ({ ratio, value }) =>
-          ratio.atLeast === undefined ? formatRatio(value.median) : `≥ ${ratio.atLeast}`,
+          value.median >= (ratio.atLeast ?? Infinity)
+            ? `≥ ${ratio.atLeast}`
+            : formatRatio(value.median),
         ),
       ],
       ...evaluations.map(({ source, findings }) => ['', source, ...cells(findings, renderFinding)]),
