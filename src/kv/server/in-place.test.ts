@@ -173,30 +173,32 @@ describe.each([
   });
   afterAll(() => replicas[Symbol.asyncDispose]());
 
-  test.runIf(protocol === craq.dataPath)('a read of a dirty key queries the tail', async () => {
-    const countQueries = (): number => replicas.hosts[0]!.status().counters['asked']!;
-    const before = countQueries();
-    const pipeline = new Pipeline();
-    pipeline.set('dirty', 'v');
-    await pipeline.run(0, replicas);
-    pipeline.disableOrder();
-    pipeline.set('dirty', 'v');
-    pipeline.get('dirty');
-    await pipeline.run(0, replicas);
-    expect(countQueries()).toBe(before + 1);
-  });
-
-  test.runIf(isLocal)('allocates no object per GET', async () => {
-    const pipeline = new Pipeline();
-    for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
-    await pipeline.run(0, replicas);
-    await expectNoAllocations(() => {
-      // An ordered read is a batch of its own, and reading the clock allocates until it is optimized.
+  if (protocol === craq.dataPath)
+    test('a read of a dirty key queries the tail', async () => {
+      const countQueries = (): number => replicas.hosts[0]!.status().counters['asked']!;
+      const before = countQueries();
+      const pipeline = new Pipeline();
+      pipeline.set('dirty', 'v');
+      await pipeline.run(0, replicas);
       pipeline.disableOrder();
-      for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
-      return () => pipeline.run(0, replicas);
+      pipeline.set('dirty', 'v');
+      pipeline.get('dirty');
+      await pipeline.run(0, replicas);
+      expect(countQueries()).toBe(before + 1);
     });
-  });
+
+  if (isLocal)
+    test('allocates no object per GET', async () => {
+      const pipeline = new Pipeline();
+      for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
+      await pipeline.run(0, replicas);
+      await expectNoAllocations(() => {
+        // An ordered read is a batch of its own, and reading the clock allocates until it is optimized.
+        pipeline.disableOrder();
+        for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
+        return () => pipeline.run(0, replicas);
+      });
+    });
 
   // This comes last, because its abandoned writes outlast it and keep keys dirty.
   test('borrowed reads keep their keys, values and order', () =>

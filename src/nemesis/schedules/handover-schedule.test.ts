@@ -98,7 +98,7 @@ test.each([
   [KINDS, { crashAll: 'disk' }, 'disk'],
   [KINDS, {}, 'kill'],
   [[...KINDS, 'power'], { seesWrites: false }, 'power'],
-  [KINDS, { seesWrites: false }, 'cannot observe'],
+  [KINDS, { seesWrites: false }, 'observes disk writes only'],
   [KINDS, { data: undefined }, 'does not declare'],
   [['partition'], {}, 'kill is not among'],
 ] as const)('with %j and %j, the crash of a move is "%s"', (kinds, more, expected) => {
