@@ -160,47 +160,63 @@ test('three replicas allocate no object per INCR of a hot key', async () => {
   });
 });
 
-// A local read of ZAB may be stale on another replica, so its pipelines all go to one.
-describe.each([
-  { protocol: craq.dataPath as Protocol, mode: 'linearizable', nodes: 3, isLocal: true },
-  { protocol: zab as Protocol, mode: 'local', nodes: 1, isLocal: true },
-  { protocol: zab as Protocol, mode: 'linearizable', nodes: 3, isLocal: false },
-])('$protocol.name with $mode reads', ({ protocol, mode, nodes, isLocal }) => {
+/** Starts three replicas for the tests of a suite, and returns a function that gives them. */
+function useReplicas(protocol: Protocol, mode: string): () => TestHosts {
   let replicas: TestHosts;
   beforeAll(async () => {
     replicas = await startHosts(protocol, [{}, {}, {}], { mode, timeScale: 5 });
     await eventually(async () => replicas.hosts.every((host) => host.status().state === 'serving'));
   });
   afterAll(() => replicas[Symbol.asyncDispose]());
+  return () => replicas;
+}
 
-  if (protocol === craq.dataPath)
-    test('a read of a dirty key queries the tail', async () => {
-      const countQueries = (): number => replicas.hosts[0]!.status().counters['asked']!;
-      const before = countQueries();
-      const pipeline = new Pipeline();
-      pipeline.set('dirty', 'v');
-      await pipeline.run(0, replicas);
-      pipeline.disableOrder();
-      pipeline.set('dirty', 'v');
-      pipeline.get('dirty');
-      await pipeline.run(0, replicas);
-      expect(countQueries()).toBe(before + 1);
-    });
+const CRAQ = { protocol: craq.dataPath as Protocol, mode: 'linearizable', nodes: 3 };
+// A local read of ZAB may be stale on another replica, so its pipelines all go to one.
+const LOCAL_ZAB = { protocol: zab as Protocol, mode: 'local', nodes: 1 };
+const ZAB = { protocol: zab as Protocol, mode: 'linearizable', nodes: 3 };
 
-  if (isLocal)
-    test('allocates no object per GET', async () => {
-      const pipeline = new Pipeline();
-      for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
-      await pipeline.run(0, replicas);
-      await expectNoAllocations(() => {
-        // An ordered read is a batch of its own, and reading the clock allocates until it is optimized.
-        pipeline.disableOrder();
-        for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
-        return () => pipeline.run(0, replicas);
-      });
-    });
+describe('craq', () => {
+  const getReplicas = useReplicas(CRAQ.protocol, CRAQ.mode);
 
-  // This comes last, because its abandoned writes outlast it and keep keys dirty.
-  test('borrowed reads keep their keys, values and order', () =>
-    checkRandomPipelines(replicas, nodes, 2));
+  test('a read of a dirty key queries the tail', async () => {
+    const replicas = getReplicas();
+    const countQueries = (): number => replicas.hosts[0]!.status().counters['asked']!;
+    const before = countQueries();
+    const pipeline = new Pipeline();
+    pipeline.set('dirty', 'v');
+    await pipeline.run(0, replicas);
+    pipeline.disableOrder();
+    pipeline.set('dirty', 'v');
+    pipeline.get('dirty');
+    await pipeline.run(0, replicas);
+    expect(countQueries()).toBe(before + 1);
+  });
 });
+
+describe.each([CRAQ, LOCAL_ZAB])('the local reads of $protocol.name', ({ protocol, mode }) => {
+  const getReplicas = useReplicas(protocol, mode);
+
+  test('allocates no object per GET', async () => {
+    const replicas = getReplicas();
+    const pipeline = new Pipeline();
+    for (let i = 0; i < REQUESTS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
+    await pipeline.run(0, replicas);
+    await expectNoAllocations(() => {
+      // An ordered read is a batch of its own, and reading the clock allocates until it is optimized.
+      pipeline.disableOrder();
+      for (let i = 0; i < REQUESTS; i++) pipeline.get(`key ${i}`);
+      return () => pipeline.run(0, replicas);
+    });
+  });
+});
+
+describe.each([CRAQ, LOCAL_ZAB, ZAB])(
+  '$protocol.name with $mode reads',
+  ({ protocol, mode, nodes }) => {
+    const getReplicas = useReplicas(protocol, mode);
+
+    test('borrowed reads keep their keys, values and order', () =>
+      checkRandomPipelines(getReplicas(), nodes, 2));
+  },
+);
