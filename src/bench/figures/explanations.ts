@@ -11,6 +11,6 @@ export const MEASURED_EXPLANATIONS: Readonly<Record<FigureName, string>> = {
   '6b': SHARED_CORES,
   '6c': `${SHARED_CORES} The load is also too low for reads to queue at CRAQ's tail.`,
   '7': 'Each server in the paper adds 20 cores and a network link. Here, more replicas share the same cores, and the same clients spread their requests over smaller batches.',
-  '8': "The paper's thread takes less than 1 µs per write, so the size of the value is a large part of its cost. Here, a write takes several µs of system calls and protocol steps, whatever its size.",
+  '8': "The paper's replicas send values by RDMA. Here, the kernel copies each value through TCP for the client and for every follower, and that counts against the replicas' CPU limit, so the size has another share of the cost.",
   '9': 'The outage also depends on when the last heartbeat arrived, and includes the agreement on the new view and the time that replicas with a CPU limit need to catch up.',
 };
