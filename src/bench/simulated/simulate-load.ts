@@ -10,6 +10,7 @@ import { World } from '../../kv/sim/world.ts';
 import { scaledTiming } from '../../kv/protocols/protocol.ts';
 import { zipf } from '../../runner/clients/zipf.ts';
 import { resolveProtocolMode } from '../subject.ts';
+import { mergeHistograms } from '../turn.ts';
 import type { SimulatedLatency, SimulatedRow } from './results.ts';
 
 export interface CostModel extends CpuCosts {
@@ -44,9 +45,7 @@ export function simulateLoad(load: SimulatedLoad, costs: CostModel, seed: number
   const { read, write } = (clients.latencyNs = newHistograms());
   for (const core of driver.cores) core.messages = 0;
   runSteps(driver, MEASURED_STEPS);
-  const all = new Histogram();
-  all.merge(read);
-  all.merge(write);
+  const all = mergeHistograms([read, write]);
   return {
     perSecond: Math.round((all.count * 1e6) / (driver.world.atUs - startUs)),
     latency: {

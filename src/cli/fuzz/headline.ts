@@ -11,13 +11,6 @@ import { isLibrary, isUnmanaged } from '../../base/deployment-facts.ts';
  */
 export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const { workload, clients } = plan;
-  const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
-  const size =
-    plan.services === undefined
-      ? workload.isTest && isUnmanaged(plan)
-        ? plural(plan.nodes.length, 'service')
-        : describePlacement(plan.nodes.length, plan.regions)
-      : plural(listNodes(plan.services).length, 'service');
   const end =
     plan.upgrade === undefined
       ? plan.untilHealed || plan.coverage
@@ -29,11 +22,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   return [
     'hermes fuzz',
     seeds,
-    isLibrary(plan)
-      ? 'a library'
-      : plan.services?.processes && !plan.exact
-        ? `${system}, ${plural(plan.services.processes.ports.length, 'process', 'processes')}`
-        : `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
+    describeSystem(plan),
     ...(plan.suite?.mode === 'commands'
       ? [`up to ${plural(clients.count, 'command')} at a time for ${duration(plan.timeLimitMs)}`]
       : (plan.comparison ?? plan.steps)?.isAlone
@@ -43,6 +32,21 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
             `${plural(clients.count, 'client')}, ${limit}`,
           ]),
   ].join(' · ');
+}
+
+function describeSystem(plan: Plan): string {
+  if (isLibrary(plan)) return 'a library';
+  const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
+  if (plan.services?.processes && !plan.exact)
+    return `${system}, ${plural(plan.services.processes.ports.length, 'process', 'processes')}`;
+  const size =
+    plan.services === undefined
+      ? plan.workload.isTest && isUnmanaged(plan)
+        ? plural(plan.nodes.length, 'service')
+        : describePlacement(plan.nodes.length, plan.regions)
+      : plural(listNodes(plan.services).length, 'service');
+  const hosts = plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`;
+  return `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${hosts}`;
 }
 
 /** Describes how hermes understood a cluster that the user brought: its groups of services, and what is checked. */
