@@ -1,10 +1,12 @@
 import { writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { testDirectory } from '../../history/directory.case.ts';
 import { buildBenchPlan, buildFiguresPlan } from './bench-flags.ts';
 import type { BenchFlags } from './flags.ts';
 
+const directory = testDirectory();
 const defaults = { concurrency: 50, pipeline: '16' };
 const parsePlan = (flags: Partial<BenchFlags>) => buildBenchPlan({ ...defaults, ...flags });
 
@@ -62,7 +64,7 @@ test('selects YCSB workloads by name and lets other flags override them', async 
 });
 
 test('summarizes a recorded trace as a mix', async () => {
-  const path = join(tmpdir(), `hermes-bench-flags-${process.pid}.txt`);
+  const path = join(directory, 'requests.txt');
   writeFileSync(path, 'GET a\nGET b\nSET a 100\nINCR c 20\n');
   const { loads } = await parsePlan({ 'request-file': path });
   expect(loads[0]?.mix).toMatchObject({ writes: 25, rmws: 25, keys: 3, valueBytes: 60 });
