@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
@@ -56,8 +56,8 @@ class FakeReplica {
 }
 
 const open: FakeReplica[] = [];
-afterEach(() => {
-  for (const { server } of open.splice(0)) server.close();
+afterAll(() => {
+  for (const { server } of open) server.close();
 });
 
 async function at(who: string | undefined): Promise<{ fake: FakeReplica; node: NodeInfo }> {
@@ -82,7 +82,8 @@ test("verifies the replica's identity once per connection, before any other comm
   expect(fake.asked).toEqual(['HERMES WHO', 'HERMES STATUS', 'HERMES WHO', 'GET a', 'GET b']);
 });
 
-test.each([
+// The cases run together, because LEAVE is retried until its timeout in each of them.
+test.concurrent.each([
   ['{"cluster":"theirs","name":"n2"}', 'another cluster'],
   ['{"cluster":"mine","name":"n3"}', 'n3 of the same cluster'],
   ['not json', 'a server that is not a hermes replica'],

@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { cases } from '../../../base/cases.case.ts';
 import { type Random, random } from '../../../base/random.ts';
 import { splitColumnsByKey } from '../../../checkers/split-columns.ts';
 import { testDirectory } from '../../directory.case.ts';
@@ -60,7 +61,7 @@ describe.each([300, 3000, 30_000])('3,000 operations in %i ticks', (ticks) => {
     ['begin', 500],
     ['end', 800],
   ] as const)('reads rows sorted by their %s, %i at a time', (order, room) => {
-    for (let i = 0; i < 10; i++) {
+    for (let i = 0; i < cases(10); i++) {
       const all = rows(random(`pieces/${i}`), 3000, ticks);
       const known = all.filter(({ end }) => order === 'begin' || end < Infinity);
       const text = written(known.toSorted((x, y) => x[order] - y[order]));
@@ -104,7 +105,7 @@ describe('from a file', () => {
     [30_000, 100],
   ])('rereads selected operations with %i ticks and %i rows at a time', async (ticks, room) => {
     const path = join(dir, 'again.csv');
-    for (let i = 0; i < 10; i++) {
+    for (let i = 0; i < cases(10); i++) {
       const text = written(rows(random(`again/${i}`), 3000, ticks));
       await writeFile(path, text);
       const { events } = parseHistory(text).history;
