@@ -526,7 +526,7 @@ A fault that replaces all pods of a Kubernetes workload, as kubectl rollout rest
 faults  4 of 4 took effect: delete, rollout
 
 round, rounds
-One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. In hermes bench, a round is instead one measurement of every store, and --rounds sets their number.
+One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. In a benchmark, a round is instead one measurement of every store, and --rounds sets their number.
 hermes hunt --target etcd --for 10m --verbose
 
 runtime, runtimes, sim, docker
