@@ -1,5 +1,7 @@
 import { render } from 'ink-testing-library';
 import { expect, test } from 'vitest';
+import type { FaultKind } from '../../nemesis/fault.ts';
+import type { FaultRecord } from '../../runner/run/fault-record.ts';
 import { Live, type LiveState } from './live-view.tsx';
 import { PLAN, progress } from './progress.case.ts';
 import { Rates } from './rates.ts';
@@ -30,10 +32,39 @@ test('shows each node with the fault that affects it', () => {
   const frame = frameOf({ getProgress: progress });
   expect(frame).toMatch(/n1 +serving +epoch 3 +lease 340 ms/);
   expect(frame).toMatch(/n3 +cut /);
-  expect(frame).toMatch(/operations {2}600 of 2,000 {2}█{6}░{14} {2}30 %/);
+  expect(frame).toMatch(/progress +█{6}░{14} {2}30 %.*\n {2}operations {2}600 of 2,000\n/);
   expect(frame).toMatch(/ok 540 {3}mismatch 0 {3}fail 60 {3}info 0/);
   expect(frame).toMatch(/read +p50 0\.21 ms/);
   expect(frame).toMatch(/faults +partition one \{n1 n2 \| n3\} 1\.5 s left · 1 of 2 done/);
+});
+
+test('a fault on every link hides neither the state of a node nor a more severe fault', () => {
+  const partition = progress().faults[1] as FaultRecord;
+  const as = (kind: FaultKind, links: FaultRecord['links']) => ({
+    ...partition,
+    fault: { ...partition.fault, kind },
+    links,
+  });
+  const statesDuring = (...faults: FaultRecord[]) =>
+    frameOf({ getProgress: () => ({ ...progress(), faults }) }).match(/(?<=^ {2}n\d +)\w+/gm);
+  const standing = as('messages', [...partition.links, ['n1', 'n2'], ['n2', 'n1']]);
+  const loss = as('loss', [['n2', 'n3']]);
+  expect(statesDuring(standing)).toEqual(['serving', 'serving', 'silent']);
+  expect(statesDuring(standing, partition, loss)).toEqual(['serving', 'loss', 'cut']);
+  expect(statesDuring(standing, partition, as('pause', []))).toEqual([
+    'serving',
+    'serving',
+    'paused',
+  ]);
+});
+
+test('shows the handovers, the updates and the time left within 80 columns', () => {
+  const plan = { ...PLAN, coverage: { handovers: 28, updates: 200 } } as typeof PLAN;
+  const coverage = { handovers: 30, updates: 163, leftNs: 30e9, share: 0.8 };
+  const frame = frameOf({ plan, getProgress: () => ({ ...progress(), coverage }) });
+  const visible = frame.replaceAll(/^(.{80}).+/gm, '$1');
+  expect(visible).toContain('30 handovers tried, 163 of 200 updates');
+  expect(visible).toContain('80 %  about 30 s left');
 });
 
 test('shows protocol-specific status', () => {
@@ -94,7 +125,9 @@ test('shows the verdict while the cluster is being removed', () => {
 
 test('shows the share of the time limit if the operations are unlimited', () => {
   const plan = { ...PLAN, ops: 1_000_000, timeLimitMs: (progress().timeNs / 1e6) * 2 };
-  expect(frameOf({ plan, getProgress: progress })).toMatch(/600 invoked {2}█{10}░{10} {2}50 %/);
+  expect(frameOf({ plan, getProgress: progress })).toMatch(
+    /█{10}░{10} {2}50 %.*\n.* 600 invoked\n/,
+  );
 });
 
 test('no line is wider than 80 columns', () => {

@@ -7,17 +7,17 @@ import { formatTimeLeft } from '../../base/time-left.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
-import { type FaultKind, hasHandovers } from '../../nemesis/fault.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
 import { formatFaultRecord } from '../../runner/run/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
+import { activeFaults, findNodeFault } from './active-faults.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import {
   describeOutcomes,
   formatInvoked,
-  activeFaults,
   formatOnlineCheck,
   formatOpening,
   PHASES,
@@ -174,7 +174,7 @@ function OpeningProgress(opening: NonNullable<Progress['opening']>) {
 }
 
 function drawBar(percent: number): string {
-  return columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
+  return columns() < 60 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
 }
 
 interface RunProgressProps {
@@ -201,8 +201,9 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
         <NodeLine key={node} node={node} plan={plan} progress={progress} rates={rates} />
       ))}
       <Text> </Text>
+      <Text wrap="truncate">{`  progress    ${bar}${percent} %  ${timeLeft}`}</Text>
       <Text wrap="truncate">
-        {`${columns() < 48 ? '' : '  operations'}  ${formatInvoked(plan, progress)}  ${bar}${percent} %  ${timeLeft}`}
+        {`${columns() < 48 ? '' : '  operations'}  ${formatInvoked(plan, progress)}`}
       </Text>
       <Text wrap="truncate">
         {columns() < 60 ? `  ${totals.join('  ')}` : `              ${totals.join('   ')}`}
@@ -281,26 +282,7 @@ function statusCells(status: NodeStatus | undefined, showFacts: boolean): string
 function stateText(status: NodeStatus | undefined): string {
   const { state = 'silent', transfer } = status ?? {};
   if (state !== 'joining' || transfer === undefined || transfer.of === 0) return state;
-  return `${state} ${Math.min(100, Math.floor((100 * transfer.keys) / transfer.of))} %`;
-}
-
-/** The state shown for a node whose process a fault has stopped. */
-const STOPPED_STATES: Readonly<Partial<Record<FaultKind, string>>> = {
-  pause: 'paused',
-  kill: 'killed',
-};
-
-/** Names the fault that affects a node. `cut` means that the node cannot reach a majority. */
-function findNodeFault(node: NodeName, progress: Progress): string | undefined {
-  for (const { fault, nodes, links } of activeFaults(progress)) {
-    const nodeLinks = links.filter((link) => link.includes(node));
-    if (links.length === 0 && nodes.includes(node)) return STOPPED_STATES[fault.kind] ?? fault.kind;
-    if (fault.kind !== 'partition' && nodeLinks.length > 0) return fault.kind;
-    const unreachablePeers = new Set(nodeLinks.map(([a, b]) => (a === node ? b : a))).size;
-    if (fault.kind === 'partition' && unreachablePeers > (progress.status.size - 1) / 2)
-      return 'cut';
-  }
-  return undefined;
+  return `${state} ${Math.min(99, Math.floor((100 * transfer.keys) / transfer.of))} %`;
 }
 
 function leaseText(status: NodeStatus | undefined): string {

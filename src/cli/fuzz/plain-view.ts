@@ -124,8 +124,9 @@ function hasNoCommands({ suite }: Plan, { tally }: Progress): boolean {
 
 /** Formats the count that the run is waiting for, which is that of the handovers at first. */
 function formatCoverage(done: CoverageProgress, goal: CoverageGoal): string {
-  if (done.handovers < goal.handovers) return `${done.handovers} of ${goal.handovers} handovers`;
-  const handovers = plural(done.handovers, 'handover');
+  if (done.handovers < goal.handovers)
+    return `${done.handovers} of ${goal.handovers} handovers tried`;
+  const handovers = `${plural(done.handovers, 'handover')} tried`;
   if (done.updates >= goal.updates) return handovers;
   return `${handovers}, ${done.updates} of ${goal.updates} updates`;
 }
@@ -205,13 +206,6 @@ export const PHASES = {
   probing: 'waiting until the actions succeed again',
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;
-
-/**
- * Returns the active faults. A fault counts as ended once it is being healed, even if its nodes are still recovering.
- */
-export function activeFaults({ faults }: Progress): Progress['faults'] {
-  return faults.filter(({ startNs, endNs }) => startNs !== undefined && endNs === undefined);
-}
 
 /** If the load ends with the schedule, as in a rolling upgrade, the number of operations has no known total. */
 export function formatInvoked(plan: Plan, progress: Progress): string {
