@@ -144,7 +144,8 @@ export interface Target<V = Value> {
   readonly restartHazard?: string | undefined;
   /**
    * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
-   * cut their power. The default is `memory`, with which they always spare a node that has the data.
+   * cut their power. Otherwise they always spare a node that has the data. A plain run kills the only node of a cluster
+   * unless this is `memory`.
    */
   readonly survives?: { readonly data: 'memory' | 'disk' };
   /**

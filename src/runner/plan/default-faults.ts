@@ -6,7 +6,8 @@ import { type FaultChoice, formatNemesis, parseNemesis } from '../../nemesis/nem
 import type { GeneratorOptions } from '../../nemesis/schedules/generators.ts';
 import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.ts';
 import { explainRestartRisk } from './fitted-faults.ts';
-import type { FaultPlanning, PlanContext } from './plan-context.ts';
+import { type FaultPlanning, findModeTarget, type PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug } from './subject.ts';
 import { isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 
@@ -19,14 +20,18 @@ const SINGLE_NODE_NEMESIS = ['pause:all', 'kill:all'] as const;
 /** Also returns the `--nemesis` arguments that select the same faults, and the supported kinds before any is left out for time. */
 export function selectDefaultFaults(
   names: readonly string[] | undefined,
+  { mode }: PlanRequest,
   nodes: readonly NodeName[],
   { context, bugs, random }: FaultPlanning,
   options: GeneratorOptions,
 ): SelectedFaults & { readonly words: readonly string[]; readonly wanted: readonly FaultChoice[] } {
+  const isVolatile =
+    context.subject.volatile === true || findModeTarget(mode, context).survives?.data === 'memory';
+  const defaults = listDefaults(context, nodes, isVolatile);
   const all =
     names === undefined
-      ? defaultMix(bugs, context, nodes)
-      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes));
+      ? defaultMix(bugs, context, defaults)
+      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, nodes, isVolatile));
   const mix = names === undefined ? fitToDuration(all, options, random) : all;
   const support = { ...context.capabilities, ...disableUnnamed(all, context) };
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
@@ -41,7 +46,7 @@ export function selectDefaultFaults(
   const isUsual = names === undefined && bugs.every(({ run }) => run?.nemesis === undefined);
   return {
     usable,
-    skipped: [...(isUsual ? listUnsupportedDefaults(context, nodes) : []), ...skipped],
+    skipped: [...(isUsual ? listUnsupportedDefaults(context, defaults) : []), ...skipped],
     words: formatNemesis(mix),
     wanted: select(optional).usable,
   };
@@ -81,14 +86,14 @@ function fitToDuration(
   return mix.filter((choice) => selectedKinds.includes(choice));
 }
 
-/** Lets the kill fault kill the only node of a cluster, provided that the system keeps its data on disk. */
+/** Lets the kill fault kill the only node of a cluster, unless the system is known to keep its data in memory. */
 function adaptToSingleNode(
   choice: FaultChoice,
-  { subject }: PlanContext,
   nodes: readonly NodeName[],
+  isVolatile: boolean,
 ): FaultChoice {
   const isDefaultKill = choice.kind === 'kill' && !choice.shapesNamed;
-  return isDefaultKill && nodes.length === 1 && subject.volatile !== true
+  return isDefaultKill && nodes.length === 1 && !isVolatile
     ? { ...choice, shapes: ['all'] }
     : choice;
 }
@@ -97,7 +102,7 @@ function adaptToSingleNode(
 function defaultMix(
   bugs: readonly InjectableBug[],
   context: PlanContext,
-  nodes: readonly NodeName[],
+  defaults: readonly string[],
 ): FaultChoice[] {
   const requiredFaults = bugs.flatMap(({ run }) =>
     run?.nemesis === undefined ? [] : [run.nemesis],
@@ -106,9 +111,7 @@ function defaultMix(
     const faultNames = requiredFaults.filter((text) => text !== 'none');
     return parseNemesis(faultNames.length === 0 ? ['none'] : faultNames);
   }
-  const kinds = listDefaults(context, nodes).filter(
-    (word) => context.capabilities[getKind(word)] === true,
-  );
+  const kinds = defaults.filter((word) => context.capabilities[getKind(word)] === true);
   const choices = parseNemesis(kinds.length === 0 ? ['none'] : kinds);
   // Some shapes of a supported kind may still be forbidden on Kubernetes.
   return context.services?.kubernetes
@@ -118,31 +121,30 @@ function defaultMix(
 
 function listUnsupportedDefaults(
   context: PlanContext,
-  nodes: readonly NodeName[],
+  defaults: readonly string[],
 ): SelectedFaults['skipped'] {
   // The user knows that a system which hermes does not start gets no faults.
   if (isUnmanaged(context)) return [];
-  return listDefaults(context, nodes)
-    .map(getKind)
-    .flatMap((kind) => {
-      const reason = context.capabilities[kind];
-      // No runtime can alter the messages of a target that does not describe them.
-      const isApplicable = kind !== 'messages' || context.subject.target.frames !== undefined;
-      return typeof reason === 'string' && isApplicable ? { kind, reason } : [];
-    });
+  return defaults.map(getKind).flatMap((kind) => {
+    const reason = context.capabilities[kind];
+    // No runtime can alter the messages of a target that does not describe them.
+    const isApplicable = kind !== 'messages' || context.subject.target.frames !== undefined;
+    return typeof reason === 'string' && isApplicable ? { kind, reason } : [];
+  });
 }
 
 /** Returns the default faults as `--nemesis` words, whether or not the runtime supports them. */
 function listDefaults(
-  { subject, services, extensions }: PlanContext,
+  { services, extensions }: PlanContext,
   nodes: readonly NodeName[],
+  isVolatile: boolean,
 ): readonly string[] {
   const defaults =
     nodes.length > 1
       ? DEFAULT_NEMESIS.filter((kind) =>
           extensions.every((each) => each.defaultKinds?.includes(kind) ?? true),
         )
-      : subject.volatile === true
+      : isVolatile
         ? ['pause:all']
         : SINGLE_NODE_NEMESIS;
   if (services?.kubernetes === undefined) return defaults;

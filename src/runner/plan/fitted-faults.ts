@@ -11,7 +11,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Fault, FaultKind, Schedule } from '../../nemesis/fault.ts';
 import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.ts';
 import type { FaultChoice } from '../../nemesis/nemesis.ts';
-import { findMode, type PlanContext } from './plan-context.ts';
+import { declaresDurability, findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isThirdParty } from '../../base/deployment-facts.ts';
 
@@ -30,6 +30,7 @@ export function selectFittedFaults(
     request.expect === undefined && context.services === undefined
       ? findMode(request.mode, context)
       : undefined;
+  const isDurable = declaresDurability(request.mode, context);
   const skipped: Schedule['skipped'][number][] = [];
   const drawable = FAULT_KINDS.filter(
     (kind) =>
@@ -42,7 +43,7 @@ export function selectFittedFaults(
     if (shapesNamed) return [choice];
     const shapes = shapeNames(kind).filter((shape) => isCandidate({ kind, shape }, context));
     const byReason = Map.groupBy(shapes, (shape) =>
-      explainExclusion({ kind, shape }, mode, context),
+      explainExclusion({ kind, shape }, mode, isDurable, context),
     );
     const tolerated = byReason.get(undefined);
     if (tolerated === undefined && asked) return [choice];
@@ -85,6 +86,7 @@ export function explainRestartRisk(
 function explainExclusion(
   fault: Pick<Fault, 'kind' | 'shape'>,
   mode: Mode | undefined,
+  isDurable: boolean,
   context: PlanContext,
 ): string | undefined {
   const { kind, shape } = fault;
@@ -92,7 +94,7 @@ function explainExclusion(
   const risk = explainRestartRisk(kind, context) ?? KINDS[kind].explainExclusion?.(target);
   if (risk !== undefined) return risk;
   const needsDurability = KINDS[kind].needsDurability?.(shape, isThirdParty(target));
-  if (needsDurability && target.survives?.data !== 'disk')
+  if (needsDurability && !isDurable)
     return `${target.name} does not declare that its data survives on disk`;
   return mode && findFaultCaveat(mode, fault);
 }

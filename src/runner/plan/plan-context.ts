@@ -110,6 +110,11 @@ export function findModeTarget(
   return name === undefined ? target : (target.inMode?.(name) ?? target);
 }
 
+/** Returns whether the system keeps its data on disk in the requested mode, so that all its nodes may crash at once. */
+export function declaresDurability(requested: string | undefined, context: PlanContext): boolean {
+  return findModeTarget(requested, context).survives?.data === 'disk';
+}
+
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */
 export function findMode(
   requested: string | undefined,

@@ -116,6 +116,23 @@ describe('the declarations are those of the selected mode', () => {
     expect(shapes.filter((shape) => shape.startsWith('kill'))).toEqual(['kill:minority']);
   });
 
+  test.each<PlanRequest>([
+    { nodes: 1 },
+    { nodes: 1, nemesis: ['all'] },
+    { nemesis: ['fitted,kill'], timeLimitS: 600 },
+    { nemesis: ['sweep'], timeLimitS: 600 },
+    { nemesis: ['steps'], timeLimitS: 600 },
+  ])('so with %j, all nodes crash only if the mode keeps its data on disk', async (flags) => {
+    const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
+    const crashesAll = async (data: 'disk' | 'memory') => {
+      const inMode = () => ({ ...subject.target, survives: { data } });
+      const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
+      const shapes = await listShapes({ system: 'etcd', mode: 'serializable', ...flags }, more);
+      return shapes.some((shape) => /^(kill|power):all$/.test(shape));
+    };
+    expect([await crashesAll('disk'), await crashesAll('memory')]).toEqual([true, false]);
+  });
+
   test('so a mode without failover owes no handover', async () => {
     const { context } = await prepareTest({ runtime: 'process', system: 'redis' });
     expect(findModeTarget(undefined, context).fixedLeader).toBe(false);

@@ -14,7 +14,12 @@ import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { selectDefaultFaults } from './default-faults.ts';
 import { selectFittedFaults } from './fitted-faults.ts';
-import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
+import {
+  declaresDurability,
+  type DrawnFaults,
+  type FaultPlanning,
+  type PlanContext,
+} from './plan-context.ts';
 import { planFailover, planFittedFailover } from './plan-failover.ts';
 import { planHandovers } from './plan-handovers.ts';
 import { requirePositive } from './plan-numbers.ts';
@@ -62,7 +67,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const fitting = handovers === undefined ? options : { ...options, durationNs: undefined };
   const { words, wanted, ...selected } =
     generator === 'classic' || kinds === undefined
-      ? selectDefaultFaults(kinds, nodes, planning, fitting)
+      ? selectDefaultFaults(kinds, request, nodes, planning, fitting)
       : {
           ...(generator === 'steps'
             ? selectStepFaults(parseNemesis(kinds), request, nodes, context, random)
@@ -143,7 +148,7 @@ function planGeneratorOptions(
     fittedFailoverNs: planFittedFailover(request, context) * 1e6,
     regionScale: regionTimeScale(context.regions),
     services,
-    durable: subject.target.survives?.data === 'disk',
+    durable: declaresDurability(request.mode, context),
     external: isThirdParty(subject.target),
     real,
     hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',

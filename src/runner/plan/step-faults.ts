@@ -6,7 +6,7 @@ import { KILL_THEN_POWER } from '../../nemesis/kinds.ts';
 import { type FaultChoice, formatChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import type { SelectedFaults } from '../../nemesis/support.ts';
 import { selectFittedFaults } from './fitted-faults.ts';
-import { findMode, type PlanContext } from './plan-context.ts';
+import { declaresDurability, findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const KINDS = ['kill', 'power'];
@@ -20,7 +20,7 @@ export function selectStepFaults(
   context: PlanContext,
   random: Random,
 ): SelectedFaults {
-  const { capabilities, subject } = context;
+  const { capabilities } = context;
   if (capabilities.power !== true)
     throw new UserError(
       `--nemesis steps is not supported here: ${capabilities.power}.`,
@@ -34,7 +34,7 @@ export function selectStepFaults(
     );
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
     selectFittedFaults(choices, request, nodes, context);
-  const isDurable = subject.target.survives?.data === 'disk';
+  const isDurable = declaresDurability(request.mode, context);
   const kinds = parseNemesis(isDurable ? KINDS : ['kill']);
   const selected = select(
     named.length > 0 ? named : kinds.map((choice) => ({ ...choice, asked: false })),

@@ -8,6 +8,7 @@ import { raceAbort } from '../../base/aborted.ts';
 import type { SharedSystem } from '../../cluster/open-cluster.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
+import { declaresDurability } from '../../runner/plan/plan-context.ts';
 import { neededDisks } from '../../runner/setup/deployment.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { usedOperations } from '../../runner/plan/plan-workload.ts';
@@ -122,13 +123,12 @@ export class WarmCluster {
 
   /** Records a finished run, and returns whether it left the cluster fit for another. */
   survives(setup: TestSetup, { plan, verdict }: Pick<FuzzResult, 'plan' | 'verdict'>): boolean {
-    const { survives } = setup.context.subject.target;
     const { faults, caveat } = plan;
     this.#hadFault ||= faults.length > 0;
     this.#hadCaveat ||= faults.length > 0 && caveat !== undefined;
     const hasLastingEffect =
       faults.some(({ kind, shape }) => KINDS[kind].outlastsRun?.(shape)) ||
-      (survives?.data !== 'disk' && faults.some(killsNodes)) ||
+      (!declaresDurability(plan.mode?.name, setup.context) && faults.some(killsNodes)) ||
       usesWholeStore(setup, plan);
     if (hasLastingEffect || this.#hadExit) return false;
     if (verdict.valid === 'unknown') return !SUSPECT_REASONS.has(verdict.reason);
