@@ -160,7 +160,7 @@ export interface Test<
 
   /** Creates the `client` of each simulated user, and again after an indeterminate outcome. */
   readonly connect?: (access: Access) => Awaitable<Client>;
-  /** Runs once before the first action. A string is a shell command, as in `--setup`. */
+  /** Runs once before the first action. With `compose`, it may be a shell command, as in `--setup`. */
   readonly setup?: ((context: RunContext<Client, undefined>) => Awaitable<Setup>) | string;
   /** Runs once at the end, and receives every key that the run used. */
   readonly teardown?: (
