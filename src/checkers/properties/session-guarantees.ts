@@ -12,7 +12,8 @@
  *
  * If `linearizable-updates` is checked too, real time and read-modify-writes also tell which of two values is older.
  *
- * Linearizable keys cannot violate any of these guarantees and are skipped (`session-keys.ts`).
+ * Linearizable keys cannot violate any of these guarantees and are skipped (`session-keys.ts`). Other keys take
+ * O(n log s) time for n operations and s sessions that have seen mostly the same writes.
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, describeInvocation } from '../calls.ts';
