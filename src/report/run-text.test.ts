@@ -142,10 +142,10 @@ test('shows the caveat, the logs and the most frequent errors', () => {
       'log of n1: a',
       ': b',
       'errors: 9 × timeout',
-      ': 7 × reset (and 1 other error)',
+      ': 7 × reset (and 1 other kind)',
     ]),
   );
-  expect(lines({ errors })).toContain('errors: 9 × timeout (and 3 other errors)');
+  expect(lines({ errors })).toContain('errors: 9 × timeout (and 3 other kinds)');
 });
 
 test('reports an interruption, leftovers, notes and a slow recorder', () => {

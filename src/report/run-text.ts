@@ -280,7 +280,7 @@ export function listReactions({ reactions = [] }: Results, limit = Infinity): st
 function listErrors({ errors }: Results, limit: number): string[] {
   const rows = errors.slice(0, limit).map((entry) => `${count(entry.count)} × ${entry.error}`);
   const omittedCount = errors.length - limit;
-  if (omittedCount > 0) rows.push(`${rows.pop()} (and ${plural(omittedCount, 'other error')})`);
+  if (omittedCount > 0) rows.push(`${rows.pop()} (and ${plural(omittedCount, 'other kind')})`);
   return rows;
 }
 
