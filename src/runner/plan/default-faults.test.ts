@@ -10,6 +10,7 @@ import type { TestSetup } from '../setup/test-setup.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
+import { listWarnings } from './plan-warnings.ts';
 
 const REASON = 'the nodes of etcd connect to each other directly; use --runtime netns';
 const etcd = await resolveSubject({ system: 'etcd' });
@@ -43,6 +44,16 @@ test('unsupported default faults are listed, and only the partition is owed', ()
   const faults = ['kill', 'pause'].map((kind) => ({ kind, bitten: true }));
   const run = { valid: true, owedFaults, faults } as never;
   expect(combineRuns([run, run], true)).toEqual({ valid: true, toothless: ['partition'] });
+});
+
+test.each([
+  ['disk', []],
+  ['memory', ['etcd declares that its data is in memory, so kill:all is expected to lose it']],
+] as const)('a named kill crashes a single node with its data in %s', (data, warnings) => {
+  const context = createContext('process', { survives: { data }, inMode: undefined as never });
+  const plan = makePlan({ nodes: 1, nemesis: ['kill'] }, 1, context);
+  expect(plan.faults[0]).toMatchObject({ kind: 'kill', shape: 'all' });
+  expect(listWarnings(plan, context.subject)).toEqual(warnings);
 });
 
 test.each<[string, boolean, PlanRequest, PlanContext]>([

@@ -31,7 +31,7 @@ export function selectDefaultFaults(
   const all =
     names === undefined
       ? defaultMix(bugs, context, defaults)
-      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, nodes, isVolatile));
+      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes, isVolatile));
   const mix = names === undefined ? fitToDuration(all, options, random) : all;
   const support = { ...context.capabilities, ...disableUnnamed(all, context) };
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
@@ -86,16 +86,19 @@ function fitToDuration(
   return mix.filter((choice) => selectedKinds.includes(choice));
 }
 
-/** Lets the kill fault kill the only node of a cluster, unless the system is known to keep its data in memory. */
+/**
+ * Lets the kill fault kill the only node of a cluster. If a target declares that its data is in memory, this needs `kill` by name
+ * instead of `all` or `swarm`, and the run prints a warning.
+ */
 function adaptToSingleNode(
   choice: FaultChoice,
+  { subject }: PlanContext,
   nodes: readonly NodeName[],
   isVolatile: boolean,
 ): FaultChoice {
   const isDefaultKill = choice.kind === 'kill' && !choice.shapesNamed;
-  return isDefaultKill && nodes.length === 1 && !isVolatile
-    ? { ...choice, shapes: ['all'] }
-    : choice;
+  const mayKill = choice.asked ? subject.volatile !== true : !isVolatile;
+  return isDefaultKill && nodes.length === 1 && mayKill ? { ...choice, shapes: ['all'] } : choice;
 }
 
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */

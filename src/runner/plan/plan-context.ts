@@ -104,7 +104,7 @@ export interface DrawnFaults {
 /** Returns the target in the requested mode, on which its declarations may depend. */
 export function findModeTarget(
   requested: string | undefined,
-  { subject: { target }, mode }: PlanContext,
+  { subject: { target }, mode }: Pick<PlanContext, 'subject' | 'mode'>,
 ): Subject['target'] {
   const name = requested ?? mode;
   return name === undefined ? target : (target.inMode?.(name) ?? target);

@@ -1,10 +1,11 @@
 import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import type { Subject } from './subject.ts';
+import { findModeTarget } from './plan-context.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
 import { warnOfReducedSize } from './plan-payloads.ts';
 import type { Plan } from './plan.ts';
-import { holdsUserData } from '../../base/deployment-facts.ts';
+import { holdsUserData, isThirdParty } from '../../base/deployment-facts.ts';
 
 /** Returns the limitations of a run. They are printed before it starts and again with its verdict. */
 export function listWarnings(plan: Plan, subject: Subject): string[] {
@@ -14,6 +15,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
   return [
     ...(services?.warnings ?? []),
     ...warnOfRestarts(plan, subject),
+    ...warnOfDataLoss(plan, subject),
     ...warnOfReducedSize(plan),
     ...(unfaulted.length > 0
       ? [
@@ -55,6 +57,16 @@ function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string
       : []),
     ...(existing && (replaces || kills) && target.restartHazard ? [target.restartHazard] : []),
   ];
+}
+
+/** Only a fault that the user has named can crash all nodes of such a target. The built-in store has its own warning. */
+function warnOfDataLoss({ faults, mode }: Plan, subject: Subject): string[] {
+  const crash = faults.find(({ kind, shape }) => KINDS[kind].restarts && shape === 'all');
+  if (crash === undefined || !isThirdParty(subject.target)) return [];
+  const { name, survives } = findModeTarget(mode?.name, { subject });
+  return survives?.data === 'memory'
+    ? [`${name} declares that its data is in memory, so ${crash.kind}:all is expected to lose it`]
+    : [];
 }
 
 function warnOfRoles(nemesis: Plan['nemesis'], { groups, aimed, data = [] }: NodeGroups): string[] {

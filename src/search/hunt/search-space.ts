@@ -7,7 +7,7 @@ import { selectFittedFaults } from '../../runner/plan/fitted-faults.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
-import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import { declaresDurability, type PlanContext } from '../../runner/plan/plan-context.ts';
 import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
 import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -114,7 +114,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       workloads,
       plainWorkload: request.workload ?? context.workload.name,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
-      ...given({ steps: surveySteps(nodeCounts, context) }),
+      ...given({ steps: surveySteps(nodeCounts, request, context) }),
       heavy: surveyHeavy(workloads, request, context, skipped),
       hasMaintenance: listMaintenance(context).length > 0,
     },
@@ -171,9 +171,11 @@ function listNodeCounts({ nemesis }: PlanRequest, context: PlanContext): number[
 
 function surveySteps(
   nodeCounts: readonly number[],
-  { subject, capabilities }: PlanContext,
+  { mode }: PlanRequest,
+  context: PlanContext,
 ): SearchSpace['steps'] {
-  if (capabilities.power !== true || subject.target.survives?.data !== 'disk') return undefined;
+  const { subject, capabilities } = context;
+  if (capabilities.power !== true || !declaresDurability(mode, context)) return undefined;
   // Replicas hide what one node loses, but only the built-in store is known to run with a single node.
   return {
     nodeCounts:
