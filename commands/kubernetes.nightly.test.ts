@@ -316,13 +316,13 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     onTestFinished(killAll);
     const { child } = startHermes(
       dir,
-      `fuzz ${existing} --rate 10 --nemesis ${nemesis}`,
+      `fuzz ${existing} --rate 10 --verbose --nemesis ${nemesis}`,
       undefined,
       env,
     );
     let progress = '';
     child.stderr.on('data', (text: string) => (progress += text));
-    await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
+    await expect.poll(() => progress.match(/start +(partition|pause) /g), POLL).toHaveLength(2);
     await expect.poll(readiness, POLL).toBe('false false false');
     killAll();
     await expect.poll(readiness, POLL).toBe('true true true');
@@ -368,13 +368,13 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     const flags = `${ADDRESS} --namespace ${namespace}`;
     const { child } = startHermes(
       dir,
-      `fuzz ${flags} --nemesis ${writeNemesis(dir, ETCD_OUTAGE)}`,
+      `fuzz ${flags} --verbose --nemesis ${writeNemesis(dir, ETCD_OUTAGE)}`,
       ETCD,
       env,
     );
     let progress = '';
     child.stderr.on('data', (text: string) => (progress += text));
-    await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
+    await expect.poll(() => progress.match(/start +(partition|pause) /g), POLL).toHaveLength(2);
     await expect.poll(() => getReadiness(namespace, 'app=etcd'), POLL).toBe('false false false');
     const doctor = async (): Promise<string> =>
       (await start(['doctor', '--json', '--context', CONTEXT]).ended).stdout;
