@@ -56,6 +56,17 @@ test.each([
   expect(listWarnings(plan, context.subject)).toEqual(warnings);
 });
 
+test('all does not kill a single node with its data in memory, and says why', () => {
+  const context = createContext('process', {
+    survives: { data: 'memory' },
+    inMode: undefined as never,
+  });
+  expect(makePlan({ nodes: 1, nemesis: ['all'] }, 1, context).skipped).toContainEqual({
+    kind: 'kill',
+    reason: 'the only node keeps its data in memory; it runs only if --nemesis names it',
+  });
+});
+
 test.each<[string, boolean, PlanRequest, PlanContext]>([
   ['the default faults', true, {}, createContext()],
   ['a single node', false, { nodes: 1 }, createContext()],

@@ -6,7 +6,7 @@ import { type FaultChoice, formatNemesis, parseNemesis } from '../../nemesis/nem
 import type { GeneratorOptions } from '../../nemesis/schedules/generators.ts';
 import { partitionBySupport, type SelectedFaults } from '../../nemesis/support.ts';
 import { explainRestartRisk } from './fitted-faults.ts';
-import { type FaultPlanning, findModeTarget, type PlanContext } from './plan-context.ts';
+import { type FaultPlanning, findDataLocation, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug } from './subject.ts';
 import { isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
@@ -26,14 +26,15 @@ export function selectDefaultFaults(
   options: GeneratorOptions,
 ): SelectedFaults & { readonly words: readonly string[]; readonly wanted: readonly FaultChoice[] } {
   const isVolatile =
-    context.subject.volatile === true || findModeTarget(mode, context).survives?.data === 'memory';
+    context.subject.volatile === true || findDataLocation(mode, context) === 'memory';
   const defaults = listDefaults(context, nodes, isVolatile);
   const all =
     names === undefined
       ? defaultMix(bugs, context, defaults)
       : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes, isVolatile));
   const mix = names === undefined ? fitToDuration(all, options, random) : all;
-  const support = { ...context.capabilities, ...disableUnnamed(all, context) };
+  const isLostByKill = isVolatile && nodes.length === 1 && isThirdParty(context.subject.target);
+  const support = { ...context.capabilities, ...disableUnnamed(all, context, isLostByKill) };
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
     partitionBySupport(
       context.services === undefined ? choices : choices.map(forServices),
@@ -56,10 +57,17 @@ export function selectDefaultFaults(
  * Returns the kinds of faults that run only if the user names them, each with the reason. Disk and clock faults are among
  * them so that `all` and `swarm` keep their schedules.
  */
-function disableUnnamed(mix: readonly FaultChoice[], context: PlanContext): Record<string, string> {
+function disableUnnamed(
+  mix: readonly FaultChoice[],
+  context: PlanContext,
+  isLostByKill: boolean,
+): Record<string, string> {
   const reasons: Record<string, string> = {};
   for (const { kind } of mix.filter(({ asked }) => !asked)) {
-    const risk = explainRestartRisk(kind, context);
+    const risk =
+      kind === 'kill' && isLostByKill
+        ? 'the only node keeps its data in memory'
+        : explainRestartRisk(kind, context);
     if (risk !== undefined && context.capabilities[kind] === true)
       reasons[kind] = `${risk}; it runs only if --nemesis names it`;
     if (KINDS[kind].needs === 'faultPoints' && isThirdParty(context.subject.target))

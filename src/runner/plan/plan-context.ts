@@ -110,9 +110,18 @@ export function findModeTarget(
   return name === undefined ? target : (target.inMode?.(name) ?? target);
 }
 
+/** Returns where the data is kept in the requested or default mode. A mode that does not say inherits the target's declaration. */
+export function findDataLocation(
+  requested: string | undefined,
+  context: PlanContext,
+): 'memory' | 'disk' | undefined {
+  const { survives } = findModeTarget(findMode(requested, context)?.name, context);
+  return (survives ?? context.subject.target.survives)?.data;
+}
+
 /** Returns whether the system keeps its data on disk in the requested mode, so that all its nodes may crash at once. */
 export function declaresDurability(requested: string | undefined, context: PlanContext): boolean {
-  return findModeTarget(requested, context).survives?.data === 'disk';
+  return findDataLocation(requested, context) === 'disk';
 }
 
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */

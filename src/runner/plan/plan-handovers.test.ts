@@ -133,6 +133,16 @@ describe('the declarations are those of the selected mode', () => {
     expect([await crashesAll('disk'), await crashesAll('memory')]).toEqual([true, false]);
   });
 
+  test.each([
+    ['memory', ['pause:all']],
+    [undefined, ['kill:all', 'pause:all']],
+  ])('so a default mode with its data in %s gets %j on one node', async (data, shapes) => {
+    const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
+    const inMode = () => ({ ...subject.target, survives: data && { data } }) as never;
+    const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
+    expect((await listShapes({ system: 'etcd', nodes: 1 }, more)).toSorted()).toEqual(shapes);
+  });
+
   test('so a mode without failover owes no handover', async () => {
     const { context } = await prepareTest({ runtime: 'process', system: 'redis' });
     expect(findModeTarget(undefined, context).fixedLeader).toBe(false);

@@ -15,7 +15,7 @@ import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.
 import {
   type FaultPlanning,
   findMode,
-  findModeTarget,
+  findDataLocation,
   hasDynamicQuorum,
   isLeaderOnly,
   type PlanContext,
@@ -40,7 +40,7 @@ export function planHandovers(
     listClassicScheduleFlags(request, context, bugs).length > 0 ||
     context.extensions.some((each) => each.isClassic);
   if (isClassic || replicas.length < 3 || capabilities.partition !== true) return undefined;
-  const declared = findModeTarget(request.mode, context).survives?.data;
+  const declared = findDataLocation(request.mode, context);
   const dynamicQuorum = hasDynamicQuorum(request.mode, context);
   // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly. The
   // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.

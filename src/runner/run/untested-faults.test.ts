@@ -14,9 +14,18 @@ function list(shapes: readonly string[], more: Partial<Plan> = {}, target: Parti
     const [kind, shape] = text.split(':');
     return { fault: { kind, shape }, nodes: [], counters: {}, bitten: true };
   });
-  const context = { runtime: 'netns', capabilities: { partition: true }, subject: { target } };
+  const context = {
+    runtime: 'netns',
+    capabilities: { partition: true },
+    modes: [],
+    subject: { target },
+  };
   const plan = { ...planWithHandovers(listHandovers(1)), ...more };
-  return listUntestedFaults(plan, faults as unknown as FaultRecord[], context as PlanContext);
+  return listUntestedFaults(
+    plan,
+    faults as unknown as FaultRecord[],
+    context as unknown as PlanContext,
+  );
 }
 
 test('a missing delay is listed if the nodes have links', () => {

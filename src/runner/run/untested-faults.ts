@@ -3,7 +3,12 @@ import { ownsNodes } from '../../base/deployment-facts.ts';
 import { joinList } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
 import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
-import { findModeTarget, hasDynamicQuorum, type PlanContext } from '../plan/plan-context.ts';
+import {
+  findDataLocation,
+  findModeTarget,
+  hasDynamicQuorum,
+  type PlanContext,
+} from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listUntried } from './coverage.ts';
 import type { FaultRecord } from './fault-record.ts';
@@ -63,12 +68,12 @@ function listUntestedMoves(
 
 /** Returns what the user's own target would gain by further declarations. They matter only if hermes starts its nodes. */
 function listUndeclared(plan: Plan, context: PlanContext): string[] {
-  const { survives, knobs } = findModeTarget(plan.mode?.name, context);
+  const { knobs } = findModeTarget(plan.mode?.name, context);
   if (plan.target === undefined || plan.workload.isTest || plan.services || !ownsNodes(context))
     return [];
   const mayCrashAll = hasHandovers(plan.faults) && !hasDynamicQuorum(plan.mode?.name, context);
   return [
-    ...(survives === undefined && mayCrashAll
+    ...(findDataLocation(plan.mode?.name, context) === undefined && mayCrashAll
       ? ['kill:all (declare "survives" if the data is on disk)']
       : []),
     ...(knobs === undefined ? ['other server settings (declare "knobs")'] : []),
