@@ -11,7 +11,13 @@ const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
 function draw(word: string, context: PlanContext, nodes: readonly string[], seed: number) {
   return planNemesis(
     { nemesis: [word] },
-    { context, bugs: [], nodes, clients: 5, random: random(seed) },
+    {
+      context: { ...context, modes: [], extensions: [] },
+      bugs: [],
+      nodes,
+      clients: 5,
+      random: random(seed),
+    },
   );
 }
 
@@ -89,7 +95,6 @@ test.each(['all', 'fitted', 'sweep', 'combined'])('%s numbers its faults in time
   const context = {
     capabilities: fromKeys(FAULT_KINDS, () => true),
     nemeses: new Map(),
-    modes: [],
     subject: { target: {} },
     operations: ['write'],
     workload: { needs: ['write'], mix: {} },
