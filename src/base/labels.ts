@@ -81,6 +81,7 @@ const RUN = {
   operations:
     'The number of operations or calls by outcome. A failed one had no effect, and an indeterminate one may have had one. The final reads are not counted here.',
   outage: 'The longest time for which the clients of a running node were not served.',
+  progress: 'How much of the run is complete, and an estimate of the time left.',
   races: 'How often concurrent compare-and-sets expected the same current value.',
   recorder:
     'The event loop delay of hermes itself, which is shown if the machine was busy enough to inflate the latencies.',
