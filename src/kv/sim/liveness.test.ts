@@ -149,12 +149,12 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
     expect(trial.readStatus('n1')?.counters).toMatchObject({ withheldEvictions: 1 });
   });
 
-  test('readmits a flapping node ever less often (nightly)', async () => {
+  test('readmits a flapping node ever less often', async () => {
     const trial = new FaultTrial({ protocol, size: 3, seed: 1 });
     const periods = { on: [800, 800], off: [2400, 2400] } as const;
     await trial.run(flap(isolated('n1', ['n2', 'n3']), [0, 30_000], periods, rng), 30_000);
     // The node outlasts probations of 1 s and 2 s, but not the next one of 4 s.
-    expect(trial.log.match(/ n2 view \d+ \{n2 n3\}/g)).toHaveLength(3);
+    expect(trial.log.match(/ n2 view \d+ \{n2 n3 \| shadow n1/g)).toHaveLength(2);
     expect([...trial.evicted]).toEqual(['n1']);
   });
 
