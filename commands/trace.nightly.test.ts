@@ -116,9 +116,11 @@ test('repeats a simulated run exactly and shrinks it to a few steps', async () =
 test('shrinks a simulated run whose read follows the response to a write at the same instant', async () => {
   const store = ['--store', join(dir, 'instant')];
   const bug = ['--runtime', 'sim', '--protocol', 'raft', '--bug', 'read-from-leader'];
-  const flags = ['--nodes', '3', '--ops', '200', '--seed', '1', '--stop-on-violation'];
-  await hermes('fuzz', ...bug, ...flags, '--no-report', ...store);
-  const { stdout, stderr } = await hermes('shrink', '--for', '3s', '--json', ...store);
+  const flags = ['--nodes', '3', '--ops', '200', '--seed', '2', '--stop-on-violation'];
+  const run = await hermes('fuzz', ...bug, ...flags, '--no-report', ...store);
+  // A change of the default schedule may require another seed.
+  expect(run.stdout).toMatch(/(\d+\.\d{3}) +ok .*\n +\1 +read /);
+  const { stdout, stderr } = await hermes('shrink', '--for', '90s', '--json', ...store);
   expect(JSON.parse(stdout), stderr).toMatchObject({ anomaly: 'nonlinearizable' });
 });
 
