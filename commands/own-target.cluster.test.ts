@@ -81,7 +81,13 @@ test.each([
 test.skipIf(!canMount)(
   'a power loss discards unsynced files that have relative paths (nightly)',
   async () => {
-    const ended = await hermes(`${FUZZ} --runtime netns --nemesis power --stop-on-violation`);
+    // A drawn power loss may be torn, and so keep the files.
+    const power = { kind: 'power', shape: 'one', nodes: ['n1'], atNs: 3e9, forNs: 1e8 };
+    const nemesis = join(dir, 'power.mjs');
+    const schedule = `() => [${JSON.stringify(power)}]`;
+    writeFileSync(nemesis, `export default { name: 'power', schedule: ${schedule} };`);
+    const load = '--keys 30 --ops-per-key 0 --rate 100 --time-limit 6';
+    const ended = await hermes(`${FUZZ} --runtime netns --nemesis ${nemesis} ${load}`);
     expect(ended.stdout + ended.stderr).toContain('no order of its operations');
   },
 );
