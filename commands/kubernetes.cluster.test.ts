@@ -1,4 +1,4 @@
-/** Tests Kubernetes on one real cluster. `kubernetes.nightly.test.ts` has the slower scenarios. */
+/** Tests Kubernetes on one real cluster. `kubernetes-*.nightly.test.ts` have the slower scenarios. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';

@@ -30,3 +30,16 @@ export function start(
   });
   return { child, ended };
 }
+
+/** Sends one SIGINT as soon as the progress of a search shows its result, instead of waiting for its time limit. */
+export function interruptAt(
+  { child, ended }: ReturnType<typeof start>,
+  ...patterns: readonly RegExp[]
+): Promise<Ended> {
+  let progress = '';
+  child.stderr.on('data', (text: string) => {
+    progress += text;
+    if (!child.killed && patterns.every((pattern) => pattern.test(progress))) child.kill('SIGINT');
+  });
+  return ended;
+}

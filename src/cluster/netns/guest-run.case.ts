@@ -1,12 +1,14 @@
 /** Runs the built `hermes fuzz` on a distribution's kernel in QEMU, which loads its modules on demand like an installed one. */
 import { globSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
 import { findKernel } from '../../extensions/exact/host-programs.ts';
-import { runInGuest } from './shaping-guest.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
+import { canRunGuest, runInGuest } from './shaping-guest.case.ts';
 import { findTool } from './tool.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
-export const GUEST_TIMEOUT_MS = 5_400_000;
+const GUEST_TIMEOUT_MS = 5_400_000;
 
 export interface GuestSetup {
   /** The shell text that precedes the command. */
@@ -57,4 +59,25 @@ grep '"f":"stop ' histories/latest/history.jsonl; tr -d '\\n' <result.json; echo
   const lines = output.trim().split('\n');
   const [results, ...events] = lines.toReversed().map((line) => JSON.parse(line));
   return { results, faults: events.map(({ value }) => value) };
+}
+
+/** Most users' kernels have netem, so their plain run delays its links with tc instead of the link proxy. */
+export function testPlainRun(runtime: string, setup: GuestSetup): void {
+  const directory = testDirectory();
+  test.skipIf(!canRunGuest() || !setup.programs.every((program) => findTool(program)))(
+    `a plain run on ${runtime} delays packets with netem on a distribution's kernel`,
+    async () => {
+      const { results, faults } = await fuzzInGuest(setup, directory);
+      expect(results).toMatchObject({ valid: true, runtime, left: [] });
+      expect(results['handovers']).toBeGreaterThan(2);
+      expect(faults.filter((fault) => 'error' in fault)).toEqual([]);
+      // The link proxy would count frames instead.
+      const delay = faults.find(({ shape }) => shape === 'delay');
+      expect(delay).toMatchObject({
+        bitten: true,
+        counters: { packetsDelayed: expect.any(Number) },
+      });
+    },
+    GUEST_TIMEOUT_MS + 120_000,
+  );
 }

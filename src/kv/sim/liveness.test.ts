@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { IS_THOROUGH, selectVariants } from '../../base/cases.case.ts';
+import { cases, selectVariants } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { FaultTrial } from './fault-trial.case.ts';
-import { checkLiveness } from './liveness.case.ts';
+import { findViolation } from './liveness-seeds.case.ts';
 import { SIMPLE_FAULTS, crashLoop, flap } from './minority-faults.case.ts';
 import { measureOutage } from './outages.case.ts';
 
@@ -12,25 +12,8 @@ const load = (name: string) => loadProtocol(name) as Protocol;
 const REPLICATED = PROTOCOL_NAMES.filter((name) => name !== 'solo');
 const { isolated, dead, deaf, slow } = SIMPLE_FAULTS;
 
-/** Hermes gets ten times as many seeds as each other protocol. */
-const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 100) / (IS_THOROUGH ? 1 : 5);
+const SEEDS = cases(100, 2);
 const TIMEOUT = { timeout: 60_000 + 20_000 * SEEDS };
-
-async function findViolation(name: string, seed: number, bugs: string[] = []) {
-  const size = seed % 2 === 0 ? 5 : 3;
-  // Checking the invariants takes longer than the simulation itself.
-  const invariants = IS_THOROUGH && seed % 10 === 1 ? 1 : 0;
-  return (await checkLiveness({ protocol: load(name), size, seed, bugs, invariants })).violation;
-}
-
-test.each(REPLICATED)(
-  '%s keeps its data and serves while a minority fails',
-  TIMEOUT,
-  async (name) => {
-    for (let seed = 1; seed <= (name === 'hermes' ? 10 : 1) * SEEDS; seed++)
-      expect(await findViolation(name, seed), `seed ${seed}`).toBeUndefined();
-  },
-);
 
 test.each([
   ['evict-last-copies', 151, /could not be read/],

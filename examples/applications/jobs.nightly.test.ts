@@ -1,0 +1,3 @@
+import { followReadme } from './readme.case.ts';
+
+followReadme('jobs');

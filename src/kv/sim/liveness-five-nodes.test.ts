@@ -1,0 +1,4 @@
+import { cases } from '../../base/cases.case.ts';
+import { testLiveness } from './liveness-seeds.case.ts';
+
+testLiveness('hermes', 2, cases(1000, 20), 2);
