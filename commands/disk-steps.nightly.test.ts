@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { interruptAt, start } from '../src/cli/start.case.ts';
 import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
@@ -21,9 +21,10 @@ const installed = await Promise.all(
     })),
 );
 
-async function hermes<T>(line: string): Promise<T> {
+async function hermes<T>(line: string, goal?: RegExp): Promise<T> {
   const argv = [...line.split(' '), '--json', '--store', dir];
-  const { stdout, stderr } = await start(argv, { HERMES_STATE: join(dir, 'state') }).ended;
+  const started = start(argv, { HERMES_STATE: join(dir, 'state') });
+  const { stdout, stderr } = await (goal ? interruptAt(started, goal) : started.ended);
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout) as T;
 }
@@ -35,6 +36,7 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, { timeout: 600_000 }, () => 
     const target = join(import.meta.dirname, '../src/cli/log-store.case.ts');
     const { diagnosis, coverage } = await hermes<HuntResult>(
       `hunt --target ${target} --nemesis steps --for 4m --jobs 2 --seed 1`,
+      /(recipe \d+).*before the rename of new-log[^]*\1 is confirmed/,
     );
     expect(coverage.diskSteps?.running['rename of new-log']?.crashed).toBeGreaterThan(0);
     const recipe = diagnosis?.recipes.find(({ title }) =>

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { interruptAt, start } from '../src/cli/start.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const directory = testDirectory();
@@ -21,10 +21,11 @@ writeFileSync(
   });`,
 );
 
-async function hermes(command: string, env: Record<string, string> = {}) {
+async function hermes(command: string, env: Record<string, string> = {}, goal?: RegExp) {
   const cache = { XDG_CACHE_HOME: join(directory, 'cache') };
   const argv = [...command.split(' '), '--store', directory, '--json'];
-  const { stdout, stderr } = await start(argv, { ...cache, ...env }).ended;
+  const started = start(argv, { ...cache, ...env });
+  const { stdout, stderr } = await (goal ? interruptAt(started, goal) : started.ended);
   expect(stdout, stderr).not.toBe('');
   return JSON.parse(stdout);
 }
@@ -53,7 +54,7 @@ test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, a
 });
 
 test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
-  const found = await hermes(`hunt ${file} --for 45s --jobs 2`);
+  const found = await hermes(`hunt ${file} --for 2m --jobs 2`, {}, /no increment is lost/);
   expect(JSON.stringify(found)).toContain('assertion: no increment is lost');
   // A pass needs three finished runs, which a loaded machine performs one at a time.
   const fixed = await hermes(`hunt ${file} --for 2m --jobs 2`, { COUNTER_FIXED: '1' });

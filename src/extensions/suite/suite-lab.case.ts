@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
-import { type Ended, start } from '../../cli/start.case.ts';
+import { type Ended, interruptAt, start } from '../../cli/start.case.ts';
 import { composeSkipReason } from '../../cluster/compose/lab.case.ts';
 import { resolveEngine } from '../../cluster/docker/engine.ts';
 import { systemImage } from '../../cluster/docker/image/system-image.ts';
@@ -27,7 +27,12 @@ export interface SuiteLab {
   readonly root: string;
   /** Writes the example of `hermes new suite` with further scripts, and returns the path of its Compose file. */
   create(name: string, scripts?: Readonly<Record<string, string>>): Promise<string>;
-  run(argv: readonly string[], env?: Readonly<Record<string, string>>): Promise<Ended>;
+  /** Interrupts the command once its progress matches `goal`. */
+  run(
+    argv: readonly string[],
+    env?: Readonly<Record<string, string>>,
+    goal?: RegExp,
+  ): Promise<Ended>;
   fuzz(
     compose: string,
     flags: string,
@@ -45,7 +50,10 @@ export function createSuiteLab(): SuiteLab {
     image = await systemImage(await resolveEngine(undefined), system, undefined, () => {});
   }, TIMEOUT_MS);
   afterAll(() => state.remove());
-  const run: SuiteLab['run'] = (argv, env) => start(argv, { REDIS_IMAGE: image, ...env }).ended;
+  const run: SuiteLab['run'] = (argv, env, goal) => {
+    const started = start(argv, { REDIS_IMAGE: image, ...env });
+    return goal ? interruptAt(started, goal) : started.ended;
+  };
   let runs = 0;
   return {
     root,
