@@ -86,7 +86,7 @@ describe('a checker that always fails', () => {
     expect((await simulate(options)).verdict).toMatchObject(NEVER);
   });
 
-  test('fails a batch, a replay and a shrunk plan (nightly)', async () => {
+  test('fails a batch, a replay and a shrunk plan', async () => {
     const batch = await hermes('fuzz', ...SIM, '--workload', failing, '--seeds', '1..2');
     expect(batch).toMatchObject({ valid: false, code: 1 });
     const { dir } = await simulate({ workload: failing });

@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { IS_THOROUGH } from '../src/base/cases.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 import { findCompose } from '../src/cluster/compose/compose-command.ts';
 import { resolveEngine } from '../src/cluster/docker/engine.ts';
@@ -98,10 +97,8 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     },
   );
 
-  if (!IS_THOROUGH) return;
-
   test.runIf(hasCompose)(
-    'a Compose service with two volumes is crashed exactly before its step',
+    'a Compose service with two volumes is crashed exactly before its step (nightly)',
     async () => {
       const image = await ensureImage(await resolveEngine(undefined), () => {});
       const entrypoint = [
@@ -128,19 +125,19 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     },
   );
 
-  test('a crash one step earlier loses nothing', async () => {
+  test('a crash one step earlier loses nothing (nightly)', async () => {
     const { valid, faults } = await fuzzAsJson(`${STORE} ${killBefore('removal of log')}`);
     expect([valid, faults[0]?.step]).toEqual([true, 'removal of log']);
   });
 
-  test('a run in which no node takes the step is unknown', async () => {
+  test('a run in which no node takes the step is unknown (nightly)', async () => {
     expect(await fuzzAsJson(`${STORE} ${killBefore('removal of nothing')}`)).toMatchObject({
       valid: 'unknown',
       why: expect.stringContaining('No node was crashed before a disk step'),
     });
   });
 
-  test('in a test file with a target instead of an application, the steps are those of the disk', async () => {
+  test('in a test file with a target instead of an application, the steps are those of the disk (nightly)', async () => {
     const file = join(dir, 'target.hermes.js');
     writeFileSync(
       file,
@@ -157,7 +154,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     expect(faults.some(({ step }) => step !== undefined)).toBe(true);
   });
 
-  test('a correct target passes, and the summary has the coverage', async () => {
+  test('a correct target passes, and the summary has the coverage (nightly)', async () => {
     const { code, stdout } = await fuzz(`${STORE} --nemesis steps`, { FIXED: '1' });
     expect(stdout).toMatch(
       /disk steps +[1-9]\d* of \d+ crashed while running, [1-9]\d* of \d+ during recovery\n +not crashed +\S/,

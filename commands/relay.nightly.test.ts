@@ -97,7 +97,7 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
   });
 
   test.each([
-    ['server (nightly)', 'admin'],
+    ['server', 'admin'],
     ['client', `seller:${PASSWORD}`],
   ])('starts again without a crash if TLS is required by the %s', async (_, login) => {
     const client = login === 'admin' ? { PSQL } : { PGSSLMODE: 'no-verify' };
@@ -123,14 +123,14 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
     );
   });
 
-  test('follows an inherited variable (nightly)', async () => {
+  test('follows an inherited variable', async () => {
     const inherited = { SEATS_URL: locate(`seller:${PASSWORD}`) };
     const { output } = await run(BOOK, {}, {}, { inherited });
     expect(output).toMatch(RACE);
     expect(output).toContain('SEATS_URL from your environment was rewritten');
   });
 
-  test('does not repeat a setup without a teardown to follow a variable (nightly)', async () => {
+  test('does not repeat a setup without a teardown to follow a variable', async () => {
     const members = `setup: ({ http }) => http.post('/only-once'), ${PASS}`;
     const inherited = { SEATS_URL: locate(`seller:${PASSWORD}`) };
     const { code, output } = await run(members, {}, {}, { inherited });
@@ -138,7 +138,7 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
     expect(output).toContain('"setup" would have to run again');
   });
 
-  test('relays a socket directory with peer authentication (nightly)', async () => {
+  test('relays a socket directory with peer authentication', async () => {
     const env = { PGHOST: server.dir, PGPORT: getPort(), PGUSER: username, PGDATABASE: 'shop' };
     expect((await run(BOOK, env)).output).toMatch(RACE);
   });
@@ -159,7 +159,7 @@ describe.runIf(PROGRAMS.postgres && process.platform === 'linux')('the relay', (
     expect(output).toContain('not covered: api uses the SQLite database jobs');
   });
 
-  test('lets PostgreSQL use DATA_DIR, also under root (nightly)', async () => {
+  test('lets PostgreSQL use DATA_DIR, also under root', async () => {
     const asNobody = 'chown nobody $DATA_DIR && set -- setpriv --reuid nobody';
     const bin = dirname(PSQL);
     const command = `[ $(id -u) = 0 ] && ${asNobody}; "$@" ${bin}/initdb -N -U app $DATA_DIR && exec "$@" ${bin}/postgres -D $DATA_DIR -p $PORT -k $DATA_DIR`;

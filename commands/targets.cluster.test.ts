@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { IS_THOROUGH } from '../src/base/cases.case.ts';
+import { selectVariants } from '../src/base/cases.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
 import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -42,9 +42,9 @@ function isInstalled(name: string): boolean {
   return targets.some((target) => target.name === name && target.path !== null);
 }
 
-/** These take long to start or to install, so only thorough runs include them. */
+/** These take long to start or to install, so CI omits them. */
 const SLOW_TARGETS = ['galera', 'mariadb', 'mongodb', 'postgres', 'valkey', 'zookeeper'];
-const selected = targets.filter(({ name }) => IS_THOROUGH || !SLOW_TARGETS.includes(name));
+const selected = selectVariants(targets, ({ name }) => !SLOW_TARGETS.includes(name));
 
 test.for(selected)('$name', async ({ name, path, version }, { skip }) => {
   skip(path === null, `${name} is not installed`);

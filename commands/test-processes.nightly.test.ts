@@ -94,20 +94,17 @@ describe('processes', () => {
     expect(results().faults[0]).toMatchObject({ kind: 'restart', counters: { restarted: 1 } });
   });
 
-  test.skipIf(!hasReaper)(
-    'restart only once the pid in their lock file is unused (nightly)',
-    async () => {
-      const server = `
+  test.skipIf(!hasReaper)('restart only once the pid in their lock file is unused', async () => {
+    const server = `
       [ -f $DATA_DIR/pid ] && kill -0 $(cat $DATA_DIR/pid) && exit 1
       echo $$ > $DATA_DIR/pid
       exec node counter.cjs`;
-      const { code, output } = await run(
-        `processes: { api: { command: 'sh server.sh' } }, faults: [kill('api', '1ms')]`,
-        { 'server.sh': server },
-      );
-      expect(code, output).toBe(0);
-    },
-  );
+    const { code, output } = await run(
+      `processes: { api: { command: 'sh server.sh' } }, faults: [kill('api', '1ms')]`,
+      { 'server.sh': server },
+    );
+    expect(code, output).toBe(0);
+  });
 
   test('start in order, and find each other by their ports', async () => {
     const proxy = `
@@ -170,7 +167,7 @@ describe('processes', () => {
     expect(output).toMatch(/\(code 0\)\. Its command must stay in the foreground\. $/);
   });
 
-  test('get a hint if they listen on another port, and more time (nightly)', async ({ expect }) => {
+  test('get a hint if they listen on another port, and more time', async ({ expect }) => {
     const [port] = await freePorts(LOOPBACK, 1);
     const command = `command: 'PORT=${port} node counter.cjs'`;
     const slow = `PORT=${port} node counter.cjs & until [ -e go ]; do sleep 0.2; done; node counter.cjs`;

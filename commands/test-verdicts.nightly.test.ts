@@ -219,7 +219,7 @@ describe("fuzz() passes on the user's uncaught errors", () => {
       always: { counted: ({ ok }) => ok.length <= 10 },
     }, { timeLimit: 1, store: '${directory}' });`)}`;
 
-  test('to vitest (nightly)', async () => {
+  test('to vitest', async () => {
     const wrap = (call: string) =>
       `import { test } from 'vitest'; test('a', { timeout: 60_000 }, async () => { ${call} });`;
     save('stray.test.js', await script(wrap));

@@ -1,14 +1,15 @@
 /** Runs the commands of the step-by-step guides, except for those that `tutorial.nightly.test.ts` runs. */
-import { IS_THOROUGH } from '../../src/base/cases.case.ts';
+import { selectVariants } from '../../src/base/cases.case.ts';
 import { followGuides } from './guides.case.ts';
 
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES: [path: string, commands: number][] = [
   ['guides/tutorial.md', 3],
   ['guides/debugging.md', 5],
+  ['store/cluster.md', 5],
+  ['guides/your-system.md', 5],
+  ['../README.md', 2],
 ];
-// Other tests already run commands like these, so only thorough runs spend the time on them.
-if (IS_THOROUGH)
-  GUIDES.push(['store/cluster.md', 5], ['guides/your-system.md', 5], ['../README.md', 2]);
 
-followGuides(GUIDES, { includesSlow: false });
+// Other tests already run commands like those of the later guides, so CI omits them.
+followGuides(selectVariants(GUIDES, 2), { includesSlow: false });

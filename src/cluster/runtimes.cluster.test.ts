@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
-import { IS_THOROUGH } from '../base/cases.case.ts';
 import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from './system.ts';
 import { conforms, type SystemUnderTest } from './target.case.ts';
@@ -73,13 +72,14 @@ conforms({
 });
 
 // Containers are slow to start, and docker.cluster.test.ts covers them in CI.
-if (IS_THOROUGH)
+describe('in containers (nightly)', () => {
   conforms({
     name: 'docker',
     open: () => open('docker'),
     skips: [],
     unavailable: noEngine,
   });
+});
 
 /** Returns helpers that inject faults into a system with direct links. */
 function getFaults(system: System) {

@@ -373,7 +373,7 @@ const beside = fileURLToPath(new URL('../../../shared/corpus/checkers', import.m
 const corpus = process.env['HERMES_CORPUS'] ?? beside;
 
 test.skipIf(!existsSync(corpus))(
-  'agrees with the general reader on all public and generated histories (nightly)',
+  'agrees with the general reader on all public and generated histories',
   () => {
     const files = globSync('**/*.{edn,edn.gz,jsonl,json}', { cwd: corpus });
     let accepted = 0;

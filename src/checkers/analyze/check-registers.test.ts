@@ -120,7 +120,7 @@ function allKeysInvalid(): string[] {
   });
 }
 
-test('skips and counts the remaining keys once there are too many anomalies to explain (nightly)', async () => {
+test('skips and counts the remaining keys once there are too many anomalies to explain', async () => {
   const { verdict, notes } = (await inParts('wrong.csv', allKeysInvalid())) as CheckResult;
   expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
   const anomalies = verdict.valid === false ? verdict.anomalies : [];

@@ -123,7 +123,7 @@ describe('longer histories, compared with the final check', () => {
     ['set', setFamily(false), 8],
   ] as const)('%s: %o, up to %d processes', (model, family, processesMax) => {
     const seen = { valid: 0, invalid: 0 };
-    for (let i = 0; i < 80; i++) {
+    for (let i = 0; i < cases(80); i++) {
       const shape = { operationsMin: 60, operationsMax: 500, processesMax, sound: i % 2 === 0 };
       const events = randomEvents(random(`long/${processesMax}/${i}`), family, shape);
       const header = { hermes: 1 as const, model, initial: family.initial };
@@ -141,8 +141,8 @@ describe('longer histories, compared with the final check', () => {
       } else if (checker.progress.left === 0) expect(valid, `seed ${i}`).not.toBe(false);
       if (checker.progress.left === 0 && valid !== 'unknown') seen[valid ? 'valid' : 'invalid']++;
     }
-    expect(seen.valid).toBeGreaterThan(10);
-    expect(seen.invalid).toBeGreaterThan(10);
+    expect(seen.valid).toBeGreaterThan(cases(10, 1));
+    expect(seen.invalid).toBeGreaterThan(cases(10, 1));
   });
 });
 
@@ -271,7 +271,7 @@ describe('detects a wrong result in a long history promptly', () => {
   });
 });
 
-test('raises no false alarm when the search is rebuilt at a return (nightly)', () => {
+test('raises no false alarm when the search is rebuilt at a return', () => {
   const family = setFamily(true);
   const events = [...stream(random('x10'), { family, operations: 1000, clients: 8, lost: 30 })];
   const { checker } = checkOnline(events, { model: 'set', initial: family.initial });

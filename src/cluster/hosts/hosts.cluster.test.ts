@@ -2,7 +2,6 @@
 import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { IS_THOROUGH } from '../../base/cases.case.ts';
 import type { FaultReport, Link } from '../../nemesis/fault.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
 import type { System, SystemEvent } from '../system.ts';
@@ -105,13 +104,14 @@ async function subject(): Promise<SystemUnderTest> {
 }
 
 // CI runs this suite on local nodes, and the tests below on hosts.
-if (IS_THOROUGH)
+describe('over SSH (nightly)', () => {
   conforms({
     name: 'hosts',
     open: subject,
     skips: [{ test: 'counts lost packets', why: 'plain processes have no packet faults' }],
     unavailable: reason,
   });
+});
 
 driverConforms({
   name: 'hosts',

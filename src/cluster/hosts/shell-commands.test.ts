@@ -5,7 +5,7 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { IS_THOROUGH } from '../../base/cases.case.ts';
+import { selectVariants } from '../../base/cases.case.ts';
 import { findTool } from '../netns/tool.ts';
 import { agentCommand, buildInfoCommand, probeCommand, unpackCommand } from './shell-commands.ts';
 
@@ -38,7 +38,7 @@ function install(hash: string, file: string): string {
   return program;
 }
 
-describe.each(['sh', 'bash', ...(IS_THOROUGH ? ['zsh', 'fish', 'tcsh'] : [])])('in %s', (shell) => {
+describe.each(selectVariants(['sh', 'bash', 'zsh', 'fish', 'tcsh'], 2))('in %s', (shell) => {
   beforeEach(({ skip }) => skip(findTool(shell) === undefined, `${shell} is not installed`));
 
   test('passes quotes, backslashes and exclamation marks unchanged', () => {

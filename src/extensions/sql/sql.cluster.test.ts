@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
+import { cases, selectVariants, TEST_SEED } from '../../base/cases.case.ts';
 import { Definite } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { start } from '../../cli/start.case.ts';
@@ -73,7 +73,7 @@ describe.each(DIALECTS)('%s', (dialect) => {
     'a script has the effects that it has in %s',
     { timeout: 1_800_000 },
     async (name, generate, protocol, count) => {
-      const total = cases(IS_THOROUGH ? 50 * count : count, count);
+      const total = cases(50 * count, count);
       let compared = 0;
       for (let i = 0; i < total; i++) {
         const body = generate(random(TEST_SEED).split(`${name} ${i}`));
@@ -101,7 +101,9 @@ describe.each(DIALECTS)('%s', (dialect) => {
 
   describe.each<User>(['admin', 'maker', 'app'])('as %s', (user) => {
     // CI tries every file as the administrator, whom the server does not stop, and a few as the other users.
-    const files = FILES[dialect].filter((_, i) => IS_THOROUGH || user === 'admin' || i < 2);
+    const files = selectVariants(FILES[dialect], user === 'admin' ? Infinity : 2);
+    // A dump is slow, so CI compares only one, after the last file.
+    const compared = selectVariants(files.toReversed());
     let before: Promise<string> | undefined;
 
     test.each(files)('$name changes nothing else on the server', async (file) => {
@@ -120,11 +122,11 @@ describe.each(DIALECTS)('%s', (dialect) => {
       expect(outcome).toMatch(
         file.isolated && user === 'app' ? refusal : (file.error ?? '1 new row'),
       );
-      if (IS_THOROUGH || file === files.at(-1)) expect(await server.dump()).toBe(await before);
+      if (compared.includes(file)) expect(await server.dump()).toBe(await before);
     });
   });
 
-  test.each(VERDICTS[dialect].filter(({ inCi }) => IS_THOROUGH || inCi))(
+  test.each(selectVariants(VERDICTS[dialect], ({ inCi }) => inCi))(
     '$name',
     async ({ text, flags = '', code, output, user = 'app' }) => {
       const ended = await fuzz(server, user, text, ...flags.split(' ').filter(Boolean)).ended;
@@ -134,7 +136,7 @@ describe.each(DIALECTS)('%s', (dialect) => {
     },
   );
 
-  test.each(only(IS_THOROUGH ? dialect : 'mysql'))(
+  test.each(selectVariants([dialect], (each) => each === 'mysql'))(
     'Ctrl-C during the set-up ends its statement and leaves nothing behind',
     async () => {
       const before = await server.dump();

@@ -16,20 +16,16 @@ test('a plain run hands the majority over, and finds a node that acknowledges be
   expect(seed).toBeLessThanOrEqual(4);
 });
 
-test.each(PROTOCOL_NAMES)(
-  'a plain run of %s passes (nightly)',
-  { timeout: 300_000 },
-  async (protocol) => {
-    for (let seed = 1; seed <= 5; seed++) {
-      const { problem, handovers } = await runBlind({ protocol }, seed, SIM);
-      expect(problem).toBeUndefined();
-      expect(handovers).toBeGreaterThan(0);
-    }
-  },
-);
+test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, async (protocol) => {
+  for (let seed = 1; seed <= 5; seed++) {
+    const { problem, handovers } = await runBlind({ protocol }, seed, SIM);
+    expect(problem).toBeUndefined();
+    expect(handovers).toBeGreaterThan(0);
+  }
+});
 
 /** The bounds are below the measured rates by the noise of this sample, and far above those of the classic schedule. */
-test('a plain run finds most injectable bugs (nightly)', { timeout: 1_800_000 }, async () => {
+test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
   for (const bug of listBlindBugs())
     for (const seed of [1, 2])

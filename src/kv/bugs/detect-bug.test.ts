@@ -50,14 +50,10 @@ const explored = bugs.filter(
 describe.each(explored)('$id $name', (bug) => {
   const before = getDetection(bug.id, 'explore') as Detection;
 
-  test(
-    'is detected by model checking, as the table states (nightly)',
-    { timeout: 60_000 },
-    async () => {
-      const found = await detectByExploration(bug, { states: CHEAP_STATES });
-      expect(found?.broke).toBe(before.broke);
-    },
-  );
+  test('is detected by model checking, as the table states', { timeout: 60_000 }, async () => {
+    const found = await detectByExploration(bug, { states: CHEAP_STATES });
+    expect(found?.broke).toBe(before.broke);
+  });
 
   test('causes no violation when it is not injected', { timeout: 60_000 }, async () => {
     const bounds = parseConfiguration(bug.explore as string, hermes)!;

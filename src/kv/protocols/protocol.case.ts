@@ -24,7 +24,7 @@ import { type Protocol, scaledTiming } from './protocol.ts';
 import { cases } from '../../base/cases.case.ts';
 
 export interface ConformanceOptions {
-  /** The number of runs per mode. The default is 80, or `HERMES_SEEDS`. */
+  /** The number of runs per mode. The default is 80, and CI performs 10. */
   readonly seeds?: number;
   /** The key states that count as quiescent. The default is `V`. */
   readonly quiescentStates?: readonly string[];
@@ -37,7 +37,7 @@ export function testConformance(
   protocol: Protocol,
   { seeds: defaultSeeds = 80, quiescentStates = ['V'], bugs = true }: ConformanceOptions = {},
 ): void {
-  const seeds = Number(process.env['HERMES_SEEDS'] ?? defaultSeeds);
+  const seeds = cases(defaultSeeds, 10);
   describe.each([...protocol.modes])('in mode $name', ({ name, promises }) => {
     test(
       `satisfies its consistency model and quiesces in ${seeds} runs`,

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { extract } from 'tar';
 import { describe, expect, test, vi } from 'vitest';
-import { IS_THOROUGH } from '../../base/cases.case.ts';
 import { Definite } from '../../base/operation.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { RespClient } from '../../cluster/target/resp-client.ts';
@@ -49,7 +48,7 @@ function oneTo(count: number): number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-test.each(IS_THOROUGH ? LOG_PROTOCOLS : LOG_PROTOCOLS.slice(0, 1))(
+test.each(LOG_PROTOCOLS)(
   '%s applies each increment once across leader crashes, snapshots, a pause and restarts',
   async (protocol) => {
     await using cluster = await startCounters(protocol);

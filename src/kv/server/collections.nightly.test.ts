@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { cases, selectVariants } from '../../base/cases.case.ts';
+import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { COLLECTION_COMMANDS } from '../resp/collections/collections.ts';
@@ -97,7 +97,7 @@ test('the comparison covers every collection command', () => {
   expect(compared).toEqual(expect.arrayContaining([...COLLECTION_COMMANDS.keys()]));
 });
 
-test.skipIf(!hasRedis).each(selectVariants([2, 3]))(
+test.skipIf(!hasRedis).each([2, 3])(
   'pipelined requests get the same replies as from Redis in RESP%i',
   async (version) => {
     await using cluster = await startReplicas(3, SLOW_TIMERS);
@@ -133,7 +133,7 @@ test.skipIf(!hasRedis).each([2, 3])(
   },
 );
 
-describe.each(selectVariants(['hermes', 'raft', 'craq']))('with %s', (protocol) => {
+describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {
   test("pops each concurrently pushed element exactly once, in each client's order", async () => {
     await using cluster = await startReplicas(3, ['--protocol', protocol, ...SLOW_TIMERS]);
     const clients = await Promise.all(cluster.nodes.map((node) => Connection.open(node.port)));

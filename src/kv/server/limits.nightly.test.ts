@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { selectVariants } from '../../base/cases.case.ts';
 import {
   Connection,
   eventually,
@@ -44,12 +43,10 @@ test('a Raft replica without a leader is loading only if it has not served since
   expect(await after.command('PING')).toMatch(/^-LOADING /);
 }, 60_000);
 
-test.each(
-  selectVariants<[string, number]>([
-    ['hermes', 4000],
-    ['craq', 100_000],
-  ]),
-)(
+test.each<[string, number]>([
+  ['hermes', 4000],
+  ['craq', 100_000],
+])(
   'a full %s replica rejects new values of %i bytes, but recovers, reads and deletes',
   async (protocol, size) => {
     await using cluster = await startReplicas(2, [
@@ -92,7 +89,7 @@ test.each(
   90_000,
 );
 
-test.each(selectVariants(['raft', 'paxos']))(
+test.each(['raft', 'paxos'])(
   'overwriting one key does not fill a %s replica with its log',
   async (protocol) => {
     await using cluster = await startReplicas(1, ['--protocol', protocol, '--max-memory-mb', '80']);

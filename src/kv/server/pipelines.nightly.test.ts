@@ -1,6 +1,5 @@
 /** Checks pipelined histories of real replicas. */
 import { describe, expect, test } from 'vitest';
-import { selectVariants } from '../../base/cases.case.ts';
 import type { StringCommand } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { RespClient } from '../../cluster/target/resp-client.ts';
@@ -45,7 +44,7 @@ async function recordRound(
   return history;
 }
 
-describe.each(selectVariants(['hermes', 'raft']))('%s', (protocol) => {
+describe.each(['hermes', 'raft'])('%s', (protocol) => {
   test('keeps the order of each connection, also under faults, unless it opts out', async () => {
     const flags = ['--protocol', protocol, '--op-timeout-ms', '200'];
     await using cluster = await startReplicas(3, flags);

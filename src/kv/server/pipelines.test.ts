@@ -1,5 +1,6 @@
 /** Runs pipelines through the server's `Sequencer` on simulated replicas, and checks their histories. */
 import { describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
 import { latin1Bytes } from '../../base/encodings.ts';
 import type { NodeId, Op, Result, StringCommand } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
@@ -19,7 +20,7 @@ import { type ClientRequest, SingleCommandRequest } from './client-request.ts';
 import { createPipelineGenerator, PipelinedHistory, toNumber } from './pipelines.case.ts';
 import { Sequencer } from './sequencer.ts';
 
-const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 80);
+const SEEDS = cases(80, 10);
 const KEYS = ['k0', 'k1', 'k2'];
 
 /** A simulated cluster that passes the results of the state machines to the requests of a server. */

@@ -5,7 +5,7 @@
  * A failure prints its shrunk steps, which belong in `found/`.
  */
 import { describe, expect, test } from 'vitest';
-import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import {
   FIXED,
   expectValidRun,
@@ -57,7 +57,7 @@ describe('fixed seeds', () => {
     { nodes: 3, views: true, seeds: 300 },
     { nodes: 5, views: true, seeds: 150 },
   ])('$nodes nodes, views $views', { timeout: 300_000 }, ({ nodes, views, seeds: all }) => {
-    const seeds = IS_THOROUGH ? all : all / 2;
+    const seeds = cases(all, all / 2);
     const seen = new Coverage();
     undecided.histories = 0;
     for (let seed = 1; seed <= seeds; seed++) seen.add(runs(seed, { nodes: [nodes], views }));

@@ -7,7 +7,7 @@
  */
 import type { MembershipTiming } from '../protocols/membership/timing.ts';
 import { describe, expect, test } from 'vitest';
-import { cases, IS_THOROUGH, TEST_SEED } from '../../base/cases.case.ts';
+import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { expectValidRun, RANDOMIZED_OPTIONS } from './hermes.case.ts';
@@ -67,7 +67,7 @@ describe('fixed seeds', () => {
     { nodes: 4, seeds: 80 },
     { nodes: 5, seeds: 140 },
   ])('$nodes nodes', { timeout: 180_000 }, ({ nodes, seeds: all }) => {
-    const seeds = IS_THOROUGH ? all : all / 2;
+    const seeds = cases(all, all / 2);
     const seen = new Coverage();
     for (let seed = 1; seed <= seeds; seed++) seen.add(runSeed(seed, { nodes: [nodes] }));
     console.log(`${nodes} nodes: ${seen.text()}`);
@@ -82,7 +82,7 @@ describe('fixed seeds', () => {
 });
 
 test(
-  'a run is unchanged when the state is saved and loaded after every step (nightly)',
+  'a run is unchanged when the state is saved and loaded after every step',
   { timeout: 120_000 },
   () => {
     const { machine } = RELIABLE;
@@ -129,7 +129,7 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
 });
 
 test('frequent sweeps keep every key linearizable', { timeout: 600_000 }, () => {
-  const seeds = IS_THOROUGH ? 300 : 30;
+  const seeds = cases(300, 30);
   const limits = { sweeps: true, kinds: ['register'], drawnOptions: RANDOMIZED_OPTIONS } as const;
   let sweeps = 0;
   for (let seed = 1; seed <= seeds; seed++) {

@@ -58,7 +58,7 @@ describe('determinism', () => {
   });
 
   test(
-    'worker threads and other Node.js flags produce the same run (nightly)',
+    'worker threads and other Node.js flags produce the same run',
     { timeout: 120_000 },
     async () => {
       const never = new AbortController().signal;
@@ -102,7 +102,7 @@ test('replaying the recorded steps reproduces the world', async () => {
 });
 
 describe('livelock detection', () => {
-  test('reports a storm of duplicated messages as unknown, with the messages as evidence (nightly)', async () => {
+  test('reports a storm of duplicated messages as unknown, with the messages as evidence', async () => {
     // The injected bug makes n4 discard acknowledged entries, so it rejects every retransmission.
     const { verdict, figures } = await run(
       1006,

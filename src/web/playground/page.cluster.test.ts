@@ -52,7 +52,7 @@ test('reports an invalid history as hermes check does, also when it is gzipped',
 /** Returns the text of the steps up to the current one. */
 const story = (): Promise<string> => page.locator('.story').innerText();
 
-test('stops eleven scenes at the step of the violation (nightly)', async () => {
+test('stops eleven scenes at the step of the violation', async () => {
   await page.goto(`file://${root}dist/page.html`);
   await page.getByLabel('Faster').click({ clickCount: 4 });
   const stops: Record<string, number> = {};

@@ -1,5 +1,6 @@
 /** Tests what the conformance suite leaves out: other cluster sizes, frequent recovery, and the bounds on state. */
 import { describe, expect, test } from 'vitest';
+import { cases } from '../../../base/cases.case.ts';
 import type { Result } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import { buildModel } from '../../explore/build-model.ts';
@@ -30,7 +31,7 @@ test('the quorums satisfy the bound that recovery needs', () => {
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7])('%i nodes stay linearizable with frequent recovery', (nodes) => {
-  const seeds = Math.ceil(Number(process.env['HERMES_SEEDS'] ?? 80) / 4);
+  const seeds = cases(20, 3);
   for (let seed = 1; seed <= seeds; seed++)
     expect(simulateRecoveries(seed, nodes).failure, `seed ${seed}`).toBeUndefined();
 });
@@ -43,7 +44,7 @@ test.each([
   expect(simulateRecoveries(seed, nodes).failure).toBeUndefined();
 });
 
-test('the explorer finds single-ballot (nightly)', { timeout: 120_000 }, async () => {
+test('the explorer finds single-ballot', { timeout: 120_000 }, async () => {
   const bounds = { ...parseConfiguration('3-w1-e3', epaxos)!, bugs: ['single-ballot'] };
   const { counterexample } = await explore(buildModel(epaxos, bounds), {
     limits: { states: 70_000 },

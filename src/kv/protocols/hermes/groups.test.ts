@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { cases } from '../../../base/cases.case.ts';
 import { random } from '../../../base/random.ts';
 import { type ClosedGroups, isClosed, markClosed } from './closed-groups.ts';
 import { GroupCluster, get, runRandomSchedule, set } from './groups.case.ts';
 
-const SEEDS = 4 * Number(process.env['HERMES_SEEDS'] ?? 80);
+const SEEDS = cases(320, 40);
 const DONE = { type: 'done' };
 
 const listKinds = ({ world }: GroupCluster) =>

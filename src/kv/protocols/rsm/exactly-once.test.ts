@@ -1,5 +1,6 @@
 /** Simulates clients that retry increments across lost responses, leader crashes, partitions, snapshots and restarts. */
 import { describe, expect, test } from 'vitest';
+import { cases } from '../../../base/cases.case.ts';
 import { latin1Bytes, latin1Text } from '../../../base/encodings.ts';
 import type { Bytes, Command, Result } from '../../../base/operation.ts';
 import { type Random, random } from '../../../base/random.ts';
@@ -14,7 +15,7 @@ import { SESSION_EXPIRED_MESSAGE, decodeStoredResult, toSessionCommand } from '.
 import { LOG_PROTOCOLS } from './log-protocols.ts';
 import type { LogState } from './state.ts';
 
-const SEEDS = Number(process.env['HERMES_SEEDS'] ?? 40);
+const SEEDS = cases(40);
 const NODES = [0, 1, 2];
 const SECOND_US = 1_000_000;
 const FAULTS_END_US = 12 * SECOND_US;

@@ -30,7 +30,7 @@ function defineChecks(protocol: Protocol, path: URL): void {
   });
 
   test(
-    'matches its transcript when the state is saved and loaded after every step (nightly)',
+    'matches its transcript when the state is saved and loaded after every step',
     { timeout: 120_000 },
     () => {
       expect(transcribe(protocol, text, true)).toBe(text);

@@ -3,6 +3,7 @@
  * specifications themselves. The expected counts come from two independent enumerations of the specifications.
  */
 import { describe, expect, test } from 'vitest';
+import { selectVariants } from '../../../../base/cases.case.ts';
 import { Search } from '../../../explore/search.ts';
 import { Space } from '../../../explore/space.ts';
 import { type TlaBounds, parseTlaBounds, tlaModel } from './tla-model.ts';
@@ -44,11 +45,11 @@ function expectStateCount(name: string, distinct: number, depth: number): void {
 
 test.each(PUBLISHED)('%s', { timeout: 60_000 }, expectStateCount);
 
-describe('large configurations (nightly)', () => {
-  test.each(LARGE)('%s', { timeout: 900_000 }, expectStateCount);
+describe('large configurations', () => {
+  test.each(selectVariants(LARGE))('%s', { timeout: 900_000 }, expectStateCount);
 });
 
-describe('distinguishing states by all saved bytes yields more states but the same projections (nightly)', () => {
+describe('distinguishing states by all saved bytes yields more states but the same projections', () => {
   test.each([
     ['tla-2x3', 1236],
     ['tla-2x3-rmw', 1385],
@@ -88,7 +89,7 @@ const RULE_VARIANTS: readonly (readonly [string, Partial<TlaBounds>, number])[] 
 ];
 
 test.each(RULE_VARIANTS)(
-  '%s with one of our rules: %j (nightly)',
+  '%s with one of our rules: %j',
   { timeout: 60_000 },
   (name, ours, distinct) => {
     const search = runSearch({ ...(parseTlaBounds(name) as TlaBounds), ...ours });
