@@ -1,8 +1,8 @@
-import { globSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { globSync } from 'node:fs';
+import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { readTimes, selectQuick } from './scripts/test-times.ts';
+import { divideFiles, readTimes, type TimedFile } from './scripts/test-times.ts';
 
 if (!process.features.typescript) {
   throw new Error(
@@ -17,12 +17,8 @@ if (!process.features.typescript) {
 export const CLUSTER_WORKERS = 3;
 
 const TIMES = readTimes();
+/** The one cluster test of `npm test`, so that the README's command starts a real cluster. */
 const SMOKE = 'commands/smoke.cluster.test.ts';
-/** Only thorough runs include the tests that have "(nightly)" in their titles. */
-const NOT_NIGHTLY = /^(?!.*\(nightly\))/s;
-/** Matches the source of a file that has more tests, variants, random cases or seeds in a thorough run. */
-const REDUCED =
-  /\(nightly\)|IS_THOROUGH|HERMES_SEEDS|selectVariants|\bcases\(|\/(protocol|transcripts|simulated-history|link)\.case\.ts/;
 
 /**
  * Unit tests share a process, which saves loading and compiling their modules for each file. These get their own,
@@ -30,6 +26,7 @@ const REDUCED =
  */
 const NEEDS_ISOLATION = [
   '{bin,commands}/*',
+  'scripts/test-parts',
   'src/base/{invocation,secrets,*timers,modules/import-file}',
   'src/checkers/{online/memory,analyze/{check-in-worker,user-modules}}',
   'src/cli/{explain,hermes-command,main,fuzz/{every-flag,plain-view},repl/*}',
@@ -63,8 +60,8 @@ const NEEDS_IDLE_MACHINE = [
   // The scripts lose unsynced pages, which a `sync` in another test, such as Galera's state transfer, would write.
   'scripts/docs/reports.nightly.test.ts',
   // These hunts need more than two clusters to find their bugs in time.
-  'examples/two-defects/two-defects.nightly.test.ts',
   'scripts/docs/tutorial.nightly.test.ts',
+  '*/**/*.soak.test.ts',
 ];
 
 const TESTS = '{src,workloads,targets,commands,examples,bin,scripts,bench}/**/*.test.{ts,tsx}';
@@ -74,7 +71,7 @@ const UNIT = {
   setupFiles: ['scripts/unit-setup.js'],
   sequence: { groupOrder: 0 },
   maxWorkers: '100%', // The default leaves one core idle.
-  // The slowest tests compute for 15 s, and share the cores with each other and with the check of the package.
+  // The slowest tests compute for 15 s, and share the cores with each other.
   testTimeout: 60_000,
 };
 const CLUSTER = {
@@ -90,74 +87,68 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
   return globSync(patterns, { cwd: import.meta.dirname, exclude: [...exclude, '**/node_modules'] });
 }
 
-/**
- * `--mode quick` is `npm test`, `--mode rest` is what CI runs after it, and `--mode ci` is both. `--mode nightly` runs the
- * files that CI omits or reduces. Any other mode runs everything.
- */
+/** `--mode quick` is `npm test`, and `--mode soak` runs only the searches that need luck. */
+function isSelected(file: string, mode: string): boolean {
+  if (mode === 'quick') return file === SMOKE || (!isCluster(file) && !TIMES[file]?.[0]);
+  if (mode === 'ci' && file.endsWith('.nightly.test.ts')) return false;
+  return file.endsWith('.soak.test.ts') === (mode === 'soak');
+}
+
+function isCluster(file: string): boolean {
+  return /\.(cluster|nightly|soak)\.test\.ts$/.test(file);
+}
+
 function selectTests(
   mode: string,
-  isThorough: boolean,
 ): Record<'isolated' | 'transformed' | 'shared' | 'cluster' | 'exclusive', string[]> {
-  const all = find(TESTS).filter((file) => isThorough || !isNightly(file));
-  const candidates = all.filter((file) => !isCluster(file));
-  const quick = new Set([SMOKE, ...selectQuick(candidates, TIMES)]);
-  const files = all.filter((file) => {
-    if (mode === 'quick') return quick.has(file);
-    if (mode === 'rest') return !quick.has(file);
-    return mode !== 'nightly' || isNightly(file) || isReduced(file);
-  });
+  const files = find(TESTS).filter((file) => isSelected(file, mode));
   const isolated = new Set(find(NEEDS_ISOLATION));
+  const exclusive = new Set(find(NEEDS_IDLE_MACHINE));
   const unit = files.filter((file) => !isCluster(file));
   return {
     isolated: unit.filter((file) => isolated.has(file)),
     transformed: unit.filter((file) => NEEDS_VITE.includes(file)),
     shared: unit.filter((file) => !isolated.has(file) && !NEEDS_VITE.includes(file)),
-    cluster: files.filter((file) => isCluster(file) && !NEEDS_IDLE_MACHINE.includes(file)),
-    exclusive: files.filter((file) => NEEDS_IDLE_MACHINE.includes(file)),
+    cluster: files.filter((file) => isCluster(file) && !exclusive.has(file)),
+    exclusive: files.filter((file) => exclusive.has(file)),
   };
 }
 
-/** Starting the longest files first keeps one of them from running alone at the end. */
-class LongestFirst extends BaseSequencer {
+/** The parts must not depend on the machine, so they assume that the unit tests have two cores. */
+export function timeFile({ moduleId, project: { config } }: TestSpecification): TimedFile {
+  const path = relative(import.meta.dirname, moduleId);
+  const recorded = TIMES[path]?.[process.env['HERMES_THOROUGH'] === '1' ? 1 : 0] ?? 0;
+  const workers = isCluster(path) ? config.maxWorkers : 2;
+  return { path, seconds: Math.max(recorded, 0.2), stage: config.sequence.groupOrder, workers };
+}
+
+class ByRecordedTime extends BaseSequencer {
+  override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { index = 1, count = 1 } = this.ctx.config.shard ?? {};
+    const part = divideFiles(files.map(timeFile), count)[index - 1];
+    const paths = new Set(part?.files.map(({ path }) => path));
+    return files.filter((file) => paths.has(timeFile(file).path));
+  }
+
+  /** Starting the longest files first keeps one of them from running alone at the end. */
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     // The files of a project stay together, because only consecutive files can share a process.
     const projects = Map.groupBy(await super.sort(files), ({ project }) => project);
     return [...projects.values()].flatMap((group) =>
-      group.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a)),
+      group.toSorted((a, b) => timeFile(b).seconds - timeFile(a).seconds),
     );
   }
 }
 
-/** A nightly file without a recorded time is assumed to take minutes. */
-function estimateSeconds({ moduleId }: TestSpecification): number {
-  return TIMES[relative(import.meta.dirname, moduleId)] ?? (isNightly(moduleId) ? 300 : 0);
-}
-
-function isReduced(file: string): boolean {
-  return REDUCED.test(readFileSync(join(import.meta.dirname, file), 'utf8'));
-}
-
-function isCluster(file: string): boolean {
-  return file.endsWith('.cluster.test.ts') || isNightly(file);
-}
-
-function isNightly(file: string): boolean {
-  return file.endsWith('.nightly.test.ts');
-}
-
 export default defineConfig(({ mode }) => {
-  process.env['HERMES_THOROUGH'] ??= ['quick', 'rest', 'ci'].includes(mode) ? '0' : '1';
-  const isThorough = process.env['HERMES_THOROUGH'] === '1';
-  if (!isThorough) {
-    process.env['HERMES_CASES'] ??= '0.25';
-    process.env['HERMES_SEEDS'] ??= '10';
-  }
-  const { isolated, transformed, shared, cluster, exclusive } = selectTests(mode, isThorough);
+  const isThorough = mode !== 'quick' && mode !== 'ci';
+  process.env['HERMES_THOROUGH'] = isThorough ? '1' : '0';
+  const { isolated, transformed, shared, cluster, exclusive } = selectTests(mode);
   return {
     test: {
-      testNamePattern: isThorough ? '' : NOT_NIGHTLY,
+      testNamePattern: isThorough ? '' : /^(?!.*\(nightly\))/s,
       disableConsoleIntercept: true,
-      sequence: { sequencer: LongestFirst },
+      sequence: { sequencer: ByRecordedTime },
       globalSetup: 'scripts/global-setup.js',
       // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
       // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,

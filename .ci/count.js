@@ -1,14 +1,14 @@
-// Counts the tests in vitest's JSON reports and lists the failures. It fails if a skipped test matches no line
-// (`<regular expression> # <reason>`) of the first file. .ci/run parses the last line, "tests PASSED FAILED".
+// Counts the tests in vitest's JSON report and lists the failures. It fails if a skipped test matches neither a line of
+// .ci/may-skip nor the second argument. .ci/run parses the last line, "tests PASSED FAILED".
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
-const [allowedPath, ...reportPaths] = process.argv.slice(2);
-const reports = reportPaths.map((path) => JSON.parse(readFileSync(path, 'utf8')));
-const files = reports.flatMap((report) => report.testResults);
-const allowed = readFileSync(allowedPath, 'utf8')
+const [reportPath, ...patterns] = process.argv.slice(2);
+const files = JSON.parse(readFileSync(reportPath, 'utf8')).testResults;
+const allowed = readFileSync(new URL('may-skip', import.meta.url), 'utf8')
   .split('\n')
   .filter((line) => line.trim() !== '' && !line.startsWith('#'))
+  .concat(patterns)
   .map((line) => new RegExp(line.split(' # ')[0]));
 
 const names = files.flatMap((file) =>
@@ -18,11 +18,7 @@ const names = files.flatMap((file) =>
     name: `${relative(process.cwd(), file.name)} > ${test.fullName}`,
   })),
 );
-// The nightly run must not skip the tests that other runs leave to it.
-const expected = names.filter(
-  (test) => process.env.HERMES_THOROUGH === '1' || !test.name.includes('(nightly)'),
-);
-const skipped = expected.filter((test) =>
+const skipped = names.filter((test) =>
   ['skipped', 'pending', 'todo', 'disabled'].includes(test.status),
 );
 const wrongly = skipped.filter((test) => !allowed.some((pattern) => pattern.test(test.name)));
@@ -30,7 +26,7 @@ for (const test of skipped) console.log(`skipped: ${test.name}`);
 for (const test of wrongly) console.log(`SHOULD HAVE RUN: ${test.name}`);
 for (const test of names)
   if (test.status === 'failed') console.log(`FAILED: ${test.name}: ${test.why}`);
-const isEmpty = reports.some((report) => report.numTotalTests === 0);
+const isEmpty = names.length === 0;
 if (isEmpty) console.log('NO TEST RAN');
 process.exitCode = wrongly.length === 0 && !isEmpty ? 0 : 1;
 

@@ -14,6 +14,7 @@
  *   --findings                count how often each of `hermes findings` reproduces locally
  *   --ext4                    cut the power of ext4 on a loop device instead of FUSE, to cross-check a loss (needs root)
  *   --compose                 run all the examples in examples/compose, which need the packages that they name
+ *   --searches                run the tests that need luck to find their bugs (*.soak.test.ts)
  *   --only NAMES              comma-separated bugs or findings, by name or number
  *   --tries N                 seeds per bug or finding (default 5)
  *   --limit S                 timeout per run in seconds (default 600)
@@ -59,6 +60,7 @@ const { values: flags } = parseArgs({
     findings: { type: 'boolean', default: false },
     ext4: { type: 'boolean', default: false },
     compose: { type: 'boolean', default: false },
+    searches: { type: 'boolean', default: false },
     only: { type: 'string' },
     tries: { type: 'string', default: '5' },
     store: { type: 'string' },
@@ -74,20 +76,22 @@ if (flags.findings) {
   process.exit((await countFindings(flags.only?.split(',') ?? [], options)) ? 0 : 1);
 }
 
-if (flags.compose || process.argv.length === 2) {
-  const env = { ...process.env, HERMES_EXAMPLES: 'all' };
-  const args = ['run', 'test:cluster', '--', 'examples/compose'];
-  const { status } = spawnSync('npm', args, { env, stdio: 'inherit' });
-  if (flags.compose || status !== 0) process.exit(status ?? 1);
+/** Runs some of the tests, and ends the soak test if one fails. */
+function runTests(args: readonly string[], variables: Readonly<Record<string, string>> = {}): void {
+  const options = { env: { ...process.env, ...variables }, stdio: 'inherit' } as const;
+  if (spawnSync('npm', ['run', 'test:all', '--', ...args], options).status !== 0) process.exit(1);
 }
 
+const isPlain = process.argv.length === 2;
+if (flags.compose || isPlain) runTests(['examples/compose'], { HERMES_EXAMPLES: 'all' });
+if (flags.searches || isPlain) runTests(['--mode', 'soak']);
+if (flags.compose || flags.searches) process.exit(0);
+
 // A soak test without arguments also runs the unit tests with a random seed, which is otherwise fixed.
-if (process.argv.length === 2) {
+if (isPlain) {
   const seed = String(randomInt(1e9));
   console.log(`Running the unit tests with HERMES_SEED=${seed}`);
-  const env = { ...process.env, HERMES_SEED: seed };
-  if (spawnSync('npm', ['run', 'test:unit'], { env, stdio: 'inherit' }).status !== 0)
-    process.exit(1);
+  runTests(['--project', 'unit*'], { HERMES_SEED: seed });
 }
 
 const store = flags.store ?? (await mkdtemp(join(tmpdir(), 'hermes-soak-')));

@@ -1,42 +1,70 @@
-/** Chooses the quick tests by their recorded times. As a vitest reporter, this module refreshes the record. */
+/** Records how long each test file takes, as a vitest reporter, and divides the files into parts by those times. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import type { Reporter, TestModule } from 'vitest/node';
 
-/** The seconds that each slow file takes, including its hooks. Other files are not listed. */
-export type TestTimes = Readonly<Record<string, number>>;
+/** The whole seconds that each file takes in CI and in full. A file that takes less than one in both is not listed. */
+export type TestTimes = Readonly<Record<string, readonly [ci: number, full: number]>>;
+
+/** A file, and the stage of the run to which it belongs. Stages run one after another. */
+export interface TimedFile {
+  readonly path: string;
+  readonly seconds: number;
+  readonly stage: number;
+  readonly workers: number;
+}
 
 const RECORD = new URL('test-times.json', import.meta.url);
-const SLOW_SECONDS = 1;
 
 export function readTimes(): TestTimes {
   return JSON.parse(readFileSync(RECORD, 'utf8')) as TestTimes;
 }
 
-/** Returns the files that are not slow, and the fastest one of each directory that has only slow files. */
-export function selectQuick(files: readonly string[], times: TestTimes): string[] {
-  return [...Map.groupBy(files, dirname).values()].flatMap((siblings) => {
-    const quick = siblings.filter((file) => !(file in times));
-    if (quick.length > 0) return quick;
-    return siblings.toSorted((a, b) => (times[a] ?? 0) - (times[b] ?? 0)).slice(0, 1);
-  });
+/** Gives each file, longest first, to the part that then ends earliest. Every machine computes the same parts. */
+export function divideFiles(
+  files: readonly TimedFile[],
+  count: number,
+): { files: TimedFile[]; seconds: number }[] {
+  const parts = Array.from({ length: count }, () => ({ files: [] as TimedFile[], seconds: 0 }));
+  for (const file of files.toSorted(
+    (a, b) => b.seconds - a.seconds || (a.path < b.path ? -1 : 1),
+  )) {
+    // At worst, the longest file of a stage runs alone, and the others share the workers.
+    const ends = parts.map(({ files: others, seconds }) =>
+      others.some(({ stage }) => stage === file.stage)
+        ? seconds + file.seconds / file.workers
+        : seconds + file.seconds,
+    );
+    const seconds = Math.min(...ends);
+    const index = ends.indexOf(seconds);
+    parts[index] = { files: [...(parts[index]?.files ?? []), file], seconds };
+  }
+  return parts;
 }
 
-/** Files that were not measured keep their times, so that one file can be recorded alone. */
-export function mergeTimes(recorded: TestTimes, measured: TestTimes): TestTimes {
-  const slow = Object.entries({ ...recorded, ...measured })
-    .filter(([file]) => existsSync(new URL(`../${file}`, import.meta.url)))
-    .filter(([, seconds]) => seconds >= SLOW_SECONDS)
-    .toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(slow.map(([file, seconds]) => [file, Math.round(seconds)]));
+/** Other files and the other column keep their times, so that one file can be recorded alone. */
+export function mergeTimes(
+  recorded: TestTimes,
+  measured: Readonly<Record<string, number>>,
+  isFull: boolean,
+): TestTimes {
+  const times = { ...recorded };
+  for (const [file, exact] of Object.entries(measured)) {
+    const [ci, full] = times[file] ?? [0, 0];
+    const seconds = exact < 1 ? 0 : Math.round(exact);
+    times[file] = isFull ? [ci, seconds] : [seconds, full];
+  }
+  const slow = Object.entries(times).filter(
+    ([file, [ci, full]]) => ci + full > 0 && existsSync(new URL(`../${file}`, import.meta.url)),
+  );
+  return Object.fromEntries(slow.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 export default class TimesReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[]): void {
-    const measured = modules
-      .filter((module) => module.state() === 'passed')
-      .map((module) => [module.relativeModuleId, module.diagnostic().duration / 1000] as const);
-    const times = mergeTimes(readTimes(), Object.fromEntries(measured));
-    writeFileSync(RECORD, `${JSON.stringify(times, null, 2)}\n`);
+  onTestModuleEnd(module: TestModule): void {
+    if (module.state() !== 'passed') return;
+    const measured = { [module.relativeModuleId]: module.diagnostic().duration / 1000 };
+    const times = mergeTimes(readTimes(), measured, process.env['HERMES_THOROUGH'] === '1');
+    const lines = Object.entries(times).map(([file, both]) => `  "${file}": [${both.join(', ')}]`);
+    writeFileSync(RECORD, `{\n${lines.join(',\n')}\n}\n`);
   }
 }

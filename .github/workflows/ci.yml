@@ -6,13 +6,19 @@ on:
     branches: [main]
   schedule:
     - cron: '23 2 * * *'
+  workflow_call:
 permissions:
   contents: read
 
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 210
+    timeout-minutes: 75
+    strategy:
+      fail-fast: false
+      matrix:
+        # Part 0 is the ordinary CI. Each night and each release also run all tests in full.
+        part: ${{ fromJSON((github.event_name == 'schedule' || github.ref_type == 'tag') && '[0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16]' || '[0]') }}
     # The tests need Debian's servers, network namespaces and a Docker engine of their own.
     container:
       image: node:20-bookworm
@@ -28,14 +34,14 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--nightly' || '' }}
+      - run: .ci/run ${{ matrix.part > 0 && format('--part {0}/16', matrix.part) || '' }}
         env:
           CI_LOGS: /tmp/ci-logs
           CI_DOCKER_SOCKET: /run/hermes-docker.sock
       - if: failure()
         uses: actions/upload-artifact@v5
         with:
-          name: logs
+          name: logs-${{ matrix.part }}
           path: /tmp/ci-logs
 
   # The runners have cgroup v2, on which the job above skips these tests.
@@ -44,7 +50,7 @@ jobs:
     timeout-minutes: 60
     env:
       HERMES_TEST_CONTEXT: kind-kind
-      TESTS: commands/kubernetes.${{ github.event_name != 'schedule' && 'cluster' || '' }}
+      TESTS: commands/kubernetes${{ github.event_name != 'schedule' && github.ref_type != 'tag' && '.cluster' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -56,7 +62,8 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends etcd-server redis-server
       - run: kind create cluster --wait 5m
       - run: npm ci
-      - run: npx --no -- vitest run "$TESTS"
+      # The files share the cluster, and each expects to find only its own namespaces.
+      - run: npx --no -- vitest run --no-file-parallelism "$TESTS"
 
   smoke:
     name: smoke test on ${{ matrix.os }} (not yet run)

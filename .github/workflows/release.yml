@@ -4,10 +4,16 @@ on:
   push:
     tags: ['v*']
 permissions:
-  contents: write
+  contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+
   release:
+    needs: tests
+    permissions:
+      contents: write
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -20,7 +26,6 @@ jobs:
       - name: Check that the tag names the package's version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       - run: npm ci
-      - run: .ci/package --all
       - run: npm pack
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md hermes-*.tgz dist/sbom.cdx.json
         env:

@@ -84,7 +84,6 @@ function runStryker(
       ...process.env,
       HERMES_MUTANTS: sample,
       HERMES_THOROUGH: '0',
-      HERMES_CASES: '0.25',
       HERMES_MUTATION_TESTS: JSON.stringify(tests),
     },
   });

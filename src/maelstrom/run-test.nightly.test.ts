@@ -179,7 +179,7 @@ test('replay reproduces the recorded responses and detects a different program',
   expect(fixed.first).toMatchObject({ recorded: { echo: 'what?' } });
 });
 
-test('shrinks a message lost in a partition to one request and one fault (nightly)', async () => {
+test('shrinks a message lost in a partition to one request and one fault', async () => {
   const stored = readTest(lossy.dir);
   const options = { bin: undefined, tries: 1, timeLimitS: 60, problems: lossy.problems };
   const shrunk = await shrinkTest(stored, options, hooks);

@@ -1,6 +1,7 @@
+/** This hunt needs luck to find both defects in time, so only `npm run soak` runs it. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { start } from '../../src/cli/start.case.ts';
+import { interruptAt, start } from '../../src/cli/start.case.ts';
 import type { HuntResult } from '../../src/search/hunt/hunt-result.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
@@ -15,16 +16,11 @@ test(
   'a hunt finds a recipe for each defect, which only its own fix stops',
   { timeout: 1_800_000 },
   async () => {
-    const { child, ended } = hermes(
+    const hunt = hermes(
       'hunt --target examples/two-defects/target.ts --nemesis sweep,partition,kill --for 20m --jobs 4',
     );
-    let progress = '';
-    child.stderr.on('data', (text: string) => {
-      progress += text;
-      if (!child.killed && [1, 2].every((n) => progress.includes(`recipe ${n} is confirmed`)))
-        child.kill('SIGINT');
-    });
-    const { diagnosis, groups } = JSON.parse((await ended).stdout) as HuntResult;
+    const { stdout } = await interruptAt(hunt, /recipe 1 is confirmed/, /recipe 2 is confirmed/);
+    const { diagnosis, groups } = JSON.parse(stdout) as HuntResult;
     expect(groups[0]?.shrunk).toMatchObject({ again: expect.stringContaining('recipe-') });
     for (const [kind, fix, other] of [
       ['kill', 'log', 'cache'],
