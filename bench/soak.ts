@@ -14,7 +14,6 @@
  *   --findings                count how often each of `hermes findings` reproduces locally
  *   --ext4                    cut the power of ext4 on a loop device instead of FUSE, to cross-check a loss (needs root)
  *   --compose                 run all the examples in examples/compose, which need the packages that they name
- *   --searches                run the tests that need luck to find their bugs (*.soak.test.ts)
  *   --only NAMES              comma-separated bugs or findings, by name or number
  *   --tries N                 seeds per bug or finding (default 5)
  *   --limit S                 timeout per run in seconds (default 600)
@@ -60,7 +59,6 @@ const { values: flags } = parseArgs({
     findings: { type: 'boolean', default: false },
     ext4: { type: 'boolean', default: false },
     compose: { type: 'boolean', default: false },
-    searches: { type: 'boolean', default: false },
     only: { type: 'string' },
     tries: { type: 'string', default: '5' },
     store: { type: 'string' },
@@ -84,11 +82,11 @@ function runTests(args: readonly string[], variables: Readonly<Record<string, st
 
 const isPlain = process.argv.length === 2;
 if (flags.compose || isPlain) runTests(['examples/compose'], { HERMES_EXAMPLES: 'all' });
-if (flags.searches || isPlain) runTests(['--mode', 'soak']);
-if (flags.compose || flags.searches) process.exit(0);
+if (flags.compose) process.exit(0);
 
-// A soak test without arguments also runs the unit tests with a random seed, which is otherwise fixed.
+// A soak test without arguments also runs the searches that need luck, and the unit tests with a random seed.
 if (isPlain) {
+  runTests(['--mode', 'soak']);
   const seed = String(randomInt(1e9));
   console.log(`Running the unit tests with HERMES_SEED=${seed}`);
   runTests(['--project', 'unit*'], { HERMES_SEED: seed });
