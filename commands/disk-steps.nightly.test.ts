@@ -35,8 +35,8 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, { timeout: 600_000 }, () => 
   test('a hunt finds the step that loses data, and its recipe names the step', async () => {
     const target = join(import.meta.dirname, '../src/cli/log-store.case.ts');
     const { diagnosis, coverage } = await hermes<HuntResult>(
-      `hunt --target ${target} --nemesis steps --for 4m --jobs 2 --seed 1`,
-      /(recipe \d+).*before the rename of new-log[^]*\1 is confirmed/,
+      `hunt --target ${target} --nemesis steps --for 4m --jobs 2 --seed 1 --verbose`,
+      /recipe \d+ for .*before the rename of new-log/,
     );
     expect(coverage.diskSteps?.running['rename of new-log']?.crashed).toBeGreaterThan(0);
     const recipe = diagnosis?.recipes.find(({ title }) =>

@@ -113,9 +113,11 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
 
     test('a hunt reports a failure and what no run reached', async () => {
       const compose = await create('hunted', { first_check: 'assert sometimes never false' });
-      const flags = `${SHORT} --nemesis kill --for 60s --jobs 2 --no-shrink --json`.split(' ');
+      const flags = `${SHORT} --nemesis kill --for 60s --jobs 2 --no-shrink --json --verbose`.split(
+        ' ',
+      );
       const argv = ['hunt', '--compose', compose, '--store', join(root, 'hunts'), ...flags];
-      const { stdout } = await run(argv, { APPENDONLY: 'no' }, /eventually_nothing_is_lost/);
+      const { stdout } = await run(argv, { APPENDONLY: 'no' }, /✘ new.*eventually_nothing_is_lost/);
       const { groups, coverage } = JSON.parse(stdout) as HuntResult;
       expect(groups).toMatchObject([{ signature: 'failed-command: eventually_nothing_is_lost' }]);
       expect(coverage.reached).toMatchObject({ never: 0, first_check: expect.any(Number) });

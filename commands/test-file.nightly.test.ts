@@ -54,7 +54,11 @@ test('shrinks a violation to two calls, and shows them', { timeout: 300_000 }, a
 });
 
 test('a hunt finds the race, and nothing once it is fixed', { timeout: 300_000 }, async () => {
-  const found = await hermes(`hunt ${file} --for 2m --jobs 2`, {}, /no increment is lost/);
+  const found = await hermes(
+    `hunt ${file} --for 2m --jobs 2 --verbose`,
+    {},
+    /✘ new.*no increment is lost/,
+  );
   expect(JSON.stringify(found)).toContain('assertion: no increment is lost');
   // A pass needs three finished runs, which a loaded machine performs one at a time.
   const fixed = await hermes(`hunt ${file} --for 2m --jobs 2`, { COUNTER_FIXED: '1' });

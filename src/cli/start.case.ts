@@ -31,7 +31,7 @@ export function start(
   return { child, ended };
 }
 
-/** Sends one SIGINT as soon as the progress of a search shows its result, instead of waiting for its time limit. */
+/** Sends one SIGINT as soon as the progress of a search shows its result. With `--json`, a hunt needs `--verbose` for that. */
 export function interruptAt(
   { child, ended }: ReturnType<typeof start>,
   ...patterns: readonly RegExp[]
