@@ -67,6 +67,7 @@ jobs:
 
   smoke:
     name: smoke test on ${{ matrix.os }} (not yet run)
+    if: github.ref_type != 'tag'
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     strategy:
