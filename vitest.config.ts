@@ -59,6 +59,8 @@ const NATIVE = {
 const NEEDS_IDLE_MACHINE = [
   // The scripts lose unsynced pages, which a `sync` in another test, such as Galera's state transfer, would write.
   'scripts/docs/reports.nightly.test.ts',
+  // Two boots pause at the same time only if no other process takes QEMU's core at that moment (`serializeThreads`).
+  'commands/exact.nightly.test.ts',
   // These hunts need more than two clusters to find their bugs in time.
   'scripts/docs/tutorial.nightly.test.ts',
   '*/**/*.soak.test.ts',
