@@ -134,6 +134,11 @@ export function numberFaults(faults: readonly Fault[]): Fault[] {
   return faults.map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
+/** Returns the highest id, or 0 if there are no faults. */
+export function findLastId(faults: readonly Pick<Fault, 'id'>[]): number {
+  return faults.reduce((last, { id }) => Math.max(last, id), 0);
+}
+
 export function sortByStart(faults: readonly Fault[]): Fault[] {
   return faults.toSorted((a, b) => a.atNs - b.atNs);
 }
@@ -153,7 +158,7 @@ export function stretchFaults(faults: readonly Fault[], factor: number): readonl
 export function scheduleEndNs(faults: readonly Fault[]): number {
   const findEnd = ({ atNs, forNs, handover, accompanies, deadlineNs = 0 }: Fault): number =>
     handover ? Math.max(atNs + handover.holdNs, deadlineNs) : atNs + (accompanies ? 0 : forNs);
-  return Math.max(0, ...faults.map(findEnd));
+  return faults.reduce((endNs, fault) => Math.max(endNs, findEnd(fault)), 0);
 }
 
 /** Returns the expected end of a schedule that ends by coverage. */

@@ -149,3 +149,16 @@ test('a printed schedule numbers the handovers, because their times are not know
     expect(lines).toHaveLength(faults.length + 1);
   }
 });
+
+test('a run of eight hours has a bounded number of handovers, which suffice however fast the system is', () => {
+  const [{ options } = expect.unreachable()] = drawSchedules(1);
+  const toNs = 8 * 3600e9;
+  const fast = { ...options, failoverNs: 100e6, data: 'disk', rounds: undefined } as const;
+  const { faults } = buildHandoverSchedule(random(1), ['partition'], { fromNs: 0, toNs }, fast);
+  const handovers = faults.flatMap(({ handover, forNs }) =>
+    handover ? { ...handover, forNs } : [],
+  );
+  expect(handovers.length).toBeLessThanOrEqual(30_000);
+  expect(handovers.reduce((ns, { minNs }) => ns + minNs, 0)).toBeGreaterThan(0.99 * toNs);
+  expect(handovers.some(({ minNs, forNs }) => minNs >= forNs)).toBe(false);
+});

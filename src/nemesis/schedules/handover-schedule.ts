@@ -77,6 +77,8 @@ const LIMIT_FAILOVERS = 4;
 const MIN_LIMIT_NS = 60e9;
 /** The handovers beyond the goal, which a run uses only if it lacks updates. */
 const SPARE_HANDOVERS = 24;
+/** A run of many hours has longer handovers instead of more, so that its plan can be stored and printed. */
+const MAX_HANDOVERS = 30_000;
 /** These moves follow the goal if no opening precedes the handovers, because they add the most updates. */
 const BUSY_MOVES: readonly Move[] = Array(3).fill({ updates: 'many' });
 
@@ -182,7 +184,8 @@ function drawHandovers(
   const goal = round.length > 0 ? opening + repeated : GOAL_HANDOVERS;
   const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
   // Brief moves have no least duration, so more of them fit into the period.
-  const stepNs = round.length > 0 ? Math.round(minNs / 2) : minNs;
+  const leastStepNs = round.length > 0 ? Math.round(minNs / 2) : minNs;
+  const stepNs = Math.max(leastStepNs, Math.ceil((endNs - fromNs) / MAX_HANDOVERS));
   const fitting = Math.ceil((endNs - fromNs) / stepNs);
   const length = Math.max(required, fitting, coverage === undefined ? 0 : goal + SPARE_HANDOVERS);
   const moves = [...listPlainMoves(round.length > 0 ? opening : length), ...round];
@@ -199,7 +202,10 @@ function drawHandovers(
     const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
     const handover = describeMove(random, move, { leastNs, limitNs }, options);
-    const usualNs = i < required ? Math.min(limitNs, shareNs) : limitNs;
+    const usualNs = Math.min(
+      Math.max(limitNs, Math.round(leastNs + failoverNs)),
+      i < required ? shareNs : Infinity,
+    );
     const forNs = isBrief(move) ? limitNs + RESTART_NS : usualNs;
     const timing = {
       id: 0,

@@ -4,6 +4,7 @@
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
+import { TimerSet } from '../../base/timer-set.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
@@ -87,7 +88,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   #inFlight = 0;
   #stopped = false;
   #done = false;
-  #cancels: (() => void)[] = [];
+  readonly #timers: TimerSet;
   readonly #races: Races<S> | undefined;
   readonly #surge: Surge;
   readonly #search: LeaderSearch | undefined;
@@ -95,6 +96,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
     this.system = options.system;
+    this.#timers = new TimerSet(options.system);
     this.count = options.clients;
     this.#remaining = options.ops;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
@@ -183,7 +185,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#stopped = true;
     this.#surge.stop();
     this.pacer.stop?.();
-    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#timers.close();
     this.#checkDone();
   }
 
@@ -266,7 +268,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const pool: PacerContext = {
       workers: this.workers,
       nowNs: () => this.system.nowNs() - this.#startNs,
-      at: (ns, fn) => this.#at(ns, fn),
+      at: (ns, fn) => this.#timers.at(this.#startNs + ns, fn),
       countRemaining: () => this.#remaining,
       stop: () => this.stop(),
     };
@@ -301,13 +303,6 @@ export class ClientPool<S = unknown> implements WorkerPool {
       countRemaining,
       generate: (worker, key) => workload.next(state, this.#locate(worker, key)),
     });
-  }
-
-  #at(sinceStartNs: number, fn: () => void): void {
-    const cancel = this.system.at(this.#startNs + sinceStartNs, () => {
-      if (!this.#stopped) fn();
-    });
-    this.#cancels.push(cancel);
   }
 
   #checkDone(): void {

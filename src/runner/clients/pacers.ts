@@ -1,4 +1,5 @@
 /** The loads that the pool can run. Each decides when the clients invoke their operations. */
+import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeName, Op } from '../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Burst } from './pacing.ts';
@@ -58,7 +59,11 @@ export function paceAsPlanned(pool: PacerContext, operations: readonly PlannedOp
 }
 
 /** The operations that remain at `endNs` run back to back. */
-export function paceInBursts(pool: PacerContext, bursts: readonly Burst[], endNs: number): Pacer {
+export function paceInBursts(
+  pool: PacerContext,
+  bursts: readonly Burst[],
+  endNs: number,
+): Pacer & { finish(): void } {
   let hotSlots: readonly number[] = [];
   const begin = (burst: Burst): void => {
     hotSlots = burst.hotSlots;
@@ -69,14 +74,16 @@ export function paceInBursts(pool: PacerContext, bursts: readonly Burst[], endNs
       else pool.at(burst.atNs + delayNs, () => worker.grant(count));
     }
   };
+  const finish = (): void => {
+    hotSlots = [];
+    runClosedLoop(pool.workers);
+  };
   return {
     start() {
       for (const burst of bursts) pool.at(burst.atNs, () => begin(burst));
-      pool.at(endNs, () => {
-        hotSlots = [];
-        runClosedLoop(pool.workers);
-      });
+      pool.at(endNs, finish);
     },
+    finish,
     pickSlot: ({ random }) => (hotSlots.length > 0 ? random.pick(hotSlots) : undefined),
   };
 }
@@ -87,15 +94,14 @@ export function paceByProgress(
   bursts: readonly Burst[],
   measureNs: () => number,
 ): Pacer {
-  const timers: { readonly ns: number; readonly fn: () => void }[] = [];
-  const at = (ns: number, fn: () => void): void => {
-    const index = timers.findLastIndex((timer) => timer.ns <= ns);
-    timers.splice(index + 1, 0, { ns, fn });
-  };
-  const inner = paceInBursts({ ...pool, at }, bursts, Infinity);
+  // The queue orders its items by any unit of time.
+  const timers = new EventQueue<() => void>();
+  const inner = paceInBursts({ ...pool, at: (ns, fn) => timers.push(ns, fn) }, bursts, Infinity);
+  let areFaultsDone = false;
   const tick = (): void => {
+    if (areFaultsDone) return;
     const nowNs = measureNs();
-    while ((timers[0]?.ns ?? Infinity) <= nowNs) timers.shift()?.fn();
+    while (timers.nextUs() <= nowNs) timers.pop()?.();
     pool.at(pool.nowNs() + PROGRESS_TICK_NS, tick);
   };
   return {
@@ -104,7 +110,10 @@ export function paceByProgress(
       inner.start();
       tick();
     },
-    onFaultsDone: () => timers.splice(0).at(-1)?.fn(),
+    onFaultsDone() {
+      areFaultsDone = true;
+      inner.finish();
+    },
   };
 }
 

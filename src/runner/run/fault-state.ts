@@ -43,6 +43,12 @@ export function isActive({ state }: FaultState): boolean {
   return state !== 'planned' && state !== 'off';
 }
 
+/** A schedule has more handovers than it expects to use, so those that have expired are not missing from the run. */
+export function isUnused({ fault, state, startNs }: FaultState): boolean {
+  const isOptional = fault.handover !== undefined || fault.accompanies === true;
+  return isOptional && state === 'off' && startNs === undefined;
+}
+
 /** Returns whether an active fault may have crashed a node, or a particular one, that has not restarted yet. */
 export function isCrashed({ fault, nodes }: FaultState, node?: NodeName): boolean {
   return killsNodes(fault) && (node === undefined || nodes.includes(node));

@@ -251,7 +251,7 @@ export class Runner {
     if (disturbLoad === undefined) clients.start();
     else await clients.startEarly(disturbLoad);
     // The load so far replaces the one that was planned before the first fault.
-    const leadNs = Math.min(clock.nowNs() - loadNs, ...plan.faults.map(({ atNs }) => atNs));
+    const leadNs = plan.faults.reduce((ns, { atNs }) => Math.min(ns, atNs), clock.nowNs() - loadNs);
     if (!this.#isStopping) this.#startFaults(clock.nowNs(), leadNs);
   }
 
@@ -302,9 +302,7 @@ export class Runner {
   }
 
   #isInjecting(): boolean {
-    return this.#nemesis.records.some(
-      ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
-    );
+    return this.#nemesis.listActive().some(({ endNs }) => endNs === undefined);
   }
 
   #onWorkDone(part: Part): void {
@@ -461,9 +459,10 @@ export class Runner {
     const { hook, error } = event;
     if (hook === 'connect') this.#onConnectError(error);
     // Once a fault has started, an unexpected response may be the cause of a programming error in a user's target.
-    const hadFault = this.#nemesis.records.some(({ startNs }) => startNs !== undefined);
     const isTargetBug =
-      this.#options.plan.target !== undefined && !hadFault && isProgrammingError(error);
+      this.#options.plan.target !== undefined &&
+      isProgrammingError(error) &&
+      this.#nemesis.records.every(({ startNs }) => startNs === undefined);
     if (isTargetBug || error instanceof WorkloadError) this.#abort(targetError(hook, error));
   }
 
@@ -492,9 +491,7 @@ export class Runner {
   }
 
   #isFaulty(): boolean {
-    return this.#nemesis.records.some(
-      ({ startNs, stopNs }) => startNs !== undefined && stopNs === undefined,
-    );
+    return this.#nemesis.listActive().length > 0;
   }
 
   #progress(): Progress {

@@ -1,18 +1,46 @@
 /** Decides when each fault becomes due: at its planned time, or relative to the previous fault in its sequence. */
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { ConditionContext } from './conditions/condition.ts';
 import type { FaultState } from './fault-state.ts';
+
+/** A fault of a sequence, with the faults that accompany it if it is a handover. */
+interface Turn {
+  readonly entry: FaultState;
+  readonly companions: FaultState[];
+}
+
+interface Sequence {
+  readonly turns: Turn[];
+  /** The turns before this index have started or expired. */
+  next: number;
+}
 
 export class Sequences {
   readonly #run: ConditionContext;
   /** Arms the start condition of a fault. */
   readonly #arm: (entry: FaultState, dueNs: number) => void;
+  readonly #sequences = new Map<number, Sequence>();
+  /** The turn of each handover and of each companion. */
+  readonly #turns = new Map<FaultState, Turn>();
   /** The functions that resume the sequences which wait for a successful operation. */
   readonly #recovering = new Set<() => void>();
 
   constructor(run: ConditionContext, arm: (entry: FaultState, dueNs: number) => void) {
     this.#run = run;
     this.#arm = arm;
+  }
+
+  /** Appends a fault to its sequence, if it has one. */
+  add(entry: FaultState): void {
+    const { sequence, accompanies } = entry.fault;
+    if (sequence === undefined) return;
+    const { turns } = getOrCreate(this.#sequences, sequence, () => ({ turns: [], next: 0 }));
+    if (!accompanies) turns.push({ entry, companions: [] });
+    const turn = turns.at(-1);
+    if (turn?.entry.fault.handover === undefined) return;
+    if (accompanies) turn.companions.push(entry);
+    this.#turns.set(entry, turn);
   }
 
   /** Schedules the faults that follow no other. */
@@ -30,31 +58,22 @@ export class Sequences {
     if (type === 'ok') for (const resume of this.#recovering) resume();
   }
 
-  findNext({ fault: { sequence } }: FaultState): FaultState | undefined {
+  findNext({ fault }: FaultState): FaultState | undefined {
+    const sequence = fault.sequence === undefined ? undefined : this.#sequences.get(fault.sequence);
     if (sequence === undefined) return undefined;
-    return this.#run.entries.find(
-      ({ fault, state }) =>
-        fault.sequence === sequence && state === 'planned' && !fault.accompanies,
-    );
+    const { turns } = sequence;
+    while ((turns[sequence.next]?.entry.state ?? 'planned') !== 'planned') sequence.next += 1;
+    return turns[sequence.next]?.entry;
   }
 
-  listCompanions(entry: FaultState): FaultState[] {
-    if (entry.fault.handover === undefined) return [];
-    const { entries } = this.#run;
-    const later = entries
-      .slice(entries.indexOf(entry) + 1)
-      .filter(({ fault }) => fault.sequence === entry.fault.sequence);
-    const end = later.findIndex(({ fault }) => !fault.accompanies);
-    return end < 0 ? later : later.slice(0, end);
+  listCompanions(entry: FaultState): readonly FaultState[] {
+    const turn = this.#turns.get(entry);
+    return turn?.entry === entry ? turn.companions : [];
   }
 
   /** Returns the handover that a fault accompanies, or else the fault itself. */
   findHandover(entry: FaultState): FaultState {
-    const { entries } = this.#run;
-    if (!entry.fault.accompanies) return entry;
-    return (
-      entries.slice(0, entries.indexOf(entry)).findLast(({ fault }) => fault.handover) ?? entry
-    );
+    return this.#turns.get(entry)?.entry ?? entry;
   }
 
   /** Schedules the companions of a handover that has just been injected. */

@@ -7,7 +7,15 @@ import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 /** The nemesis as a runner uses it. */
 export interface RunNemesis extends Pick<
   NemesisRun,
-  'records' | 'diskSteps' | 'explains' | 'damaged' | 'start' | 'observe' | 'stop' | 'abandon'
+  | 'records'
+  | 'listActive'
+  | 'diskSteps'
+  | 'explains'
+  | 'damaged'
+  | 'start'
+  | 'observe'
+  | 'stop'
+  | 'abandon'
 > {
   /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
   ready?(): Promise<void>;
@@ -62,7 +70,10 @@ export class SharedNemesis {
     this.#runs.set(run, options);
     if (this.#done) queueMicrotask(options.onDone);
     return {
-      records: nemesis.records,
+      get records() {
+        return nemesis.records;
+      },
+      listActive: () => nemesis.listActive(),
       get diskSteps() {
         return nemesis.diskSteps;
       },

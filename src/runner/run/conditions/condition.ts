@@ -31,6 +31,8 @@ export interface ConditionContext {
   >;
   readonly entries: readonly FaultState[];
   listActive(): FaultState[];
+  /** Marks a fault that is due as waiting, so that its start condition receives the clients' events. */
+  wait(entry: FaultState, reason: FaultState['waits']): void;
   nowNs(): number;
   /** Sets a timer, which is cancelled when the faults stop. */
   at(ns: number, fn: () => void): void;

@@ -65,20 +65,21 @@ function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => vo
     run.at(run.nowNs() + (onMessage?.delayNs ?? 0), begin);
   };
   const wait = (dueNs: number): void => {
-    entry.waits = 'trigger';
+    run.wait(entry, 'trigger');
     const cancel = onMessage && run.system.onMessage?.(onMessage, onDelivery);
     run.at(dueNs + waitNs, () => {
       cancel?.();
       if (entry.waits === undefined) return;
-      entry.waits = 'idle';
-      if (mayStartLate(entry, run.entries)) begin();
+      run.wait(entry, 'idle');
+      if (mayStartLate(entry, run.listActive())) begin();
     });
   };
   return {
     arm: (dueNs) => run.at(dueNs, () => wait(dueNs)),
     observe({ type, f, node = '' }) {
       if (type !== 'ok' || f !== after) return;
-      if (acceptsNode(entry, node, run.system.nodes) && mayStartLate(entry, run.entries)) begin();
+      if (acceptsNode(entry, node, run.system.nodes) && mayStartLate(entry, run.listActive()))
+        begin();
     },
   };
 }

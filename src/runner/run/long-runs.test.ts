@@ -1,0 +1,100 @@
+/** The work of a run must grow linearly with its length. These tests count accesses, because times vary. */
+import { expect, test } from 'vitest';
+import { EventQueue } from '../../base/event-queue.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { type Fault, type FaultReport, numberFaults, scheduleEndNs } from '../../nemesis/fault.ts';
+import { listHandovers, NODES } from './handovers.case.ts';
+import { NemesisRun } from './nemesis-run.ts';
+
+const [HANDOVER] = listHandovers(1) as [Fault];
+const { handover: _, sequence: __, ...PARTITION } = HANDOVER;
+
+/** Returns how often `work` reads the given fields of the objects. */
+function countReads<T extends object>(
+  objects: readonly T[],
+  keys: (keyof T)[],
+  work: () => void,
+): number {
+  let reads = 0;
+  for (const object of objects)
+    for (const key of keys) {
+      let value = object[key];
+      Object.defineProperty(object, key, {
+        get() {
+          reads += 1;
+          return value;
+        },
+        set(next) {
+          value = next;
+        },
+      });
+    }
+  work();
+  return reads;
+}
+
+/** Executes the faults in virtual time, and reports a successful operation after each timer. */
+function execute(faults: readonly Fault[]): { reads: number; run: NemesisRun } {
+  const timers = new EventQueue<() => void>();
+  const report: FaultReport = { id: 0, links: [], nodes: [], counters: {}, bitten: true };
+  let nowNs = 0;
+  let isDone = false;
+  const run = new NemesisRun({
+    system: {
+      nodes: NODES,
+      nowNs: () => nowNs,
+      at(ns, fn) {
+        timers.push(ns, fn);
+        return () => {};
+      },
+      inject: (_fault, done) => done(report),
+      undo: (_id, done) => done(report),
+    },
+    recorder: { nemesis() {} },
+    faults: numberFaults(faults),
+    onDone: () => (isDone = true),
+  });
+  const reads = countReads(
+    run.records as readonly object[] as Record<string, unknown>[],
+    ['fault', 'state', 'waits'],
+    () => {
+      run.start();
+      while (timers.size > 0) {
+        nowNs = timers.nextUs();
+        timers.pop()?.();
+        run.observe({ type: 'ok', f: 'write', node: 'n1' } as HistoryEvent, 'update');
+      }
+    },
+  );
+  expect(isDone).toBe(true);
+  return { reads, run };
+}
+
+/** A fifth of the handovers start before their deadline. Each has a crash that never gets its disk write. */
+function listExpiring(count: number): Fault[] {
+  const deadlineNs = (count / 5) * HANDOVER.forNs;
+  return listHandovers(count).flatMap((handover): Fault[] => {
+    const timing = { atNs: handover.atNs, sequence: 1, deadlineNs, accompanies: true } as const;
+    return [
+      { ...handover, deadlineNs },
+      { ...PARTITION, ...timing, kind: 'pause' },
+      { ...PARTITION, ...timing, kind: 'kill', afterWrites: { count: 1 } },
+    ];
+  });
+}
+
+const listTimed = (count: number): Fault[] =>
+  Array.from({ length: count }, (_each, i) => ({ ...PARTITION, atNs: i * 4e9 }));
+
+test.each([
+  ['handovers, of which most expire', listExpiring, 80],
+  ['faults at fixed times', listTimed, 200],
+])('the executor does linear work for %s', (_name, listFaults, records) => {
+  const short = execute(listFaults(200));
+  expect(short.run.records).toHaveLength(records);
+  expect(execute(listFaults(800)).reads).toBeLessThan(4.2 * short.reads);
+});
+
+test('a schedule may have more faults than a call can have arguments', () => {
+  expect(scheduleEndNs(Array(500_000).fill(PARTITION))).toBe(PARTITION.atNs + PARTITION.forNs);
+});
