@@ -72,6 +72,8 @@ export interface FaultModel {
 export interface MembershipCommands {
   readonly join: string;
   readonly leave: string;
+  /** The subcommand with which a leader removes the member that it names, if the protocol has one. */
+  readonly remove?: string;
   /** The subcommand that lets a node vote again after it has lost its disk, if the protocol has one. */
   readonly mend?: string;
 }

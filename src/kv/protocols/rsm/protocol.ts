@@ -11,7 +11,7 @@ export const LOG_PROTOCOL = {
   converges: true,
   hasLeader: true,
   ordersReads: true,
-  members: { join: 'JOIN', leave: 'LEAVE' },
+  members: { join: 'JOIN', leave: 'LEAVE', remove: 'REMOVE' },
   admin: parseMemberCommand,
   adminHelp: MEMBER_HELP,
   explainViolation: (invariant: string) => LOG_EXPLANATIONS[invariant],

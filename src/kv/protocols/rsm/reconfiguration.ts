@@ -20,9 +20,10 @@ import {
 } from './members.ts';
 import { type Peer, isResponsive } from './replication.ts';
 
-/** A request for this node to join, leave or lead, or to replace the set of voters. */
+/** A request for this node to join, leave or lead, to remove a voter, or to replace the set of voters. */
 export type MemberCommand =
   | { readonly f: 'join' | 'leave' | 'lead' }
+  | { readonly f: 'remove'; readonly node: NodeId }
   | { readonly f: 'members'; readonly ids: readonly NodeId[] };
 
 /** This node's pending membership command, with its request id and sequence number. */
@@ -70,10 +71,13 @@ const REPLACE_AFTER_TIMEOUTS = 10;
 const MAX_LEARNER_LAG = 100;
 
 const SUPERSEDED = failure('UNKNOWN', 'another command took its place');
+const NOT_ACCEPTED = failure('ABORTED', 'this replica does not lead, or cannot start the change');
+const DEPOSED = failure('UNKNOWN', 'this replica no longer leads');
 
 export const MEMBER_HELP = [
   'HERMES JOIN         join the cluster; returns when this replica is a member',
   'HERMES LEAVE        leave the cluster; returns when the removal is committed',
+  'HERMES REMOVE n1    remove a member; only a leader without a pending change accepts it',
   'HERMES MEMBERS n1 … replace the membership with exactly these nodes',
 ] as const;
 
@@ -83,6 +87,7 @@ export function parseMemberCommand([word, ...names]: readonly string[]): MemberC
   const ids = names.map(nodeId);
   if (f === 'members' && ids.length > 0 && ids.every((id) => id !== undefined))
     return { f, ids: sortedUnique(ids) };
+  if (f === 'remove' && ids.length === 1 && ids[0] !== undefined) return { f, node: ids[0] };
   return names.length === 0 && (f === 'join' || f === 'leave') ? { f } : undefined;
 }
 
@@ -94,6 +99,8 @@ export class Reconfiguration<S extends ReconfigurableState> {
   }
 
   submit(s: S, id: number, command: MemberCommand): void {
+    if (command.f === 'remove' && !this.#proposeRemoval(s, command.node))
+      return s.out.reply(id, NOT_ACCEPTED, 0);
     // A new membership command supersedes the pending one, whose client may have timed out after requesting the
     // opposite change.
     if (s.pendingChange !== null) s.out.reply(s.pendingChange.id, SUPERSEDED, 0);
@@ -108,6 +115,7 @@ export class Reconfiguration<S extends ReconfigurableState> {
   ask(s: S): void {
     if (s.pendingChange === null) return;
     const { number, command } = s.pendingChange;
+    if (command.f === 'remove') return this.#reportRemoval(s, s.pendingChange.id, command.node);
     const { self, members } = s.config;
     const ids = 'ids' in command ? command.ids : [];
     const requestId = { who: self, life: s.incarnation, number };
@@ -123,6 +131,24 @@ export class Reconfiguration<S extends ReconfigurableState> {
     if (m.kind === 'GRANTED') onChangeCompleted(s, m);
     else if (leader === config.self) this.#handleRequest(s, m);
     else if (from === m.who && leader !== null && leader !== from) out.send(leader, m, 0);
+  }
+
+  /** Unlike the other requests, a removal is neither forwarded nor repeated. Returns whether it was proposed. */
+  #proposeRemoval(s: S, node: NodeId): boolean {
+    if (s.leader !== s.config.self || !this.#rules.isSettled(s)) return false;
+    const voters = s.members.voters.filter((item) => item !== node);
+    const members = nextConfiguration(s.members, voters, [node]);
+    if (!isMember(s.members, node) || !isMajority(members, (item) => isResponsive(s, item)))
+      return false;
+    this.#rules.change(s, { ...members, epoch: members.epoch + 1 });
+    return true;
+  }
+
+  #reportRemoval(s: S, id: number, node: NodeId): void {
+    const isLeader = s.leader === s.config.self;
+    if (isLeader && (isMember(s.members, node) || !this.#rules.isSettled(s))) return;
+    s.out.reply(id, isLeader ? DONE : DEPOSED, 0);
+    s.pendingChange = null;
   }
 
   /** Handles a request on the leader. A request that cannot be served yet is ignored, and its sender repeats it. */
