@@ -311,10 +311,11 @@ export class ClusterSystem implements System {
     if (!awaitsRestart) return report;
     const restarts = awaitsServices || kind === 'kill' || kind === 'restart' || kind === 'upgrade';
     if (!restarts || report.error !== undefined) return report;
-    // Another active fault may still keep a node down.
-    const { nodes, layout } = await client.call('describe', {});
+    // Another active fault may still keep a node down, or have removed it.
+    const { nodes, layout, absent = [] } = await client.call('describe', {});
     const running = nodes.filter(
-      ({ name, state }) => report.nodes.includes(name) && state !== 'down',
+      ({ name, state }) =>
+        report.nodes.includes(name) && state !== 'down' && !absent.includes(name),
     );
     const probed = layout?.processes ? running : clientNodes(running);
     const stores = running.filter(

@@ -119,6 +119,7 @@ export type SystemEvent =
     }
   | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }
   | { readonly type: 'note'; readonly text: string }
+  | ({ readonly type: 'missing' } & MissingNode)
   /** The target's `connect` threw, or its `invoke` threw a programming error. */
   | {
       readonly type: 'client-error';
@@ -143,6 +144,15 @@ export type SystemEvent =
       readonly log: readonly string[];
       readonly hint?: string;
     };
+
+/** A node that a fault has removed, and that could not be made a member again. */
+export interface MissingNode {
+  readonly node: NodeName;
+  /** What happened, as a clause without a final full stop. */
+  readonly text: string;
+  /** Whether the target declares `members.returnsEmpty`. */
+  readonly returnsEmpty: boolean;
+}
 
 /** Something that Kubernetes did to a node. With `escape`, a node was briefly outside an active network fault. */
 export interface Reaction {

@@ -174,10 +174,21 @@ export interface KnobValue {
 
 /** The membership operations of a target. On failure, each should reject with the system's own error. */
 export interface MemberChanges {
-  /** Adds a node whose process is already running. Resolves when it is a full member and is serving. */
+  /**
+   * Adds a node whose process has been started. Resolves when it is a full member and is serving, also if it already was.
+   * hermes retries after a rejection, and first restarts the node if it has exited.
+   */
   join(node: NodeInfo, signal: AbortSignal): Promise<void>;
-  /** Removes a member gracefully. Resolves when it has left, with its process still running. */
-  leave(node: NodeInfo, signal: AbortSignal): Promise<void>;
+  /**
+   * Removes a member, whose process may be down or may exit. Resolves when the removal is committed, also if it already
+   * was. With a `recipient`, it should send one request to that node, and hermes does not retry.
+   */
+  leave(node: NodeInfo, signal: AbortSignal, recipient?: NodeInfo): Promise<void>;
+  /**
+   * Whether a removed node must return with an empty data directory. hermes empties it only after `leave` has resolved
+   * on a healed network. Otherwise the node rejoins with its data.
+   */
+  readonly returnsEmpty?: boolean;
   /**
    * Restores the voting rights of a node that lost its disk, and rejects if that would be unsafe. Omit it if nodes do
    * not vote or cannot regain the right to.

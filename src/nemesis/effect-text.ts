@@ -48,6 +48,7 @@ const COUNTER_LABELS: Readonly<Record<string, string>> = {
   killed: 'killed',
   restarted: 'restarted',
   spared: 'spared because no other node had the data',
+  requested: 'removals requested',
   left: 'left',
   joined: 'joined',
   replaced: 'replaced',

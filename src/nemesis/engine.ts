@@ -7,7 +7,8 @@ import type { NodeName } from '../base/operation.ts';
 import { cut } from './draw.ts';
 import type { Fault, FaultReport } from './fault.ts';
 import { KINDS, getShapeSpec } from './kinds.ts';
-import type { ActiveFault, FaultCoordinator, FaultSite } from './fault-site.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite, Restorer } from './fault-site.ts';
+import { MemberRestoration } from './kinds/member-restoration.ts';
 import { killsNodes } from './constraints.ts';
 import { mostFrequentId, selectVictims } from './cluster-state.ts';
 import { all, fromSync, fromCallback, type Work } from './work.ts';
@@ -22,6 +23,7 @@ interface TrackedFault extends ActiveFault {
 const EMPTY_REPORT = { links: [], nodes: [], counters: {}, bitten: false } as const;
 
 export class FaultEngine implements FaultCoordinator {
+  readonly restorer: Restorer;
   readonly #site: FaultSite;
   readonly #active = new Map<number, TrackedFault>();
   /**
@@ -32,9 +34,14 @@ export class FaultEngine implements FaultCoordinator {
   #claiming = false;
   /** The membership faults that have not been healed completely. A node that they added is about to leave again. */
   readonly #memberFaults = new Set<TrackedFault>();
+  #outageCount = 0;
 
   constructor(site: FaultSite) {
     this.#site = site;
+    this.restorer = new MemberRestoration(site, {
+      isActive: () => [...this.#active.values()].some(({ fault }) => isOutage(fault)),
+      count: () => this.#outageCount,
+    });
   }
 
   /** Injects a fault. Errors are returned in the report rather than thrown. */
@@ -56,6 +63,7 @@ export class FaultEngine implements FaultCoordinator {
     };
     this.#active.set(fault.id, active);
     if (fault.kind === 'member') this.#memberFaults.add(active);
+    if (isOutage(fault)) this.#outageCount += 1;
     try {
       if (getShapeSpec(fault)?.rolling === true) active.nodes = requestedNodes;
       else yield* this.claim(active, requestedNodes);
@@ -134,6 +142,12 @@ export class FaultEngine implements FaultCoordinator {
     const id = mostFrequentId(statuses.map(({ leader }) => leader));
     return id === undefined ? undefined : withLeader(fault, nodeName(id), this.#site.nodes());
   }
+}
+
+/** Returns whether a fault other than a membership change cuts off or stops nodes. */
+function isOutage({ kind }: Fault): boolean {
+  const { silences, leaderOutage } = KINDS[kind];
+  return kind !== 'member' && (silences === true || leaderOutage !== undefined);
 }
 
 /** Aims a fault at the given leader. A link fault gets all of the leader's links. */

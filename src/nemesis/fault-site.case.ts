@@ -135,6 +135,8 @@ export class Lab implements FaultSite {
   };
 
   readonly members: FaultSite['members'] = {
+    describe: () => fromSync(() => ({ returnsEmpty: false, isBuiltIn: true })),
+    requestRemoval: (node, recipient) => this.#note(`${recipient} removes ${node}`, false),
     view: () => this.#note('view', { epoch: 4, members: [] }),
     join: (node) => this.#note(`${node} comes`, true),
     leave: (node) => this.#note(`${node} goes`, true),

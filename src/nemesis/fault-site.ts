@@ -94,22 +94,53 @@ export interface ProgramInjector {
 
 /** Changes the membership. Each method waits for the change to complete, and yields false on timeout. */
 export interface Members {
+  describe(): Work<MemberTraits>;
   /** Yields the latest view that any node reports. */
   view(): Work<Pick<NodeStatus, 'epoch' | 'members'>>;
   /** Joins a node and waits until it is serving as a member. */
-  join(node: NodeName): Work<boolean>;
+  join(node: NodeName, timeoutMs?: number): Work<boolean>;
   /** Removes a member gracefully and waits until it has left. */
   leave(node: NodeName): Work<boolean>;
+  /** Sends one request to remove a member. It yields false if the outcome is indeterminate, or never finishes. */
+  requestRemoval(node: NodeName, recipient: NodeName): Work<boolean>;
   /** Waits until the node's presence in the latest view equals `wanted`. */
   has(node: NodeName, wanted: boolean): Work<boolean>;
   /** Starts a new node that is not yet a member. */
   add(): Work<NodeName>;
   /** Stops and removes a node permanently. */
   remove(node: NodeName): Work<void>;
+  /** Stops a node that has left and empties its directory. The next `join` starts it. Only real clusters have this. */
+  erase?(node: NodeName): Work<void>;
+  /** Tells the run that a node will not be a member again. Only real clusters have this. */
+  reportMissing?(node: NodeName, problem: string): void;
+}
+
+export interface MemberTraits {
+  /** Whether a removed node returns with an empty directory. */
+  readonly returnsEmpty: boolean;
+  /** Whether the system is the built-in store, whose nodes keep running after their removal. */
+  readonly isBuiltIn: boolean;
+}
+
+/** Tracks how the membership may differ from the original one, and restores it. */
+export interface Restorer {
+  /** The original members that may have been removed, each with whether that is certain. */
+  readonly removed: Map<NodeName, boolean>;
+  /** The nodes that could not be restored, each with a clause that says so. */
+  readonly missing: ReadonlyMap<NodeName, string>;
+  /** Returns the original members that no fault has tried to remove. */
+  listRemaining(): NodeName[];
+  /** Lets a new node join in the background, until the members are restored. */
+  admit(active: ActiveFault, node: NodeName): void;
+  /** Waits until no fault cuts off or stops nodes, and then reverts the changes of all faults. */
+  restore(): Work<void>;
+  /** Waits for a restoration that is in progress, and optionally for those that still wait for an outage to end. */
+  awaitIdle(includesWaiting: boolean): Work<void>;
 }
 
 /** Coordinates the active faults. `FaultEngine` implements it. */
 export interface FaultCoordinator {
+  readonly restorer: Restorer;
   /**
    * Yields the subset of `nodes` that can be affected now while enough others have the data, and records it on the
    * fault.

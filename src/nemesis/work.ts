@@ -61,6 +61,26 @@ export function runWork<T>(
   advance(() => work.next());
 }
 
+/** Starts work in the background, and returns a function that waits for its result. */
+export function startWork<T>(work: Work<T>): () => Work<T> {
+  let result: PromiseSettledResult<T> | undefined;
+  const waiting: (() => void)[] = [];
+  const settle = (outcome: PromiseSettledResult<T>): void => {
+    result = outcome;
+    for (const resume of waiting) resume();
+  };
+  runWork(
+    work,
+    (value) => settle({ status: 'fulfilled', value }),
+    (reason) => settle({ status: 'rejected', reason }),
+  );
+  return function* () {
+    while (result === undefined) yield* fromCallback<void>((done) => waiting.push(done));
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
+  };
+}
+
 export function toPromise<T>(work: Work<T>): Promise<T> {
   return new Promise((resolve, reject) => runWork(work, resolve, reject));
 }

@@ -3,7 +3,7 @@
  * namespace. Namespaces require that this process was started with `unshareCommand`, and they disappear with it.
  */
 import { mkdirSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -18,6 +18,7 @@ import {
   removeNode,
 } from '../netns/create-network.ts';
 import { type IptablesName, netnsSite } from '../netns/site.ts';
+import { runTool } from '../netns/tool.ts';
 import { prepareMounts } from '../netns/unshare.ts';
 import { freePorts, LOOPBACK, PEER_PORT } from '../ports.ts';
 import { removeTree } from '../state/data-directory.ts';
@@ -98,8 +99,10 @@ export class Machine implements Driver {
   }
 
   async erase(node: NodeName): Promise<void> {
-    removeTree(this.dataDir(node));
-    mkdirSync(this.dataDir(node), { mode: 0o700 });
+    // The directory itself stays, because it may be a mount point. rm(1) follows no symbolic links.
+    const directory = this.dataDir(node);
+    const entries = (await readdir(directory)).map((name) => join(directory, name));
+    await runTool(['rm', '-rf', '--', ...entries], { timeoutMs: 0 });
   }
 
   async remove(node: NodeName): Promise<void> {

@@ -212,8 +212,19 @@ export class Cluster {
     await this.driver.signal(node, 'stop');
   }
 
-  /** Creates and starts a new member. On failure, it is removed again. */
-  add(target: Target): Promise<NodeInfo> {
+  /** Rebuilds the commands of a member, which is about to join `members` if those are given. */
+  configure(node: NodeName, target: Target, members?: readonly NodeName[]): void {
+    const member = this.#member(node);
+    // The target does not describe the build that the member was upgraded to.
+    if (member.upgrade !== undefined && member.programs?.again === member.upgrade) return;
+    member.programs = buildNodeCommands(target, findNode(this.infos, node), this.founders, members);
+  }
+
+  /** Creates and starts a new member, which joins the nodes that `prepare` returns. On failure, it is removed again. */
+  add(
+    target: Target,
+    prepare: (node: NodeName) => readonly NodeName[] = () => this.infos.map(({ name }) => name),
+  ): Promise<NodeInfo> {
     return this.#mutex.run('members', async () => {
       if (this.driver.remove === undefined)
         throw new UserError('this cluster has a fixed set of members.');
@@ -231,7 +242,7 @@ export class Cluster {
           servers.push(await reservePort(this.basePort, id * count + i));
         await this.#create(new Map([[node, servers]]));
         const info = findNode(this.infos, node);
-        await this.start(node, buildNodeCommands(target, info, this.founders));
+        await this.start(node, buildNodeCommands(target, info, this.founders, prepare(node)));
         return info;
       } catch (error) {
         for (const server of servers) server.close();
@@ -345,14 +356,11 @@ export class Cluster {
     const hint = 'Stop it with hermes cluster down, and start a new one.';
     if (this.driver.erase === undefined)
       throw new UserError('the data of this kind of cluster cannot be erased.', hint);
-    // A mount point cannot be removed, and its backing files lie beneath it.
-    if (this.#config.disks === 'mounted')
-      throw new UserError(
-        'the data of a cluster that was kept from a run with disk faults cannot be erased.',
-        hint,
-      );
     await Promise.all(nodes.map((node) => this.driver.signal(node, 'stop')));
     await Promise.all(nodes.map(async (node) => this.driver.erase?.(node)));
+    // A later power loss must not bring the files back.
+    if (this.#config.disks === 'mounted')
+      await Promise.all(nodes.map(async (node) => this.driver.disk?.(node, { op: 'flush' })));
   }
 
   #current(): Member[] {

@@ -12,7 +12,7 @@ import type { Driver, Signal } from '../driver.ts';
 import type { ProgramFaults as Hooks, Target } from '../target.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import { ReplicaError } from '../target/refused.ts';
-import { createClusterFaultSite, type FaultSiteContext } from './cluster-fault-site.ts';
+import { ClusterMembers, type MembersContext } from './cluster-members.ts';
 import { Cluster } from './cluster.ts';
 import { ProgramFaults } from './program-faults.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
@@ -162,13 +162,12 @@ test('a node that executes a failed request to leave after the one to rejoin joi
       isMember = true;
     },
   };
-  const site = createClusterFaultSite({
-    cluster: { infos: [{ name: 'n1' }], driver: {} },
-    config: {},
+  const changes = new ClusterMembers({
+    cluster: { infos: [{ name: 'n1' }], isDown: () => false },
     target: async () => ({ members }),
     signal: new AbortController().signal,
-  } as unknown as FaultSiteContext);
-  const healed = toPromise(site.members.leave('n1')).then(() => toPromise(site.members.join('n1')));
+  } as unknown as MembersContext);
+  const healed = toPromise(changes.leave('n1')).then(() => toPromise(changes.join('n1')));
   await vi.runAllTimersAsync();
   expect(await healed).toBe(true);
   expect(isMember).toBe(true);

@@ -68,6 +68,8 @@ export interface ClusterDescription extends Pick<
   readonly founders: readonly NodeName[];
   /** The nodes that left the cluster and whose process was then stopped. */
   readonly left: readonly NodeName[];
+  /** The nodes that a fault is adding or removing. Earlier versions do not report them. */
+  readonly absent?: readonly NodeName[];
   readonly faults: readonly Fault[];
 }
 

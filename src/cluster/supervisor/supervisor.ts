@@ -23,6 +23,7 @@ import { killGroups } from '../watchdog.ts';
 import { ActiveFaults } from './active-faults.ts';
 import { Cluster } from './cluster.ts';
 import { createClusterFaultSite } from './cluster-fault-site.ts';
+import { ClusterMembers } from './cluster-members.ts';
 import { serveProgram } from './serve-program.ts';
 import { ProgramFaults } from './program-faults.ts';
 import type { ClusterDescription, ControlCalls, SupervisorConfig } from './supervisor-config.ts';
@@ -36,6 +37,7 @@ export class Supervisor {
   readonly #stopping = new AbortController();
   readonly #cluster: Cluster;
   readonly #programFaults: ProgramFaults;
+  readonly #members: ClusterMembers;
   readonly #site: FaultSite;
   readonly #faults: ActiveFaults;
   #programs = 0;
@@ -57,13 +59,21 @@ export class Supervisor {
       keptDown: (node) => engine.keepsDown(node),
       restart: (node) => cluster.restart(node),
     });
-    this.#site = createClusterFaultSite({ cluster, programs, config, target, signal });
+    const members = new ClusterMembers({
+      cluster,
+      target,
+      signal,
+      keptDown: (node) => engine.keepsDown(node),
+      emit: (event) => this.#emit(event),
+    });
+    this.#site = createClusterFaultSite({ cluster, programs, members, config, target });
     const engine = new FaultEngine(this.#site);
     cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
     cluster.onExit = (exit) => this.handleEvent({ type: 'exit', ...exit });
     this.#config = config;
     this.#cluster = cluster;
     this.#programFaults = programs;
+    this.#members = members;
     this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), signal);
   }
 
@@ -74,6 +84,7 @@ export class Supervisor {
       const text = `${event.node} exited because of a disk fault while it was too unresponsive to be healed`;
       return this.#emit({ type: 'note', text });
     }
+    if (event.type === 'exit' && this.#members.explainsExit(event)) return;
     if (event.type === 'lost') {
       process.stderr.write(`${event.reason}\n`);
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
@@ -224,6 +235,7 @@ export class Supervisor {
       nodes: this.#cluster.describe(),
       founders,
       left: [...left],
+      absent: this.#members.absent,
       faults: this.#faults.list,
     };
   }

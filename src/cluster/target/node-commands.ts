@@ -7,11 +7,15 @@ import { exposeDataDirectory } from '../state/data-directory.ts';
 import type { Programs } from '../driver.ts';
 import { toSingleCommand } from './shell-program.ts';
 
-/** Builds the commands that start and restart a node. Throws a `UserError` if the target defines no `program`. */
+/**
+ * Builds the commands that start and restart a node, which is about to join `members` if those are given. Throws a
+ * `UserError` if the target defines no `program`.
+ */
 export function buildNodeCommands(
   target: Target,
   info: NodeInfo,
-  initialMembers: readonly NodeName[],
+  founders: readonly NodeName[],
+  members?: readonly NodeName[],
 ): Programs {
   if (target.program === undefined) {
     throw new UserError(
@@ -20,18 +24,13 @@ export function buildNodeCommands(
     );
   }
   // Only initial members bootstrap the cluster. Later nodes join the existing one.
-  const bootstrap = initialMembers.includes(info.name);
-  const first = target.program(info, { bootstrap, founders: initialMembers });
+  const bootstrap = founders.includes(info.name) && members === undefined;
+  const start = { bootstrap, founders, ...(members && { joining: { members } }) };
+  const first = target.program(info, start);
   const node = first.notAsRoot === true ? withoutRoot(info) : info;
   return {
-    first: toSingleCommand(
-      node === info ? first : target.program(node, { bootstrap, founders: initialMembers }),
-      node,
-    ),
-    again: toSingleCommand(
-      target.program(node, { bootstrap: false, founders: initialMembers }),
-      node,
-    ),
+    first: toSingleCommand(node === info ? first : target.program(node, start), node),
+    again: toSingleCommand(target.program(node, { ...start, bootstrap: false }), node),
   };
 }
 

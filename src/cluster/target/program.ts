@@ -40,6 +40,10 @@ export interface StartOptions {
   readonly bootstrap: boolean;
   /** The initial members of the cluster, regardless of later membership changes. */
   readonly founders: readonly NodeName[];
+  /**
+   * This is set until a new or emptied node has joined. `members` lists it and the nodes that have not left, in order.
+   */
+  readonly joining?: { readonly members: readonly NodeName[] };
   /** The version that the program under test reports, if it is known. */
   readonly version?: string;
 }

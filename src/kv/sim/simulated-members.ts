@@ -1,8 +1,8 @@
 /** Adds members to a simulated cluster and removes them. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus, Result } from '../../base/operation.ts';
-import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
-import type { Members } from '../../nemesis/fault-site.ts';
+import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member-restoration.ts';
+import type { Members, MemberTraits } from '../../nemesis/fault-site.ts';
 import { fromSync, fromCallback, runWork, type Work } from '../../nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
@@ -35,14 +35,18 @@ export class SimulatedMembers implements Members {
     };
   }
 
+  describe(): Work<MemberTraits> {
+    return fromSync(() => ({ returnsEmpty: false, isBuiltIn: true }));
+  }
+
   view(): Work<Pick<NodeStatus, 'epoch' | 'members'>> {
     return fromSync(() => this.#view());
   }
 
-  join(node: NodeName): Work<boolean> {
+  join(node: NodeName, timeoutMs: number = JOIN_TIMEOUT_MS): Work<boolean> {
     const isServing = ({ state }: NodeStatus): boolean => state === 'serving';
     return fromCallback((done) =>
-      this.#change(node, 'JOIN', isServing, JOIN_TIMEOUT_MS * 1000, (hasJoined) => {
+      this.#change(node, 'JOIN', isServing, timeoutMs * 1000, (hasJoined) => {
         if (hasJoined) this.#askedToLeave.delete(node);
         done(hasJoined);
       }),
@@ -55,6 +59,19 @@ export class SimulatedMembers implements Members {
     return fromCallback((done) =>
       this.#change(node, 'LEAVE', hasLeft, LEAVE_TIMEOUT_MS * 1000, done),
     );
+  }
+
+  /** Under a protocol without a command for the removal of another member, the node itself asks to leave. */
+  requestRemoval(node: NodeName, recipient: NodeName): Work<boolean> {
+    const { world } = this.#driver;
+    const command = world.protocol.members?.remove;
+    const [name, words] = command === undefined ? [node, ['LEAVE']] : [recipient, [command, node]];
+    this.#askedToLeave.add(node);
+    return fromCallback((done) => {
+      if (!this.#nodes.isResponsive(name)) return done(false);
+      this.#responseHandlers.set(world.stepId + 1, ({ type }) => done(type !== 'error'));
+      world.admin(nodeId(name) as NodeId, words);
+    });
   }
 
   /**

@@ -15,7 +15,7 @@ import { RequestParser } from '../resp/resp-request.ts';
 import { ClusterSession } from '../../cluster/session.ts';
 import { queryJson, sendCommand, connectTo, fetchStatus } from './replica-admin.ts';
 import { FAULTS } from './replica-faults.ts';
-import { MEMBERS } from './replica-members.ts';
+import { createMemberChanges } from './replica-members.ts';
 import { replicaTarget } from './replica.ts';
 
 /** A fake server that reports its identity and records the commands that it receives. */
@@ -93,7 +93,7 @@ test.concurrent.each([
   const received = [
     fetchStatus(node, late()),
     sendCommand(node, ['HERMES', 'LEAVE'], late()),
-    MEMBERS.leave(node, AbortSignal.timeout(1_000)),
+    createMemberChanges({ join: 'JOIN', leave: 'LEAVE' }).leave(node, AbortSignal.timeout(1_000)),
     FAULTS.undo(node, { kind: 'disk' } as Fault, late()),
     queryJson(node, ['HERMES', 'PEEK', 'k1'], late()),
     connectTo(node, late()),

@@ -4,6 +4,7 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { mostFrequentId } from '../../nemesis/cluster-state.ts';
 import type { MemberChanges } from '../../cluster/target.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
+import type { MembershipCommands } from '../protocols/protocol.ts';
 import { sendCommand, fetchStatus } from './replica-admin.ts';
 import { ReplicaError } from '../../cluster/target/refused.ts';
 
@@ -12,11 +13,18 @@ const POLL_INTERVAL_MS = 20;
 const POLL_TIMEOUT_MS = 400;
 const LEADER_TIMEOUT_MS = 300;
 
-export const MEMBERS: MemberChanges = {
-  join: (node, signal) => change(node, 'JOIN', ({ state }) => state === 'serving', signal),
-  leave: (node, signal) => change(node, 'LEAVE', ({ state }) => state === 'left', signal),
-  mend: (node, signal) => change(node, 'MEND', ({ vote }) => vote === 'yes', signal),
-};
+/** Under a protocol without a command for the removal of another member, the node itself asks to leave. */
+export function createMemberChanges({ remove }: MembershipCommands): MemberChanges {
+  return {
+    join: (node, signal) => change(node, 'JOIN', ({ state }) => state === 'serving', signal),
+    async leave(node, signal, recipient) {
+      if (recipient === undefined || remove === undefined)
+        await change(node, 'LEAVE', ({ state }) => state === 'left', signal);
+      else await sendCommand(recipient, ['HERMES', remove, node.name], signal);
+    },
+    mend: (node, signal) => change(node, 'MEND', ({ vote }) => vote === 'yes', signal),
+  };
+}
 
 /**
  * Sends the command and polls until it has taken effect. A replica persists its intent first and continues after a lost

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { nodeNumber } from '../../base/node-name.ts';
 import { Definite, type Op } from '../../base/operation.ts';
 import { FAULTS } from './replica-faults.ts';
-import { MEMBERS, findLeader } from './replica-members.ts';
+import { createMemberChanges, findLeader } from './replica-members.ts';
 import { queryJson, connectTo, fetchStatus } from './replica-admin.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import {
@@ -90,7 +90,7 @@ export function replicaTarget(
     connect: (node, signal) => connect(node, encoding, signal),
     status: fetchStatus,
     ...(protocol?.hasLeader === true && { leader: findLeader }),
-    ...(protocol?.members !== undefined && { members: MEMBERS }),
+    ...(protocol?.members !== undefined && { members: createMemberChanges(protocol.members) }),
     ...(protocol !== undefined && { survives: protocol.survives }),
     dataFiles: ['log'],
     faults: FAULTS,

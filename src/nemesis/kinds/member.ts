@@ -1,32 +1,49 @@
 /**
- * Membership changes. Their success is read from the members' statuses. A change that times out because other faults
- * block it counts as ineffective rather than as an error.
+ * Membership changes. A change that is refused, or that times out because other faults block it, counts as ineffective
+ * rather than as an error.
  *
  * | shape | on injection | on heal |
  * | --- | --- | --- |
  * | leave | the node leaves gracefully | it rejoins |
  * | join | a new node joins | it leaves and is removed |
- * | replace | the node is killed, a new node joins, and the view drops the dead one | the old node rejoins; the new one leaves and is removed |
+ * | replace | the node is killed, a new node joins, and the dead one is removed | the old node rejoins; the new one leaves and is removed |
+ * | remove | for each link, its first node is asked once to remove the second | the nodes rejoin |
+ * | add | a new node starts to join | it leaves and is removed |
+ *
+ * The last two do not wait for the change, so they can accompany an outage. Their healing waits until that is over.
  */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import { nodeSelection } from '../draw.ts';
+import { linkSelection, nodeSelection } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import type { ActiveFault, FaultSite } from '../fault-site.ts';
-import { all, type Work } from '../work.ts';
+import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
+import type { Link, Selector } from '../selection.ts';
+import { all, startWork, type Work } from '../work.ts';
+import { JOIN_TIMEOUT_MS } from './member-restoration.ts';
 
-/** How long a node may take to join and start serving, and to leave. */
-export const JOIN_TIMEOUT_MS = 15_000;
-export const LEAVE_TIMEOUT_MS = 10_000;
+type Change = (active: ActiveFault, site: FaultSite, restorer: Restorer) => Work<void>;
 
-const SHAPES: Readonly<Record<string, (active: ActiveFault, site: FaultSite) => Work<void>>> = {
-  join,
-  leave,
-  replace,
+/** The interval between the requests of one fault. A change that cannot commit is still pending at the next one. */
+const REQUEST_INTERVAL_MS = 20;
+
+const SHAPES: Readonly<Record<string, Change>> = {
+  join: withEpochs(join),
+  leave: withEpochs(leave),
+  replace: withEpochs(replace),
+  remove,
+  add,
 };
 
 /** A member may leave only if the rest still form a majority. */
 const canLoseOne = (nodes: readonly NodeName[]): boolean => nodes.length >= 3;
+
+/** Asks every other node to remove one member, because only the leader may accept. */
+const drawRemoval: Selector = (random, nodes) => {
+  if (!canLoseOne(nodes)) return undefined;
+  const node = random.pick(nodes);
+  const links = nodes.filter((each) => each !== node).map((each): Link => [each, node]);
+  return linkSelection(links, [node]);
+};
 
 export const member: FaultKindSpec = {
   needs: 'members',
@@ -35,15 +52,18 @@ export const member: FaultKindSpec = {
   requiresShape: true,
   outlastsRun: () => true,
   colors: ['#2f57d6', '#90aaff'],
-  costs: (shape) => (shape === 'replace' ? 'memory' : shape === 'leave' ? 'place' : 'nothing'),
+  costs: (shape) =>
+    shape === 'replace' ? 'memory' : shape === 'leave' || shape === 'remove' ? 'place' : 'nothing',
   proof: { joined: 1, left: 1, replaced: 1 },
-  *begin(active, site) {
+  *begin(active, site, { restorer }) {
     const change = SHAPES[active.fault.shape];
     if (change === undefined)
       throw new Error(`this runtime does not support "member:${active.fault.shape}"`);
-    active.counters['epochBefore'] = (yield* site.members.view()).epoch;
-    yield* change(active, site);
-    yield* recordEpoch(active, site);
+    // A restoration must not run into a later change. Only `remove` and `add` can become part of one that has not begun.
+    yield* restorer.awaitIdle(change !== remove && change !== add);
+    // Each further node that does not return would bring the cluster closer to losing its quorum.
+    if (restorer.missing.size === 0) yield* change(active, site, restorer);
+    else active.details = [`skipped, because ${[...restorer.missing.values()].join(' and ')}`];
   },
   shapes: {
     join: { draw: () => nodeSelection([]) },
@@ -55,66 +75,142 @@ export const member: FaultKindSpec = {
       draw: (random, nodes) =>
         canLoseOne(nodes) ? nodeSelection([random.pick(nodes)], { survivors: 1 }) : undefined,
     },
+    // Drawing these shapes would change the schedules of existing seeds.
+    remove: { draw: drawRemoval, onlyByName: true, notFitted: true },
+    add: { draw: () => nodeSelection([]), onlyByName: true, notFitted: true },
   },
 };
+
+function withEpochs(change: Change): Change {
+  return function* (active, site, restorer) {
+    active.counters['epochBefore'] = (yield* site.members.view()).epoch;
+    yield* change(active, site, restorer);
+    const { undo } = active;
+    active.undo = function* () {
+      yield* undo();
+      active.counters['epochAfter'] = (yield* site.members.view()).epoch;
+    };
+    active.counters['epochAfter'] = (yield* site.members.view()).epoch;
+  };
+}
+
+function* remove(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
+  const { removed } = restorer;
+  const { returnsEmpty } = yield* site.members.describe();
+  // Every request may succeed, so one of the original members must never be named.
+  for (const node of active.nodes)
+    if (restorer.listRemaining().some((each) => each !== node) && !removed.has(node))
+      removed.set(node, false);
+  const nodes = (active.nodes = active.nodes.filter((node) => removed.has(node)));
+  const left = new Set<NodeName>();
+  const request = function* ([recipient, node]: Link): Work<void> {
+    active.counters['requested'] = (active.counters['requested'] ?? 0) + 1;
+    if (yield* site.members.requestRemoval(node, recipient)) left.add(node);
+  };
+  const requestAll = function* (): Work<void> {
+    for (const link of active.fault.links.filter(([, node]) => nodes.includes(node))) {
+      startWork(request(link));
+      yield* site.sleep(REQUEST_INTERVAL_MS);
+    }
+  };
+  const awaitRequests = startWork(requestAll());
+  active.undo = function* () {
+    yield* awaitRequests();
+    const returned = yield* restore(active, restorer, nodes);
+    // A node that returns empty has left, even if the request was refused.
+    active.counters['left'] = new Set([...left, ...(returnsEmpty ? returned : [])]).size;
+  };
+}
+
+function* add(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
+  active.nodes = [yield* site.members.add()];
+  restorer.admit(active, active.nodes[0] as NodeName);
+  active.undo = () => restorer.restore();
+}
 
 function* join(active: ActiveFault, site: FaultSite): Work<void> {
   const name = yield* site.members.add();
   active.nodes = [name];
-  active.undo = function* () {
-    yield* removeTemporaryNode(active, site, name);
-    yield* recordEpoch(active, site);
-  };
+  active.undo = () => removeTemporaryNode(active, site, name);
   const joined = yield* site.members.join(name);
   active.counters['joined'] = joined && (yield* site.members.has(name, true)) ? 1 : 0;
 }
 
-function* leave(active: ActiveFault, site: FaultSite): Work<void> {
+function* leave(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
   const names = active.nodes;
   if (names.length === 0) throw new Error('expected the node that should leave');
-  active.undo = function* () {
-    const joined = yield* all(names.map((name) => site.members.join(name)));
-    const missing = names.filter((_, i) => joined[i] !== true);
-    active.counters['returned'] = names.length - missing.length;
-    yield* recordEpoch(active, site);
-    if (missing.length > 0) active.error = rejoinFailure(missing);
-  };
   const leaveResults = yield* all(names.map((name) => site.members.leave(name)));
   active.nodes = names.filter((_, i) => leaveResults[i] === true);
   active.counters['left'] = active.nodes.length;
+  active.undo = () => rejoin(active, site, restorer, names, active.nodes);
 }
 
-function* replace(active: ActiveFault, site: FaultSite): Work<void> {
+function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
   const [oldNode, ...others] = active.nodes;
   if (oldNode === undefined || others.length > 0)
     throw new Error('expected exactly one node to replace');
-  const rejoin = function* (): Work<boolean> {
-    yield* site.start(oldNode);
-    return yield* site.members.join(oldNode);
-  };
+  const { returnsEmpty } = yield* site.members.describe();
   active.down = [oldNode];
   active.counters['killed'] = (yield* site.kill(oldNode)) ? 1 : 0;
   let name: NodeName;
   try {
     name = yield* site.members.add();
   } catch (error) {
-    yield* rejoin();
+    yield* site.start(oldNode);
+    yield* site.members.join(oldNode);
     throw error;
   }
   active.nodes = [oldNode, name];
-  active.undo = function* () {
-    const joined = yield* rejoin();
-    active.counters['returned'] = joined ? 1 : 0;
-    yield* removeTemporaryNode(active, site, name);
-    yield* recordEpoch(active, site);
-    if (!joined) active.error = rejoinFailure([oldNode]);
-  };
-  const joined = yield* site.members.join(name);
-  let replaced = joined && (yield* site.members.has(oldNode, false));
-  // A log-based protocol evicts an unresponsive member only when another node asks to join.
-  if (joined && !replaced && (yield* site.members.leave(name)) && (yield* site.members.join(name)))
-    replaced = yield* site.members.has(oldNode, false);
+  const replaced = (yield* site.members.join(name)) && (yield* evict(site, oldNode, name));
   active.counters['replaced'] = replaced ? 1 : 0;
+  active.undo = function* () {
+    if (!returnsEmpty) yield* site.start(oldNode);
+    yield* rejoin(active, site, restorer, [oldNode], replaced ? [oldNode] : []);
+    yield* removeTemporaryNode(active, site, name);
+  };
+}
+
+/** Removes a dead node, unless the system evicts it by itself. */
+function* evict({ members }: FaultSite, deadNode: NodeName, newNode: NodeName): Work<boolean> {
+  if (yield* members.has(deadNode, false)) return true;
+  // A log-based protocol of the built-in store evicts an unresponsive member only when another node asks to join.
+  const isRequested = (yield* members.describe()).isBuiltIn
+    ? (yield* members.leave(newNode)) && (yield* members.join(newNode))
+    : yield* members.leave(deadNode);
+  return isRequested && (yield* members.has(deadNode, false));
+}
+
+/** Readmits nodes, of which those in `left` are known to have been removed. */
+function* rejoin(
+  active: ActiveFault,
+  { members }: FaultSite,
+  restorer: Restorer,
+  nodes: readonly NodeName[],
+  left: readonly NodeName[],
+): Work<void> {
+  if (!(yield* members.describe()).isBuiltIn) {
+    for (const node of nodes) restorer.removed.set(node, left.includes(node));
+    return void (yield* restore(active, restorer, nodes));
+  }
+  // A replica of the built-in store repeats its request through any outage.
+  const joined = yield* all(nodes.map((node) => members.join(node)));
+  const missing = nodes.filter((_, i) => joined[i] !== true);
+  active.counters['returned'] = nodes.length - missing.length;
+  if (missing.length > 0)
+    active.error = `${missing.join(' ')} did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
+}
+
+/** Restores all members, and yields those of `nodes` that have returned. */
+function* restore(
+  active: ActiveFault,
+  restorer: Restorer,
+  nodes: readonly NodeName[],
+): Work<NodeName[]> {
+  yield* restorer.restore();
+  const problems = nodes.flatMap((node) => restorer.missing.get(node) ?? []);
+  active.counters['returned'] = nodes.length - problems.length;
+  if (problems.length > 0) active.error = problems.join(', and ');
+  return nodes.filter((node) => !restorer.missing.has(node));
 }
 
 /**
@@ -125,17 +221,9 @@ function* removeTemporaryNode(active: ActiveFault, site: FaultSite, node: NodeNa
   const hasLeft = yield* site.members.leave(node);
   const statuses = (yield* site.statuses()) ?? [];
   if (!hasLeft && !statuses.some(({ id, state }) => id !== nodeId(node) && state === 'serving')) {
-    active.error = `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
+    active.error ??= `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
     return;
   }
   active.counters['dismissed'] = hasLeft ? 1 : 0;
   yield* site.members.remove(node);
-}
-
-function* recordEpoch(active: ActiveFault, site: FaultSite): Work<void> {
-  active.counters['epochAfter'] = (yield* site.members.view()).epoch;
-}
-
-function rejoinFailure(nodes: readonly NodeName[]): string {
-  return `${nodes.join(' ')} did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
 }

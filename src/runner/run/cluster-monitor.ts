@@ -1,7 +1,7 @@
 /** Follows the nodes of a run: their states, their crashes, and whatever else the system reports. */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
-import type { Reaction, System, SystemEvent } from '../../cluster/system.ts';
+import type { MissingNode, Reaction, System, SystemEvent } from '../../cluster/system.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
 import { LostHosts } from './lost-hosts.ts';
@@ -46,6 +46,7 @@ export class ClusterMonitor {
   readonly #run: MonitoredRun;
   readonly #statusChanges = new NodeChanges();
   readonly #changes: TimedChange[] = [];
+  readonly #missing: MissingNode[] = [];
   readonly #reactions: TimedReaction[] = [];
   #supervisorExit: SupervisorExit | undefined;
   #broken: InternalViolation | undefined;
@@ -55,9 +56,10 @@ export class ClusterMonitor {
     this.leader = new LeaderPoll(run.system, run.clock);
   }
 
-  /** The nodes that crashed, whose host is unreachable, or that exited after their files were damaged. */
+  /** The nodes that crashed, whose host is unreachable, that exited after their files were damaged, or that did not rejoin. */
   get failedNodes(): NodeName[] {
-    return [...this.crashes.map(({ node }) => node), ...this.lost.nodes, ...this.stoppedByDamage];
+    const events = [...this.crashes, ...this.#missing];
+    return [...events.map(({ node }) => node), ...this.lost.nodes, ...this.stoppedByDamage];
   }
 
   start(hasFaults: boolean): void {
@@ -67,13 +69,21 @@ export class ClusterMonitor {
 
   stop(): Pick<
     RunRecord,
-    'leaderChanges' | 'crashes' | 'lostHosts' | 'changes' | 'reactions' | 'gone' | 'broken'
+    | 'leaderChanges'
+    | 'crashes'
+    | 'lostHosts'
+    | 'missingNodes'
+    | 'changes'
+    | 'reactions'
+    | 'gone'
+    | 'broken'
   > {
     this.leader.stop();
     return {
       leaderChanges: countReportedChanges(this.#changes) ?? this.leader.changes,
       crashes: this.crashes,
       ...(this.lost.all.length > 0 && { lostHosts: this.lost.all }),
+      ...(this.#missing.length > 0 && { missingNodes: this.#missing }),
       changes: this.#changes,
       ...(this.#reactions.length > 0 && { reactions: this.#reactions }),
       gone: this.#supervisorExit,
@@ -87,6 +97,7 @@ export class ClusterMonitor {
     run.sample({ ...event });
     const timeNs = run.clock.nowNs();
     if (event.type === 'note') run.note(event.text);
+    if (event.type === 'missing') this.#missing.push({ ...event, text: redact(event.text) });
     if (event.type === 'reaction') this.#recordReaction(event);
     if (event.type === 'status') this.recordStatus(event.node, event.status);
     if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };

@@ -1,5 +1,6 @@
 /** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
 import { count, duration, joinList, plural } from '../../base/format.ts';
+import type { MissingNode } from '../../cluster/system.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
@@ -54,12 +55,26 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   // A failure to recover ends the faults, and so it is the cause of the missing ones.
   const rank = ({ reason }: Obligation): number => Number(reason !== 'not-recovered');
   return [
+    ...(run.missingNodes ?? []).map(describeMissingNode),
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),
     ...findUnmet(run.obligations ?? [], run.evidence ?? []),
   ]
     .filter((unmet) => unmet !== undefined)
     .toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Without the declaration, the system may never have promised that a removed node can return with its data. */
+function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Obligation {
+  return {
+    name: `the return of ${node}`,
+    level: returnsEmpty ? 'requested' : 'default',
+    reason: 'not-recovered',
+    problem: text,
+    remedy: returnsEmpty
+      ? "read the nodes' logs, and check that members.leave and members.join resolve if they have nothing to do"
+      : 'if a removed node needs an empty directory, set members.returnsEmpty in the target',
+  };
 }
 
 function checkVacuity(

@@ -4,7 +4,7 @@ import type { FoundViolation } from '../../checkers/online/online-check.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
-import type { Reaction, SystemEvent } from '../../cluster/system.ts';
+import type { MissingNode, Reaction, SystemEvent } from '../../cluster/system.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { CoverageProgress } from './coverage.ts';
 import type { FinalWrite } from './final-write.ts';
@@ -94,6 +94,8 @@ export interface RunRecord {
   readonly crashes: readonly Crash[];
   /** The hosts that became unreachable, if any. */
   readonly lostHosts?: readonly LostHost[];
+  /** The nodes that did not rejoin after a membership change, if any. */
+  readonly missingNodes?: readonly MissingNode[];
   readonly reactions?: readonly TimedReaction[];
   /** The changes in the nodes' states, views and leases. */
   readonly changes: readonly TimedChange[];

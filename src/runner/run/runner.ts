@@ -293,10 +293,17 @@ export class Runner {
     system.at(system.nowNs() + lingerNs, () => this.#endWorkAfterInjections(INJECTION_NS));
   }
 
-  /** A busy container engine may still be injecting a fault, which would otherwise count as ineffective. */
+  /**
+   * A busy container engine may still be injecting a fault, which would otherwise count as ineffective. The final checks
+   * also need the original members.
+   */
   #endWorkAfterInjections(leftNs: number): void {
     const { system, plan } = this.#options;
-    const isBusy = this.#isInjecting() || this.#working.has('extension');
+    const isRestoring = this.#nemesis.records.some(
+      ({ fault, endNs, stopNs }) =>
+        fault.kind === 'member' && endNs !== undefined && stopNs === undefined,
+    );
+    const isBusy = this.#isInjecting() || isRestoring || this.#working.has('extension');
     if (!isBusy || leftNs <= 0 || plan.sim !== undefined) return this.#endWork();
     system.at(system.nowNs() + SETTLE_NS, () => this.#endWorkAfterInjections(leftNs - SETTLE_NS));
   }

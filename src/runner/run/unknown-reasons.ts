@@ -17,6 +17,7 @@ export type RunEvents = Pick<
   | 'updates'
   | 'failedUpdates'
   | 'leaderChanges'
+  | 'missingNodes'
   | 'obligations'
   | 'evidence'
 > &

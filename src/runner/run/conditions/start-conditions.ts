@@ -8,6 +8,7 @@ import { whenWritten } from './disk-writes.ts';
 
 /** How long before a fault without a step its maintenance operation starts. */
 const MAINTENANCE_LEAD_NS = 300e6;
+const MEMBERS_POLL_NS = 20e6;
 
 export function createStartCondition(
   entry: FaultState,
@@ -42,7 +43,10 @@ function whenDue(run: ConditionContext, fn: () => void): Condition {
   return { arm: (dueNs) => run.at(dueNs, fn) };
 }
 
-/** Waits up to `limitNs` for the system to settle, or for `gapNs` if it cannot report that. */
+/**
+ * Waits until the original members have been restored. It then waits up to `limitNs` for the system to settle, or for
+ * `gapNs` if it cannot report that.
+ */
 function whenSettled(
   limitNs: number,
   gapNs: number,
@@ -50,10 +54,14 @@ function whenSettled(
   begin: () => void,
 ): Condition {
   const beginAfter = (ns: number): void => run.at(run.nowNs() + ns, begin);
-  return whenDue(run, () => {
-    if (run.system.settled === undefined) beginAfter(gapNs);
+  const settle = (): void => {
+    if (run.listActive().some(({ fault }) => fault.kind === 'member'))
+      run.at(run.nowNs() + MEMBERS_POLL_NS, settle);
+    else if (limitNs === 0) begin();
+    else if (run.system.settled === undefined) beginAfter(gapNs);
     else run.system.settled(Math.round(limitNs / 1e6), () => beginAfter(0));
-  });
+  };
+  return whenDue(run, settle);
 }
 
 /** Waits for the fault's operation or message. The fault is injected anyway if neither occurs in time. */

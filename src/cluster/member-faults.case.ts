@@ -1,0 +1,31 @@
+/** Runs the built command on the store of `member-store.case.ts`. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
+import { start } from '../cli/start.case.ts';
+import type { Fault } from '../nemesis/fault.ts';
+import type { Results } from '../runner/run/results.ts';
+import type { Behaviour } from './member-store.case.ts';
+
+const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));
+
+/** Injects one fault into n2, and returns the results and the changes that the store has executed. */
+export async function changeMembers(
+  dir: string,
+  behaviour: readonly Behaviour[],
+  fault: Partial<Fault>,
+): Promise<Results & { readonly changes: readonly string[] }> {
+  const faults = [{ kind: 'member', nodes: ['n2'], atNs: 0.5e9, forNs: 1e6, ...fault }];
+  const nemesis = join(dir, 'nemesis.mjs');
+  writeFileSync(
+    nemesis,
+    `export default { name: 'one', schedule: () => ${JSON.stringify(faults)} };`,
+  );
+  const flags = '--seed 1 --time-limit 2 --rate 200 --concurrency 3 --keys 2 --json'.split(' ');
+  const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
+  const { stdout, stderr } = await start(argv, { BEHAVIOUR: behaviour.join() }).ended;
+  expect(stdout, stderr).toContain('"valid"');
+  const log = readFileSync(join(dir, 'latest/nodes/n1.log'), 'utf8');
+  return { ...(JSON.parse(stdout) as Results), changes: log.trim().split('\n') };
+}

@@ -1,0 +1,20 @@
+/** The outcomes of membership changes that take a timeout to establish, or that need a bug. */
+import { afterAll, expect, test } from 'vitest';
+import { testDirectory } from '../history/directory.case.ts';
+import { usePrivateStateDirectory } from './lab.case.ts';
+import { changeMembers } from './member-faults.case.ts';
+
+const state = usePrivateStateDirectory();
+afterAll(() => state.remove());
+const dir = testDirectory();
+
+test('the pass is weak if a node cannot rejoin with its data', async () => {
+  const results = await changeMembers(dir, ['exits', 'needs-empty'], { shape: 'leave' });
+  expect(results).toMatchObject({ valid: true, weak: true });
+  expect(JSON.stringify(results)).toMatch(/n2 did not rejoin .*set members\.returnsEmpty/);
+});
+
+test('a removal that loses data is found', async () => {
+  const results = await changeMembers(dir, ['loses-data'], { shape: 'leave' });
+  expect(results.valid).toBe(false);
+});

@@ -1,0 +1,112 @@
+/**
+ * A store with membership changes, as a server and as its target. The first node has all values and logs each change,
+ * and the others forward to it. `BEHAVIOUR` lists what a removal does.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import type { NodeInfo, NodePlace, Target } from './target-api.ts';
+
+export type Behaviour =
+  /** The removed node exits shortly afterwards, with code 0 or on a signal. */
+  | 'exits'
+  | 'aborts'
+  /** The removed node exits at every later start, unless its directory is empty and it is told to join. */
+  | 'needs-empty'
+  /** The target declares `returnsEmpty`. */
+  | 'declares'
+  /** The removal discards all values. */
+  | 'loses-data';
+
+const BEHAVIOUR = process.env['BEHAVIOUR'] ?? '';
+const has = (behaviour: Behaviour): boolean => BEHAVIOUR.split(',').includes(behaviour);
+const NOTICE_MS = 100;
+
+async function send(url: string, body: string, signal: AbortSignal): Promise<string> {
+  const response = await fetch(url, { method: 'POST', body, signal });
+  if (!response.ok) throw new Error(`HTTP status ${response.status}`);
+  return response.text();
+}
+
+function serve([name, host, port, primary, start]: readonly string[]): void {
+  const values = new Map<string, string>();
+  if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
+  writeFileSync('data', '');
+  const execute = (path: string, body: string): string => {
+    const [, kind, key = ''] = path.split('/');
+    if (kind === 'key' && body !== '') values.set(key, body);
+    if (kind === 'key') return values.get(key) ?? 'null';
+    console.log(kind, key);
+    if (kind === 'leave' && has('loses-data')) values.clear();
+    return 'null';
+  };
+  const onRemoval = (): void => {
+    if (has('needs-empty')) writeFileSync('removed', '');
+    if (has('aborts')) process.kill(process.pid, 'SIGKILL');
+    if (has('exits')) process.exit(0);
+  };
+  const handle = async (path: string, body: string): Promise<string> => {
+    if (path === '/ready') return 'null';
+    if (name === 'n1') return execute(path, body);
+    if (path !== '/notice') return send(`${primary}${path}`, body, AbortSignal.timeout(1000));
+    setTimeout(onRemoval, NOTICE_MS);
+    return 'null';
+  };
+  createServer((request, response) => {
+    void text(request)
+      .then((body) => handle(request.url ?? '', body))
+      .then(
+        (reply) => response.end(reply),
+        () => response.writeHead(502).end(),
+      );
+  }).listen(Number(port), host);
+}
+
+const locate = ({ host, port }: NodeInfo): string => `http://${host}:${port}`;
+const locatePrimary = ({ host, places = [] }: NodeInfo): string =>
+  `http://${host}:${places[0]?.ports['client']}`;
+
+const target: Target = {
+  name: 'member-store',
+  operations: ['read', 'write'],
+  usualNodes: 3,
+  ports: [],
+  fixedLeader: true,
+  failoverMs: 500,
+  program({ name, places = [] }, { bootstrap, joining }) {
+    const [primary, self] = [places[0], places.find((place) => place.name === name)] as [
+      NodePlace,
+      NodePlace,
+    ];
+    const start = bootstrap ? 'first' : joining?.members.includes(name) ? 'joining' : 'again';
+    const url = `http://${primary.host}:${primary.ports['client']}`;
+    const args = [import.meta.filename, name, self.host, `${self.ports['client']}`, url, start];
+    return { command: process.execPath, args, env: { BEHAVIOUR } };
+  },
+  ready: async (node, signal) => void (await send(`${locate(node)}/ready`, '', signal)),
+  members: {
+    returnsEmpty: has('declares'),
+    join: async (node, signal) =>
+      void (await send(`${locate(node)}/join/${node.name}`, '', signal)),
+    async leave(node, signal, recipient) {
+      const url = recipient === undefined ? locatePrimary(node) : locate(recipient);
+      await send(`${url}/leave/${node.name}`, '', signal);
+      await send(`${locate(node)}/notice`, '', signal).catch(() => {});
+    },
+  },
+  connect: async (node) => ({
+    invoke: async ({ f, key, value }, signal) =>
+      JSON.parse(
+        await send(
+          `${locate(node)}/key/${key}`,
+          f === 'write' ? JSON.stringify(value) : '',
+          signal,
+        ),
+      ),
+    close: async () => {},
+  }),
+};
+
+export default target;
+
+if (process.argv[1] === import.meta.filename) serve(process.argv.slice(2));

@@ -1,0 +1,169 @@
+/**
+ * Restores the original members after requests whose outcome may be unknown. One object serves all faults of a cluster,
+ * because a node can join only once it is known which others are members.
+ */
+import { nodeId } from '../../base/node-name.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
+import { all, startWork, type Work } from '../work.ts';
+
+/** How long a node may take to join and start serving, and to leave. */
+export const JOIN_TIMEOUT_MS = 15_000;
+export const LEAVE_TIMEOUT_MS = 10_000;
+/** How long `join` may reject for a node that is perhaps still a member, before that node is removed for certain. */
+const CONFIRM_TIMEOUT_MS = 5_000;
+/** The network counts as healed after this time without an outage, so that two consecutive faults count as one. */
+const QUIET_MS = 100;
+const POLL_MS = 20;
+/** A fault that was injected by hand may never be healed. */
+const OUTAGE_TIMEOUT_MS = 120_000;
+
+/** The faults that cut off or stop nodes. */
+export interface Outages {
+  isActive(): boolean;
+  /** Returns the number of outages that have started so far. */
+  count(): number;
+}
+
+/** A node that was added for the duration of a fault. */
+interface AddedNode {
+  readonly active: ActiveFault;
+  readonly awaitJoin: () => Work<boolean>;
+}
+
+export class MemberRestoration implements Restorer {
+  readonly removed = new Map<NodeName, boolean>();
+  readonly missing = new Map<NodeName, string>();
+  readonly #added = new Map<NodeName, AddedNode>();
+  readonly #site: FaultSite;
+  readonly #outages: Outages;
+  /** The calls of `restore` that have not finished, and whether one of them is changing the membership. */
+  #calls = 0;
+  #isBusy = false;
+
+  constructor(site: FaultSite, outages: Outages) {
+    this.#site = site;
+    this.#outages = outages;
+  }
+
+  listRemaining(): NodeName[] {
+    return this.#site.nodes().filter((node) => !this.removed.has(node) && !this.#added.has(node));
+  }
+
+  admit(active: ActiveFault, node: NodeName): void {
+    const awaitJoin = startWork(this.#retryAfterOutages(() => this.#site.members.join(node)));
+    this.#added.set(node, { active, awaitJoin });
+  }
+
+  *awaitIdle(includesWaiting: boolean): Work<void> {
+    while (includesWaiting ? this.#calls > 0 : this.#isBusy) yield* this.#site.sleep(POLL_MS);
+  }
+
+  *restore(): Work<void> {
+    this.#calls += 1;
+    let isMine = false;
+    try {
+      do yield* this.#awaitHealedNetwork();
+      while (this.#isBusy);
+      this.#isBusy = isMine = true;
+      yield* this.#restore();
+    } finally {
+      this.#calls -= 1;
+      if (isMine) this.#isBusy = false;
+    }
+  }
+
+  *#restore(): Work<void> {
+    const { members } = this.#site;
+    const { returnsEmpty, isBuiltIn } = yield* members.describe();
+    const removed = new Map(this.removed);
+    const hasAdded = this.#added.size > 0;
+    const emptied = returnsEmpty ? yield* this.#empty([...removed.keys()]) : [];
+    for (const [node, added] of [...this.#added]) yield* this.#dismiss(node, added);
+    if (hasAdded && isBuiltIn)
+      for (const node of yield* this.#listEvicted()) removed.set(node, true);
+    if (returnsEmpty) for (const node of emptied) yield* this.#rejoin(node, true);
+    else yield* all([...removed].map(([node, isCertain]) => this.#rejoin(node, isCertain)));
+    for (const node of removed.keys()) this.removed.delete(node);
+  }
+
+  /** A member that loses its data forgets its votes, so a node is emptied only once its removal is certain. */
+  *#empty(nodes: readonly NodeName[]): Work<NodeName[]> {
+    const { members } = this.#site;
+    const left: NodeName[] = [];
+    for (const node of nodes)
+      if (yield* this.#retryAfterOutages(() => this.#leaveWithoutOutage(node))) left.push(node);
+      else this.#giveUp(node, `did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`);
+    yield* all(left.flatMap((node) => members.erase?.(node) ?? []));
+    return left;
+  }
+
+  *#leaveWithoutOutage(node: NodeName): Work<boolean> {
+    const isUndisturbed = this.#watchOutages();
+    return (yield* this.#site.members.leave(node)) && isUndisturbed();
+  }
+
+  /** The join is completed first, because `leave` may reject for a node that has never been a member. */
+  *#dismiss(node: NodeName, { active, awaitJoin }: AddedNode): Work<void> {
+    const { members } = this.#site;
+    const hasJoined = yield* awaitJoin();
+    active.counters['joined'] = hasJoined ? 1 : 0;
+    const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));
+    this.#added.delete(node);
+    active.counters['dismissed'] = hasLeft ? 1 : 0;
+    // A node that may still be a member keeps running, because the quorum may depend on it.
+    if (hasLeft || !hasJoined) yield* members.remove(node);
+    else active.error = `${node} did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`;
+  }
+
+  /** A log-based protocol evicts the members that are unreachable when another node joins. */
+  *#listEvicted(): Work<NodeName[]> {
+    const { members } = yield* this.#site.members.view();
+    const isMember = (node: NodeName): boolean => members.some(({ id }) => id === nodeId(node));
+    return this.listRemaining().filter((node) => !isMember(node));
+  }
+
+  *#rejoin(node: NodeName, hasLeft: boolean): Work<void> {
+    const { members } = this.#site;
+    const join = function* (ms?: number): Work<boolean> {
+      return (yield* members.join(node, ms)) && (yield* members.has(node, true));
+    };
+    if (!hasLeft) {
+      if (yield* this.#retryAfterOutages(() => join(CONFIRM_TIMEOUT_MS))) return;
+      yield* members.leave(node);
+    }
+    if (!(yield* this.#retryAfterOutages(join)))
+      this.#giveUp(node, `did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`);
+  }
+
+  #giveUp(node: NodeName, problem: string): void {
+    this.missing.set(node, `${node} ${problem}`);
+    this.#site.members.reportMissing?.(node, problem);
+  }
+
+  /** Repeats a change whose failure an outage may have caused. */
+  *#retryAfterOutages(change: () => Work<boolean>): Work<boolean> {
+    for (;;) {
+      const isUndisturbed = this.#watchOutages();
+      if (yield* change()) return true;
+      if (isUndisturbed()) return false;
+      yield* this.#awaitHealedNetwork();
+    }
+  }
+
+  /** Returns a function that reports whether no outage has been active since this call. */
+  #watchOutages(): () => boolean {
+    const count = this.#outages.isActive() ? undefined : this.#outages.count();
+    return () => count === this.#outages.count();
+  }
+
+  *#awaitHealedNetwork(): Work<void> {
+    const deadlineUs = this.#site.nowUs() + OUTAGE_TIMEOUT_MS * 1000;
+    while (this.#site.nowUs() < deadlineUs) {
+      const isUndisturbed = this.#watchOutages();
+      yield* this.#site.sleep(isUndisturbed() ? QUIET_MS : POLL_MS);
+      if (isUndisturbed()) return;
+    }
+    throw new Error('the members cannot be restored while another fault cuts off or stops nodes');
+  }
+}
