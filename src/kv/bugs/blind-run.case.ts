@@ -21,6 +21,7 @@ export interface BlindBug {
   readonly protocol: string;
   readonly bug: string;
   readonly id: string;
+  readonly group: 'core' | 'members-and-snapshots';
 }
 
 export interface BlindRun {
@@ -34,13 +35,20 @@ export interface BlindRun {
 const COMMAND = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
 const LOCAL_LINK = { us: [100, 400], slow: [1, 100], slowFactor: 10 } as const;
 
-/** Lists the bugs that a history of real replicas can show. */
+/** Raft's bugs in membership changes and snapshots, which are measured apart from the others. */
+const SEPARATE_BUGS = new Set(['R12', 'R13', 'R14', 'R15']);
+
+/** Lists the bugs that a history of real replicas can show, group by group. */
 export function listBlindBugs(): BlindBug[] {
-  return PROTOCOL_NAMES.flatMap((protocol) =>
+  const bugs = PROTOCOL_NAMES.flatMap((protocol) =>
     (loadProtocol(protocol)?.bugs ?? [])
       .filter(({ run }) => run?.cannot === undefined)
-      .map(({ name, id }) => ({ protocol, bug: name, id })),
+      .map(({ name, id }): BlindBug => {
+        const group = SEPARATE_BUGS.has(id) ? 'members-and-snapshots' : 'core';
+        return { protocol, bug: name, id, group };
+      }),
   );
+  return bugs.toSorted((a, b) => a.group.localeCompare(b.group));
 }
 
 /** Each bug gets other schedules from the same `seed`, so that one unlucky schedule does not affect them all. */
@@ -50,9 +58,12 @@ export async function runBlind(
   flags: PlanRequest,
 ): Promise<BlindRun> {
   const setup = await prepareTest({ ...flags, protocol });
-  const index = listBlindBugs().findIndex((each) => each.protocol === protocol && each.bug === bug);
+  const bugs = listBlindBugs();
+  const index = bugs.findIndex((each) => each.protocol === protocol && each.bug === bug);
   const correct = makePlan(setup.request, index < 0 ? seed : seed * 1000 + index, setup.context);
-  const needed = bug === undefined ? {} : setup.context.subject.findBug?.(bug).options;
+  // The options of a core bug select an algorithm. The others only make snapshots frequent, which the knobs must do.
+  const isCore = bug !== undefined && bugs[index]?.group === 'core';
+  const needed = isCore ? setup.context.subject.findBug?.(bug).options : {};
   const options = { ...correct.options, ...needed };
   const plan = { ...correct, options, bugs: bug === undefined ? [] : [bug] };
   const run = await (plan.sim === undefined ? runReal(plan) : simulate(plan));

@@ -27,7 +27,7 @@ test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, asyn
 /** The bounds are below the measured rates by the noise of this sample, and far above those of the classic schedule. */
 test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
-  for (const bug of listBlindBugs())
+  for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))
     for (const seed of [1, 2])
       runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
   const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;

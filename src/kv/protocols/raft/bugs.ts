@@ -1,6 +1,14 @@
 /** The injectable bugs of Raft. Each disables one rule, at the line that enforces it. */
 import { type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 
+const NO_RECONFIGURATION = {
+  cannot: 'the explorer does not change the configuration; a script reproduces the bug',
+};
+const NO_COMPACTION = {
+  cannot: "the explorer's logs are too short to be compacted; a script reproduces the bug",
+};
+const FREQUENT_SNAPSHOTS = { compact: 5, compactRatio: 256 };
+
 export const RAFT_BUGS: readonly BugInfo[] = [
   {
     name: 'commit-old-term',
@@ -41,9 +49,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     breaks: 'a leader changes the configuration before it has committed an entry of its own term',
     anomaly: 'disjoint majorities elect two leaders',
     smallest: '4 nodes, 2 configuration changes',
-    explore: {
-      cannot: 'the explorer does not change the configuration; a script reproduces the bug',
-    },
+    explore: NO_RECONFIGURATION,
   },
   {
     name: 'short-log-wins',
@@ -93,5 +99,39 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     smallest: '3 nodes, 1 restart during 8 MiB of writes; real replicas need --value-size 100000',
     explore: LIVENESS_ONLY,
     sim: { nemesis: 'kill:one', nodes: 3, concurrency: '20', ops: 3000, timeLimitS: 3 },
+  },
+  {
+    name: 'overlapping-changes',
+    id: 'R12',
+    breaks: 'a leader starts a membership change before the previous one is committed',
+    anomaly: 'a partitioned leader shrinks its quorum, and the writes that it completes are lost',
+    smallest: '3 nodes, 2 removals, 1 write, 1 leader change',
+    explore: NO_RECONFIGURATION,
+  },
+  {
+    name: 'learner-in-quorum',
+    id: 'R13',
+    breaks: 'a leader counts the acknowledgements of learners when it commits an entry',
+    anomaly: 'a partitioned leader completes a write with a joining node, and the write is lost',
+    smallest: '3 nodes and 1 learner, 1 write, 1 leader change',
+    explore: NO_RECONFIGURATION,
+  },
+  {
+    name: 'compaction-drops-suffix',
+    id: 'R14',
+    breaks: 'compaction omits the entries after the snapshot when it rewrites the log on disk',
+    anomaly: 'a restarted node lacks entries that it acknowledged, so a completed write is lost',
+    smallest: '3 nodes, 1 snapshot, 1 restart, 1 leader change',
+    explore: NO_COMPACTION,
+    options: FREQUENT_SNAPSHOTS,
+  },
+  {
+    name: 'snapshot-at-log-end',
+    id: 'R15',
+    breaks: 'a leader sends a snapshot with its last log index instead of the last applied one',
+    anomaly: 'the follower skips the updates that were in flight, and serves stale reads',
+    smallest: '3 nodes, 1 write during a snapshot transfer, 1 read',
+    explore: NO_COMPACTION,
+    options: FREQUENT_SNAPSHOTS,
   },
 ];

@@ -12,7 +12,7 @@ export const RECONFIGURATION = new Reconfiguration<RaftState>({
   // RF-20: a membership change may start only after the previous configuration and an entry of the current term are
   // committed.
   isSettled: ({ commit, begin, changed, members, config }) =>
-    changed <= commit &&
+    (changed <= commit || config.bugs.has('overlapping-changes')) &&
     members.next === null &&
     (commit >= begin || config.bugs.has('members-without-barrier')),
   addLearners(s, ids) {

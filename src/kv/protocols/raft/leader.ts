@@ -1,6 +1,6 @@
 /** The leader role: replicating entries and committing those that a majority stores (RF-8, RF-9, RF-12, RF-16). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type LogEntry, hasCommittedEntryFrom, lastIndex, termAt } from '../rsm/log.ts';
+import { type LogEntry, hasCommittedEntryFrom, lastIndex, positionAt, termAt } from '../rsm/log.ts';
 import {
   type Batch,
   type Peer,
@@ -11,7 +11,7 @@ import {
   onChunkAck,
   sendMissing,
 } from '../rsm/replication.ts';
-import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
+import type { Snapshot, SnapshotChunkAck } from '../rsm/snapshots.ts';
 import { storeEntry } from '../rsm/member-log.ts';
 import { commitTo, buildSnapshot } from './log.ts';
 import { isMajority, otherMembers, quorumValue } from '../rsm/members.ts';
@@ -68,9 +68,16 @@ function replicate(
     end: lastIndex(s),
     sentBefore,
     make: buildMessage,
-    snapshot: () => buildSnapshot(s),
+    snapshot: () => buildOutgoingSnapshot(s),
   };
   return sendMissing(s, id, peer, source, before);
+}
+
+/** RF-17: a snapshot carries the position of the last entry that it includes. */
+function buildOutgoingSnapshot(s: RaftState): Snapshot {
+  const snapshot = buildSnapshot(s);
+  if (!s.config.bugs.has('snapshot-at-log-end')) return snapshot;
+  return { ...snapshot, place: positionAt(s, lastIndex(s)) };
 }
 
 /** Sends a heartbeat, which carries the commit index and whose response confirms leadership. */
@@ -145,9 +152,9 @@ export function onSnapshotChunkAck(s: RaftState, { id }: NodeRef, m: SnapshotChu
 export function advanceCommit(s: RaftState): void {
   if (s.role !== 'leader') return;
   const { self, bugs } = s.config;
-  const index = quorumValue(s.members, (id) =>
-    id === self ? s.written : (s.peers.get(id)?.match ?? 0),
-  );
+  const index = bugs.has('learner-in-quorum')
+    ? matchOfAnyReplicas(s)
+    : quorumValue(s.members, (id) => (id === self ? s.written : (s.peers.get(id)?.match ?? 0)));
   if (index <= s.commit || (termAt(s, index) !== s.term && !bugs.has('commit-old-term'))) return;
   const previousCommit = s.commit;
   commitTo(s, index);
@@ -155,4 +162,10 @@ export function advanceCommit(s: RaftState): void {
   for (const [id, peer] of s.peers)
     if (peer.next > lastIndex(s) && hasCommittedEntryFrom(s, previousCommit, id))
       sendHeartbeat(s, id, peer);
+}
+
+/** Returns the highest index that as many replicas have as a majority of the voters needs, whether or not they vote. */
+function matchOfAnyReplicas({ written, peers, members }: RaftState): number {
+  const matches = [written, ...[...peers.values()].map(({ match }) => match)];
+  return matches.toSorted((a, b) => b - a)[Math.floor(members.voters.length / 2)] ?? 0;
 }

@@ -65,7 +65,8 @@ export function persistSnapshot<R>(
   ...promised: readonly R[]
 ): number {
   const { commit } = s;
-  const uncommitted = entriesBetween(s, commit, lastIndex(s)).map((entry, i): EntryRecord => {
+  const last = s.config.bugs.has('compaction-drops-suffix') ? commit : lastIndex(s);
+  const uncommitted = entriesBetween(s, commit, last).map((entry, i): EntryRecord => {
     return { kind: 'entry', index: commit + 1 + i, entry };
   });
   const lsn = s.out.checkpoint([{ kind: 'base', ...state }, ...promised, ...uncommitted]);
