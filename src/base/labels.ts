@@ -75,7 +75,7 @@ const RUN = {
   'not crashed': 'The disk steps at which no node was crashed.',
   'not removed': 'The resources or data that hermes could not remove. Remove them yourself.',
   'not tested':
-    'The faults and checks that the run did not include. The pass says nothing about them.',
+    'The faults, settings and checks that the run did not include. The pass says nothing about them.',
   notes: 'Remarks that do not affect the verdict.',
   online: 'The progress of the check that runs while the history is being recorded.',
   operations:

@@ -8,16 +8,23 @@ import { listUntestedFaults } from './untested-faults.ts';
 
 const OWN = { target: { path: 'mine.ts', sha256: '' } };
 const DELAYED = ['partition:majority', 'link:delay'];
+const members = { join: async () => {}, leave: async () => {} };
 
-function list(shapes: readonly string[], more: Partial<Plan> = {}, target: Partial<Target> = {}) {
+/** Lists what a run left out whose faults had these shapes, and otherwise the properties of `record`. */
+function list(
+  shapes: readonly string[],
+  more: Partial<Plan> = {},
+  target: Partial<Target> = {},
+  { record = {}, runtime = 'netns' } = {},
+) {
   const faults = shapes.map((text) => {
     const [kind, shape] = text.split(':');
-    return { fault: { kind, shape }, nodes: [], counters: {}, bitten: true };
+    return { fault: { kind, shape }, nodes: [], counters: {}, bitten: true, ...record };
   });
   const context = {
-    runtime: 'netns',
-    capabilities: { partition: true },
-    modes: [],
+    runtime,
+    capabilities: { partition: true, member: runtime === 'netns' && 'members' in target },
+    modes: target.modes ?? [],
     subject: { target },
   };
   const plan = { ...planWithHandovers(listHandovers(1)), ...more };
@@ -54,12 +61,66 @@ test('a crash that no write has triggered is listed', () => {
 });
 
 test("the user's own target learns which declarations would test more", () => {
-  const knobs = () => ({});
+  const declared = { knobs: () => ({}), members };
+  const shapes = [...DELAYED, 'member:leave'];
   expect(list(DELAYED, OWN)).toEqual([
     expect.stringContaining('"survives"'),
+    'member (declare "members")',
     expect.stringContaining('"knobs"'),
   ]);
-  expect(list(DELAYED, OWN, { survives: { data: 'memory' }, knobs })).toEqual([]);
-  expect(list(DELAYED, OWN, { dynamicQuorum: true, knobs })).toEqual([]);
-  expect(list(DELAYED, { ...OWN, faults: [] }, { knobs })).toEqual([]);
+  expect(list(shapes, OWN, { survives: { data: 'memory' }, ...declared })).toEqual([]);
+  expect(list(shapes, OWN, { dynamicQuorum: true, ...declared })).toEqual([]);
+  expect(list(shapes, { ...OWN, faults: [] }, declared)).toEqual([]);
+  expect(list(DELAYED, { ...OWN, faults: [], nodes: ['n1'] }, { knobs: declared.knobs })).toEqual(
+    [],
+  );
+});
+
+test('declared members are listed unless a change took effect', () => {
+  const entry = 'member (try --nemesis member)';
+  expect(list(DELAYED, {}, { members })).toEqual([entry]);
+  expect(list([...DELAYED, 'member:join'], {}, { members })).toEqual([]);
+  expect(list(['member:join'], {}, { members }, { record: { bitten: false } })).toContain(entry);
+});
+
+test('a maintenance operation is listed unless it preceded a fault', () => {
+  const maintenance = { compact: async () => {}, defragment: async () => {} };
+  const record = { maintenance: { name: 'compact', succeeded: 1 } };
+  expect(list(DELAYED, {}, { maintenance }, { record })).toEqual([
+    'defragment (try --nemesis maintenance)',
+  ]);
+});
+
+test('a knob is listed unless the seed or the user has set it', () => {
+  const knobs = () => ({ cache: [{ args: ['--cache=1'] }], snapshots: [{ args: ['8'] }] });
+  const listWith = (...args: string[]) => list(DELAYED, { args }, { knobs });
+  expect(listWith()).toEqual(['the knobs "cache" and "snapshots" (try hermes hunt)']);
+  expect(listWith('8')).toEqual(['the knob "cache" (try hermes hunt)']);
+  expect(listWith('8', '--cache=7')).toEqual([]);
+});
+
+test('many knobs are counted, without the options that the plan sets', () => {
+  const values = ['a', 'b', 'c', 'd', 'e'].map((name) => [name, [{ options: [`${name}=1`] }]]);
+  const knobs = () => Object.fromEntries(values);
+  expect(list(DELAYED, { options: { a: 1 } }, { knobs })).toEqual(['4 knobs (try hermes hunt)']);
+});
+
+test('the other modes are counted, and one is suggested', () => {
+  const promises = ['linearizable'] as const;
+  const modes = ['a', 'b', 'c'].map((name) => ({ name, promises, about: '' }));
+  expect(list(DELAYED, {}, { modes })).toEqual(['2 other modes (try --mode b)']);
+  expect(list(DELAYED, { mode: { name: 'b', promises } }, { modes })).toEqual([
+    '2 other modes (try --mode a)',
+  ]);
+  expect(list(DELAYED, {}, { modes: modes.slice(0, 1) })).toEqual([]);
+});
+
+test('no flag is suggested for nodes that hermes did not start', () => {
+  const knobs = () => ({ cache: [{ args: ['--cache=1'] }] });
+  const target = { members, knobs, maintenance: { compact: async () => {} } };
+  expect(list(DELAYED, {}, target, { runtime: 'address etcd://db' })).toEqual(
+    ['member', 'compact', 'the knob "cache"'].map(
+      (name) => `${name} (needs nodes that the run starts)`,
+    ),
+  );
 });

@@ -1,17 +1,12 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
-import { ownsNodes } from '../../base/deployment-facts.ts';
 import { joinList } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
 import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
-import {
-  findDataLocation,
-  findModeTarget,
-  hasDynamicQuorum,
-  type PlanContext,
-} from '../plan/plan-context.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listUntried } from './coverage.ts';
 import type { FaultRecord } from './fault-record.ts';
+import { listUndeclared, listUnused } from './untested-declarations.ts';
 
 /** Returns the supported or owed kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(
@@ -42,6 +37,7 @@ export function listUntestedFaults(
     ...kinds,
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
     ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
+    ...listUnused(plan, faults, context),
     ...listUndeclared(plan, context),
   ];
 }
@@ -63,19 +59,5 @@ function listUntestedMoves(
       return `the moves ${names} (${reason})`;
     }),
     ...(lacksCrash ? ['a crash after a disk write (none was observed in the data directory)'] : []),
-  ];
-}
-
-/** Returns what the user's own target would gain by further declarations. They matter only if hermes starts its nodes. */
-function listUndeclared(plan: Plan, context: PlanContext): string[] {
-  const { knobs } = findModeTarget(plan.mode?.name, context);
-  if (plan.target === undefined || plan.workload.isTest || plan.services || !ownsNodes(context))
-    return [];
-  const mayCrashAll = hasHandovers(plan.faults) && !hasDynamicQuorum(plan.mode?.name, context);
-  return [
-    ...(findDataLocation(plan.mode?.name, context) === undefined && mayCrashAll
-      ? ['kill:all (declare "survives" if the data is on disk)']
-      : []),
-    ...(knobs === undefined ? ['other server settings (declare "knobs")'] : []),
   ];
 }

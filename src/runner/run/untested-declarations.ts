@@ -1,0 +1,90 @@
+/** Lists the declarations of a target that a run did not use, and those that would let it test more. */
+import { ownsNodes } from '../../base/deployment-facts.ts';
+import { joinList, plural } from '../../base/format.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
+import {
+  findDataLocation,
+  findMode,
+  findModeTarget,
+  hasDynamicQuorum,
+  type PlanContext,
+} from '../plan/plan-context.ts';
+import { selectKnobs } from '../plan/plan-knobs.ts';
+import { listMaintenance } from '../plan/plan-nemesis.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+const NEEDS_OWN_NODES = 'needs nodes that the run starts';
+/** More knobs than this are only counted, to keep the summary short. */
+const MAX_NAMED_KNOBS = 3;
+
+/** Returns the members, maintenance operations, knobs and modes that the target declares and the run left out. */
+export function listUnused(
+  plan: Plan,
+  faults: readonly FaultRecord[],
+  context: PlanContext,
+): string[] {
+  return [
+    describeMembers(plan, faults, context),
+    describeMaintenance(faults, context),
+    describeKnobs(plan, context),
+    describeModes(plan, context),
+  ].filter((entry) => entry !== undefined);
+}
+
+function describeMembers(
+  plan: Plan,
+  faults: readonly FaultRecord[],
+  context: PlanContext,
+): string | undefined {
+  if (faults.some(({ fault, bitten }) => fault.kind === 'member' && bitten)) return undefined;
+  if (context.capabilities.member === true) return 'member (try --nemesis member)';
+  return findModeTarget(plan.mode?.name, context).members && `member (${NEEDS_OWN_NODES})`;
+}
+
+function describeMaintenance(
+  faults: readonly FaultRecord[],
+  context: PlanContext,
+): string | undefined {
+  const unused = Object.keys(context.subject.target.maintenance ?? {}).filter(
+    (name) => !faults.some(({ maintenance }) => maintenance?.name === name),
+  );
+  if (unused.length === 0) return undefined;
+  const isPossible = listMaintenance(context).length > 0;
+  return `${joinList(unused)} (${isPossible ? 'try --nemesis maintenance' : NEEDS_OWN_NODES})`;
+}
+
+/** A knob counts as used if the nodes had one of its values, or the user's own value for the same setting. */
+function describeKnobs({ args = [], options }: Plan, context: PlanContext): string | undefined {
+  const unused = Object.entries(selectKnobs({ args, options: Object.keys(options) }, context))
+    .filter(([, values]) => !values.some((value) => value.args?.every((arg) => args.includes(arg))))
+    .map(([name]) => `"${name}"`);
+  if (unused.length === 0) return undefined;
+  const knobs =
+    unused.length > MAX_NAMED_KNOBS
+      ? plural(unused.length, 'knob')
+      : `the ${unused.length === 1 ? 'knob' : 'knobs'} ${joinList(unused)}`;
+  return `${knobs} (${ownsNodes(context) ? 'try hermes hunt' : NEEDS_OWN_NODES})`;
+}
+
+function describeModes(plan: Plan, context: PlanContext): string | undefined {
+  const used = findMode(plan.mode?.name, context);
+  const others = context.modes.filter((mode) => mode !== used);
+  return others[0] && `${plural(others.length, 'other mode')} (try --mode ${others[0].name})`;
+}
+
+/** Returns what the user's own target would gain by further declarations. They matter only if hermes starts its nodes. */
+export function listUndeclared(plan: Plan, context: PlanContext): string[] {
+  const { knobs, members } = findModeTarget(plan.mode?.name, context);
+  if (plan.target === undefined || plan.workload.isTest || plan.services || !ownsNodes(context))
+    return [];
+  const mayCrashAll = hasHandovers(plan.faults) && !hasDynamicQuorum(plan.mode?.name, context);
+  const lacksMembers = members === undefined && context.capabilities.member !== true;
+  return [
+    ...(findDataLocation(plan.mode?.name, context) === undefined && mayCrashAll
+      ? ['kill:all (declare "survives" if the data is on disk)']
+      : []),
+    ...(lacksMembers && plan.nodes.length > 1 ? ['member (declare "members")'] : []),
+    ...(knobs === undefined ? ['other server settings (declare "knobs")'] : []),
+  ];
+}
