@@ -3,6 +3,8 @@
  * recover from it. It uses the history and, because no client is connected to a killed node, the nodes' reported
  * states.
  */
+import { firstWhere } from '../../base/first-where.ts';
+import { type Interval, IntervalIndex } from '../../base/interval-index.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import { nameKind } from '../../nemesis/fault.ts';
@@ -46,12 +48,20 @@ export interface KindAvailability {
 }
 
 /** An interval in which a node's clients sent requests and got no response. */
-interface Gap {
+interface Gap extends Interval {
   readonly node: NodeName;
-  readonly fromNs: number;
-  readonly toNs: number;
   /** Whether the history ended before a response arrived. */
   readonly open: boolean;
+}
+
+/** A long run has too many gaps and states to visit for each fault. */
+interface Timeline {
+  readonly closedGaps: IntervalIndex<Gap>;
+  readonly openGaps: readonly Gap[];
+  /** The gaps of the nodes that were running. */
+  readonly liveGaps: IntervalIndex<Gap>;
+  /** The states of each node that has ever reported that it is serving. */
+  readonly states: ReadonlyMap<NodeName, readonly TimedChange[]>;
 }
 
 /** Measures the availability of a run. `events` and `changes` must be in time order. */
@@ -61,19 +71,35 @@ export function measureAvailability(
   changes: readonly TimedChange[],
 ): Availability {
   const gaps = findGaps(events);
+  const silences = new IntervalIndex(faults.flatMap(findSilence));
+  const isStopped = (gap: Gap): boolean =>
+    silences
+      .findOverlapping(gap)
+      .some(
+        ({ nodes, fromNs, toNs }) =>
+          nodes.includes(gap.node) && fromNs < gap.toNs && toNs > gap.fromNs,
+      );
   const liveGaps = [
-    ...gaps.filter((gap) => !faults.some((fault) => stopsProcess(fault, gap))),
+    ...gaps.filter((gap) => !isStopped(gap)),
     ...faults.flatMap((fault) => totalOutage(fault, events) ?? []),
   ];
+  const states = Map.groupBy(
+    changes.filter(({ type }) => type === 'state'),
+    ({ node }) => node,
+  );
+  const timeline: Timeline = {
+    closedGaps: new IntervalIndex(gaps.filter(({ open }) => !open)),
+    openGaps: gaps.filter(({ open }) => open),
+    liveGaps: new IntervalIndex(liveGaps),
+    states: new Map([...states].filter(([, own]) => own.some(isServing))),
+  };
   const longest = longestOf(liveGaps);
   return {
     longestGapMs: lengthMs(longest),
     longestGapNode: longest?.node,
     faults: Object.fromEntries(
       faults.flatMap((fault) =>
-        fault.startNs === undefined
-          ? []
-          : [[fault.fault.id, measureFault(fault, gaps, liveGaps, changes)]],
+        fault.startNs === undefined ? [] : [[fault.fault.id, measureFault(fault, timeline)]],
       ),
     ),
   };
@@ -94,7 +120,7 @@ export function availabilityByKind(
       kind,
       begun: records.length,
       bitten: records.filter(({ bitten }) => bitten).length,
-      gapMs: Math.max(0, ...measurements.map(({ gapMs }) => gapMs)),
+      gapMs: measurements.reduce((longest, { gapMs }) => Math.max(longest, gapMs), 0),
       recoveryMedianMs: times[Math.floor((times.length - 1) / 2)] ?? null,
       recoveryWorstMs: times.at(-1) ?? null,
       unrecovered: measurements.length - times.length,
@@ -106,27 +132,22 @@ const length = (gap: Gap): number => gap.toNs - gap.fromNs;
 const ms = (ns: number): number => Math.round(ns / 1e4) / 100;
 
 const longestOf = (gaps: readonly Gap[]): Gap | undefined =>
-  gaps.toSorted((a, b) => length(b) - length(a))[0];
+  gaps.reduce((longest, gap) => (length(gap) > length(longest ?? gap) ? gap : longest), gaps[0]);
 const lengthMs = (gap: Gap | undefined): number => (gap === undefined ? 0 : ms(length(gap)));
 
-function measureFault(
-  fault: FaultRecord,
-  gaps: readonly Gap[],
-  liveGaps: readonly Gap[],
-  changes: readonly TimedChange[],
-): FaultAvailability {
+function measureFault(fault: FaultRecord, timeline: Timeline): FaultAvailability {
   const { startNs = 0, endNs, stopNs } = fault;
-  const overlappingGaps = liveGaps.filter(
-    (gap) => gap.toNs > startNs && gap.fromNs <= (stopNs ?? Number.POSITIVE_INFINITY),
-  );
+  const overlappingGaps = timeline.liveGaps
+    .findOverlapping({ fromNs: startNs, toNs: stopNs ?? Infinity })
+    .filter((gap) => gap.toNs > startNs);
   return {
     gapMs: lengthMs(longestOf(overlappingGaps)),
     recoveryMs:
       endNs === undefined || stopNs === undefined
         ? null
         : latest([
-            recovery(gaps, endNs, stopNs),
-            ...fault.nodes.map((node) => untilServing(changes, node, endNs)),
+            recovery(timeline, endNs, stopNs),
+            ...fault.nodes.map((node) => untilServing(timeline.states.get(node) ?? [], endNs)),
           ]),
   };
 }
@@ -148,8 +169,10 @@ function totalOutage(
       longest = { node, fromNs, toNs, open };
     fromNs = toNs;
   };
-  for (const event of events) {
-    if (event.time <= startNs || event.node === undefined || !isResponse(event.f, event)) continue;
+  const first = firstWhere(events.length, (i) => (events[i] as HistoryEvent).time > startNs);
+  for (let i = first; i < events.length; i++) {
+    const event = events[i] as HistoryEvent;
+    if (event.node === undefined || !isResponse(event.f, event)) continue;
     measure(event.node, event.time, false);
     if (fromNs > endNs) return longest;
   }
@@ -158,14 +181,17 @@ function totalOutage(
   return longest;
 }
 
-function stopsProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap): boolean {
+/** Returns the period in which a fault keeps its nodes from running, if it does. */
+function findSilence({
+  fault,
+  nodes,
+  startNs,
+  stopNs = Infinity,
+}: FaultRecord): (Interval & Pick<FaultRecord, 'nodes'>)[] {
   const silences = KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences;
-  if (silences !== true || startNs === undefined) return false;
-  return (
-    nodes.includes(gap.node) &&
-    startNs < gap.toNs &&
-    (stopNs ?? Number.POSITIVE_INFINITY) > gap.fromNs
-  );
+  return silences === true && startNs !== undefined
+    ? [{ nodes, fromNs: startNs, toNs: stopNs }]
+    : [];
 }
 
 /**
@@ -195,30 +221,32 @@ function findGaps(events: readonly HistoryEvent[]): Gap[] {
  * Returns the time from `endNs` to the end of the last gap that was open between `endNs` and `stopNs`. A node that got
  * no request in that interval delayed no client. Returns null if a gap lasted to the end of the history.
  */
-function recovery(gaps: readonly Gap[], endNs: number, stopNs: number): number | null {
-  const recoveryGaps = gaps.filter((gap) => gap.fromNs <= stopNs && (gap.open || gap.toNs > endNs));
-  if (recoveryGaps.some(({ open }) => open)) return null;
-  return recoveryGaps.length === 0
-    ? 0
-    : ms(Math.max(...recoveryGaps.map((gap) => gap.toNs)) - endNs);
+function recovery(
+  { closedGaps, openGaps }: Timeline,
+  endNs: number,
+  stopNs: number,
+): number | null {
+  if (openGaps.some(({ fromNs }) => fromNs <= stopNs)) return null;
+  const gaps = closedGaps.findOverlapping({ fromNs: endNs, toNs: stopNs });
+  return ms(gaps.reduce((lastNs, { toNs }) => Math.max(lastNs, toNs), endNs) - endNs);
 }
 
 /**
  * Returns the time from `endNs` until the node reported that it is serving, or 0 if it never stopped or never reports a
  * state.
  */
-function untilServing(
-  changes: readonly TimedChange[],
-  node: NodeName,
-  endNs: number,
-): number | null {
-  const states = changes.filter((change) => change.type === 'state' && change.node === node);
-  const serves = (change: TimedChange): boolean =>
-    change.type === 'state' && change.state === 'serving';
-  const stateAtEnd = states.findLast(({ timeNs }) => timeNs <= endNs);
-  if (!states.some(serves) || stateAtEnd === undefined || serves(stateAtEnd)) return 0;
-  const recovered = states.find((change) => change.timeNs > endNs && serves(change));
-  return recovered === undefined ? null : ms(recovered.timeNs - endNs);
+function untilServing(states: readonly TimedChange[], endNs: number): number | null {
+  const next = firstWhere(states.length, (i) => (states[i] as TimedChange).timeNs > endNs);
+  if (next === 0 || isServing(states[next - 1] as TimedChange)) return 0;
+  for (let i = next; i < states.length; i++) {
+    const change = states[i] as TimedChange;
+    if (isServing(change)) return ms(change.timeNs - endNs);
+  }
+  return null;
+}
+
+function isServing(change: TimedChange): boolean {
+  return change.type === 'state' && change.state === 'serving';
 }
 
 function latest(times: readonly (number | null)[]): number | null {

@@ -1,4 +1,5 @@
 /** Follows the leader of a run, which shows whether its faults made the system fail over. */
+import { firstWhere } from '../../base/first-where.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { System } from '../../cluster/system.ts';
 import type { FaultRecord } from './fault-record.ts';
@@ -69,9 +70,10 @@ export class LeaderPoll {
   refuteTakeover(record: FaultRecord): FaultRecord {
     const { nodes, startNs = 0, stopNs = Infinity } = record;
     const { takeoverMs, ...counters } = record.counters;
-    const first = this.#samples.findLastIndex(({ timeNs }) => timeNs < startNs);
-    const last = this.#samples.findIndex(({ timeNs }) => timeNs > stopNs);
-    const around = this.#samples.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
+    const samples = this.#samples;
+    const first = firstWhere(samples.length, (i) => (samples[i]?.timeNs as number) >= startNs) - 1;
+    const last = firstWhere(samples.length, (i) => (samples[i]?.timeNs as number) > stopNs);
+    const around = samples.slice(Math.max(0, first), last + 1);
     const hasStayed = around.length > 0 && around.every(({ leader }) => nodes.includes(leader));
     return takeoverMs !== undefined && record.servedCutOff && hasStayed
       ? { ...record, counters }

@@ -1,5 +1,6 @@
 /** Measures the outages of the whole system, as opposed to those of one node, and checks `--max-outage`. */
 import { duration, formatSeconds } from '../../base/format.ts';
+import { type Interval, IntervalIndex } from '../../base/interval-index.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
@@ -11,11 +12,6 @@ import type { Plan } from '../plan/plan.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 type TimedFault = Pick<FaultRecord, 'fault' | 'nodes' | 'links' | 'startNs' | 'endNs' | 'stopNs'>;
-
-interface Interval {
-  readonly fromNs: number;
-  readonly toNs: number;
-}
 
 /** A period in which a fault keeps some nodes from serving, even in a correct system. */
 interface Downtime extends Interval {
@@ -92,9 +88,13 @@ function findLongestWait(
   const { ops, nodes } = plan;
   const refusals = findRefusals(plan, events, faults);
   const clientNodes = [...new Set(events.flatMap(({ node }) => node ?? []))];
-  const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
-  const stops = faults.filter(
-    (fault) => silences(fault) && clientNodes.every((node) => listStopped(fault).includes(node)),
+  const downtimes = indexDowntimes(faults, nodes);
+  const stopsAll = (fault: TimedFault): boolean =>
+    silences(fault) && clientNodes.every((node) => listStopped(fault).includes(node));
+  const stops = new IntervalIndex(
+    faults
+      .filter(stopsAll)
+      .map(({ startNs = -1, endNs = Infinity }) => ({ fromNs: startNs, toNs: endNs })),
   );
   const partners = pairEvents(events);
   /** For each node, the time until which the requests that it has received so far are waiting. */
@@ -113,10 +113,10 @@ function findLongestWait(
       const isUnserved = (other: NodeName): boolean =>
         other === node || (waitsUntilNs.get(other) ?? 0) > servedNs;
       // A client cannot invoke anything while its node is down, so a fault that stops them all also starts a wait.
-      const stop = stops.find(
-        ({ startNs = -1, endNs = Infinity }) => startNs >= servedNs && endNs <= time,
-      );
-      if (stop !== undefined && invoked < ops) fromNs = stop.startNs;
+      const stop = stops
+        .findOverlapping({ fromNs: servedNs, toNs: time })
+        .find((each) => each.fromNs >= servedNs && each.toNs <= time);
+      if (stop !== undefined && invoked < ops) fromNs = stop.fromNs;
       else if (!isLocalFailure(request, downtimes, clientNodes, isUnserved)) fromNs = time;
     }
     if (type === 'invoke') invoked++;
@@ -141,9 +141,11 @@ export function findRefusals(
 ): Set<HistoryEvent> {
   const refusals = new Set<HistoryEvent>();
   if (leaderOnly !== true) return refusals;
-  const downtimes = faults.flatMap((fault) => findDowntime(fault, nodes));
+  const downtimes = indexDowntimes(faults, nodes);
   const isDown = (node: NodeName, time: number): boolean =>
-    downtimes.some((each) => each.nodes.includes(node) && each.fromNs <= time && time <= each.toNs);
+    downtimes
+      .findOverlapping({ fromNs: time, toNs: time })
+      .some((each) => each.nodes.includes(node));
   const partners = pairEvents(events);
   let leader: NodeName | undefined;
   for (const [i, event] of events.entries()) {
@@ -174,16 +176,21 @@ function pairEvents(events: readonly HistoryEvent[]): (HistoryEvent | undefined)
 /** Requests to nodes that are down say nothing about the other nodes, whose clients may merely be idle. */
 function isLocalFailure(
   request: Interval,
-  downtimes: readonly Downtime[],
+  downtimes: IntervalIndex<Downtime>,
   clientNodes: readonly NodeName[],
   isUnserved: (node: NodeName) => boolean,
 ): boolean {
-  const active = downtimes.filter(
-    ({ fromNs, toNs }) => fromNs <= request.toNs && toNs >= request.fromNs,
-  );
+  const active = downtimes.findOverlapping(request);
   const up = clientNodes.filter((node) => !active.some(({ nodes }) => nodes.includes(node)));
   const excused = active.filter((downtime) => downtime.isRolling).length;
   return up.length > excused && up.filter(isUnserved).length <= excused;
+}
+
+function indexDowntimes(
+  faults: readonly TimedFault[],
+  nodes: readonly NodeName[],
+): IntervalIndex<Downtime> {
+  return new IntervalIndex(faults.flatMap((fault) => findDowntime(fault, nodes)));
 }
 
 /** The nodes that are down are those that the fault stops, or that it cuts off from every majority. */

@@ -3,7 +3,10 @@ import { expect, test } from 'vitest';
 import { EventQueue } from '../../base/event-queue.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { type Fault, type FaultReport, numberFaults, scheduleEndNs } from '../../nemesis/fault.ts';
+import { measureAvailability } from './availability.ts';
+import { initialState } from './fault-state.ts';
 import { listHandovers, NODES } from './handovers.case.ts';
+import { findUpdateStall } from './long-outage.ts';
 import { NemesisRun } from './nemesis-run.ts';
 
 const [HANDOVER] = listHandovers(1) as [Fault];
@@ -93,6 +96,28 @@ test.each([
   const short = execute(listFaults(200));
   expect(short.run.records).toHaveLength(records);
   expect(execute(listFaults(800)).reads).toBeLessThan(4.2 * short.reads);
+});
+
+test('measuring the outages takes linear work', () => {
+  const measure = (count: number): number => {
+    const faults = listTimed(count).map((fault, id) => ({
+      ...initialState({ ...fault, id, kind: 'kill', shape: 'all', nodes: NODES }),
+      startNs: fault.atNs,
+      endNs: fault.atNs + 1e9,
+      stopNs: fault.atNs + 2e9,
+    }));
+    const events = Array.from({ length: 8 * count }, (_each, i) => {
+      const type = i % 2 === 0 ? 'invoke' : 'ok';
+      return { type, process: 0, f: 'write', node: 'n1', time: i * 500e6 } as HistoryEvent;
+    });
+    const timed: Record<string, unknown>[] = [...faults, ...events.map((event) => Object(event))];
+    return countReads(timed, ['startNs', 'time'], () => {
+      measureAvailability(events, faults, []);
+      findUpdateStall({ ops: Infinity, nodes: NODES }, events, faults, () => 'update');
+    });
+  };
+  // A binary search adds a logarithmic factor.
+  expect(measure(400)).toBeLessThan(4.5 * measure(100));
 });
 
 test('a schedule may have more faults than a call can have arguments', () => {

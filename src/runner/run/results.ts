@@ -308,7 +308,8 @@ function epochRange({ changes }: Pick<RunRecord, 'changes'>): Results['epochs'] 
     // Epoch 0 means that the node has not learned a view yet.
     change.type === 'view' && change.epoch > 0 ? [change.epoch] : [],
   );
-  return epochs.length === 0 ? null : { first: Math.min(...epochs), last: Math.max(...epochs) };
+  epochs.sort((a, b) => a - b);
+  return epochs.length === 0 ? null : { first: epochs[0] as number, last: epochs.at(-1) as number };
 }
 
 function faultResult(
