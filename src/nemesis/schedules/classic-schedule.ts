@@ -67,10 +67,10 @@ export function buildClassicSchedule(
   const generated = usable.length === 0 ? [] : assign(random, usable, nodes, slots, options);
   const truncatedFaults = generated.map(({ fault }) => truncateFault(fault, options.durationNs));
   const certain = new Set(truncatedFaults.filter((_, i) => generated[i]?.certain));
-  const unconstrainedFaults = truncatedFaults.filter(
-    (fault) => options.unknownSystem === true || isUnconstrained(fault, options),
-  );
-  const constrainedFaults = truncatedFaults.filter((fault) => !unconstrainedFaults.includes(fault));
+  const isFree = (fault: Fault): boolean =>
+    options.unknownSystem === true || isUnconstrained(fault, options);
+  const unconstrainedFaults = truncatedFaults.filter(isFree);
+  const constrainedFaults = truncatedFaults.filter((fault) => !isFree(fault));
   const faults = sortByStart([
     ...unconstrainedFaults,
     ...enforceConstraints(random.split('promises'), constrainedFaults, nodes, {

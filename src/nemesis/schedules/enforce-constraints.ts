@@ -4,11 +4,12 @@
  * node are unchanged. One fault of each kind is guaranteed to take effect (`certain`), so kills must leave some of its
  * nodes alive.
  */
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { type Fault, sortByStart } from '../fault.ts';
 import { KINDS, getShapeSpec } from '../kinds.ts';
-import { findViolationBy, killsNodes, recoveryEndNs } from '../constraints.ts';
+import { findViolationBy, killsNodes, recoveryEndNs, REJOIN_NS } from '../constraints.ts';
 
 /** The earliest start and the maximum duration of a fault. */
 export interface Slot {
@@ -44,12 +45,18 @@ export function enforceConstraints(
   const settled = order.filter((fault) => !killsNodes(fault));
   const plan: Plan = { nodes, settled, certain, headNs };
   const dropped: Fault[] = [];
+  const neighbors = new Neighbors(order, settled);
   for (const [i, fault] of order.filter(killsNodes).entries()) {
-    const adjustedFault = fit(random.split(`${fault.kind} victims ${i}`), fault, plan);
+    const nearby = { ...plan, settled: neighbors.list([fault, ...certain]) };
+    const adjustedFault = fit(random.split(`${fault.kind} victims ${i}`), fault, nearby);
     if (adjustedFault === undefined) dropped.push(fault);
-    else settled.push(adjustedFault);
+    else {
+      settled.push(adjustedFault);
+      neighbors.add(adjustedFault);
+    }
   }
-  const endSlot = { atNs: Math.max(0, ...settled.map(recoveryEndNs)), forNs: Infinity };
+  const endNs = settled.reduce((ns, fault) => Math.max(ns, recoveryEndNs(fault)), 0);
+  const endSlot = { atNs: endNs, forNs: Infinity };
   const candidateSlots = open ? [...slots, endSlot] : slots;
   for (const kind of new Set(dropped.map((fault) => fault.kind))) {
     const unplaced = dropped
@@ -65,6 +72,33 @@ export function enforceConstraints(
     else if (!kindIsScheduled) displaceOthers(rng, unplaced, candidateSlots, plan);
   }
   return sortByStart(settled);
+}
+
+/** Groups the settled faults by their start, because a long schedule has too many to compare each kill with all. */
+class Neighbors {
+  /** The greatest distance between the starts of two faults that both overlap a third, including their recovery. */
+  readonly #reachNs: number;
+  readonly #groups = new Map<number, Fault[]>();
+
+  constructor(all: readonly Fault[], settled: readonly Fault[]) {
+    const longestNs = all.reduce((ns, { forNs }) => Math.max(ns, forNs), 0);
+    this.#reachNs = 2 * (longestNs + Math.max(REJOIN_NS, START_NS));
+    for (const fault of settled) this.add(fault);
+  }
+
+  add(fault: Fault): void {
+    getOrCreate(this.#groups, this.#locate(fault), () => []).push(fault);
+  }
+
+  /** Returns at least the settled faults that can constrain one of these. */
+  list(faults: readonly Fault[]): Fault[] {
+    const groups = faults.flatMap((fault) => [-1, 0, 1].map((step) => this.#locate(fault) + step));
+    return [...new Set(groups)].flatMap((group) => this.#groups.get(group) ?? []);
+  }
+
+  #locate({ atNs }: Fault): number {
+    return Math.floor(atNs / this.#reachNs);
+  }
 }
 
 /** The schedule so far, with which a new fault must be compatible. */
