@@ -60,7 +60,9 @@ const RUN = {
   faults:
     'The faults that were injected. For a run or a hunt, it also says how many of them took effect.',
   'final reads':
-    'The number of reads that checked every key on every node after all faults were healed.',
+    'The number of reads that checked every key on every node after all faults were healed, and in the final tour.',
+  'final tour':
+    'How many majorities served every key again at the end, each while the other nodes were cut off.',
   'final write': 'The node that accepted a write after all faults were healed.',
   handovers: 'How often a new majority served an update and a read after a partition had moved.',
   interrupted:

@@ -79,6 +79,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
       hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
     ),
     ['handovers', describeHandovers(results)],
+    ['final tour', describeFinalTour(results)],
     ...listStepLines(results.diskSteps, verbose),
     ...listMaintenanceLines(results),
     ['not tested', describeUntested({ ...results, untested })],
@@ -234,6 +235,10 @@ export function describeUpdates({ updates }: Results): string | undefined {
 export function describeHandovers({ handovers, fixedLeader }: Results): string | undefined {
   if (handovers === undefined || fixedLeader) return undefined;
   return `${count(handovers)} to a new majority that then served an update and a read`;
+}
+
+export function describeFinalTour({ finalTour }: Results): string | undefined {
+  return finalTour && `${finalTour.served} of ${finalTour.partitions} majorities served every key`;
 }
 
 export function describeUntested({

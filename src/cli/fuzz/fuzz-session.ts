@@ -1,7 +1,7 @@
 /** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatSchedule } from '../../nemesis/fault-text.ts';
+import { formatFault, formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
 import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
 import { fuzzBatch } from '../../runner/fuzz-batch.ts';
@@ -68,6 +68,8 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
     for (const warning of [...listWarnings(plan, setup.context.subject), ...ofFlags])
       options.print(warningLine(warning));
     for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
+    for (const fault of plan.final.tour ?? [])
+      options.print(`  ${'final tour'.padStart(24)}  ${formatFault(fault, plan.nodes)}`);
     if (plan.faults.length === 0) options.print('  no faults');
     return plan;
   });

@@ -14,6 +14,7 @@ import { listMaintenanceLines, listStepLines } from '../disk-steps.ts';
 import {
   leadersText,
   logRows,
+  describeFinalTour,
   describeHandovers,
   describeKnobs,
   describeLeaderChanges,
@@ -190,6 +191,7 @@ function runFacts(results: Results): Line[] {
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
     ['handovers', describeHandovers(results)],
+    ['final tour', describeFinalTour(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
     ['settings', describeKnobs(results)],

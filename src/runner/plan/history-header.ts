@@ -29,7 +29,7 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
  * Returns the workload's checks. A mode that is weaker than linearizability is checked only for what it promises:
  * consistency models for transactions, and checkers for single operations.
  */
-function selectChecks(
+export function selectChecks(
   { mode, expect, checkFlags }: Expectations,
   { checks: declared, needs, model }: Workload,
 ): Checks {

@@ -14,11 +14,13 @@ import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
+import { planHandovers } from './plan-handovers.ts';
 import { applyKnobs, formatKnob, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import { addFinalTour } from './plan-tour.ts';
 import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';
 
@@ -51,13 +53,9 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       context.timeScale ??
       (request.timeScale ?? 1) * regionTimeScale(regions),
   );
-  const nemesis = planFaults(request, {
-    context,
-    bugs,
-    nodes,
-    clients: planClientCount(request, context, nodes.length),
-    random: random(seed),
-  });
+  const clients = planClientCount(request, context, nodes.length);
+  const planning = { context, bugs, nodes, clients, random: random(seed) };
+  const nemesis = planFaults(request, planning);
   const { faults } = nemesis;
   const pacing = planPacing(request, context, nemesis);
   const count = planClientCount(request, context, nodes.length, pacing);
@@ -110,9 +108,11 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...planInitialCheck(request, context, mix, scale),
     final: planFinalPhases(request, context, scale),
   };
-  return Object.freeze(
-    extensions.reduce((inner, each) => each.amendPlan?.(inner, request, context) ?? inner, plan),
+  const amended = extensions.reduce(
+    (inner, each) => each.amendPlan?.(inner, request, context) ?? inner,
+    plan,
   );
+  return Object.freeze(addFinalTour(amended, planHandovers(request, planning), context));
 }
 
 function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {

@@ -223,6 +223,8 @@ export interface Plan {
     readonly writeMs?: number;
     /** Set if the system has no `read` operation, so that only the workload's own final operations run. */
     readonly skipsReads?: true;
+    /** The partitions of the final tour. Each lasts until its majority has read every key, or has served none for `forNs`. */
+    readonly tour?: readonly Fault[];
   };
 }
 

@@ -1,7 +1,8 @@
 /**
  * The phases that follow the healing of all faults: waiting for the nodes to recover, the final reads, the final write,
- * and the comparison of the replicas. They use callbacks, so that a simulated run takes no extra turns.
+ * and the comparison of the replicas or the final tour. They use callbacks, so that a simulated run takes no extra turns.
  */
+import { joinList } from '../../base/format.ts';
 import type { NodeName, Op } from '../../base/operation.ts';
 import { hasFinalReads } from '../../checkers/properties/final-reads.ts';
 import type { Recorder } from '../../history/recorder.ts';
@@ -10,6 +11,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { System } from '../../cluster/system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 import { awaitReplication, comparePeeks } from './compare-peeks.ts';
+import type { FinalTour } from './final-tour.ts';
 import { type FinalWrite, finalWrite } from './final-write.ts';
 import { needsReplicationWait } from '../plan/history-header.ts';
 import type { Phase } from './run-record.ts';
@@ -23,6 +25,8 @@ export interface EndingRun {
   readonly recorder: Recorder;
   readonly load: Load;
   readonly monitor: ClusterMonitor;
+  /** It is absent if other runs use the cluster, because its partitions would disturb their final phases. */
+  readonly tour: FinalTour | undefined;
   readonly independentKeys?: boolean | undefined;
   isDone(): boolean;
   enter(phase: Phase): void;
@@ -80,11 +84,7 @@ export class FinalPhases {
     const { recorder, plan, load } = this.#run;
     const { workload, keys } = load;
     this.#run.enter('reading');
-    const mark = hasFinalReads(recorder.history) && { final: true as const };
-    const readKeys = plan.final.skipsReads === true ? [] : keys.used;
-    const ops: readonly Op[] =
-      workload.final?.(load.state, keys.used) ??
-      readKeys.map((key) => ({ f: 'read', key, value: null, ...mark }));
+    const ops = workload.final?.(load.state, keys.used) ?? this.#listReads();
     const untilNs = this.#deadlineNs();
     const options = {
       system: load.system,
@@ -106,6 +106,38 @@ export class FinalPhases {
       if (writeMs === undefined) this.#compare(this.#alive(), () => untilNs, finish);
       else void this.#writeAndCompare(writeMs, finish);
     });
+  }
+
+  /** The tour follows the final write, which would otherwise depend on how fast the system recovers from it. */
+  makeTour(done: () => void): void {
+    const run = this.#run;
+    const { plan, system, load, tour } = run;
+    const { tour: partitions = [], timeoutMs } = plan.final;
+    const hasFailed =
+      this.notServed.length > 0 ||
+      this.finalWrite?.node === null ||
+      load.tally.unanswered.length > 0;
+    if (tour === undefined || partitions.length === 0 || hasFailed || tour.isOver) return done();
+    // Without every node, cutting off a minority may leave no quorum.
+    const alive = this.#alive();
+    const missing = plan.nodes.filter((node) => !alive.includes(node));
+    if (missing.length > 0) {
+      run.note(`the final tour was left out, because it needs ${joinList(missing)}`);
+      return done();
+    }
+    run.enter('touring');
+    void tour.run(partitions, this.#listReads()).then(() => {
+      // The cluster may outlive the run, so it gets time to recover.
+      if (system.settled === undefined || tour.isOver) done();
+      else system.settled(timeoutMs, done);
+    });
+  }
+
+  #listReads(): Op[] {
+    const { recorder, plan, load } = this.#run;
+    const mark = hasFinalReads(recorder.history) && { final: true as const };
+    const keys = plan.final.skipsReads === true ? [] : load.keys.used;
+    return keys.map((key) => ({ f: 'read', key, value: null, ...mark }));
   }
 
   /** A client may report a closed port just like a follower's refusal, so each node must also prove to be ready. */

@@ -111,6 +111,8 @@ export interface Results
   readonly finalReads: number;
   /** The final write that tests recovery, if the run performed one. */
   readonly finalWrite?: RunRecord['finalWrite'];
+  /** The partitions of the final tour, which `faults` includes, and how many of their majorities served every key. */
+  readonly finalTour?: { readonly partitions: number; readonly served: number };
   readonly operations: Readonly<Record<string, OperationMetrics>>;
   /** Client errors, most frequent first. `#` stands for a number that varies. */
   readonly errors: readonly { readonly error: string; readonly count: number }[];
@@ -193,14 +195,17 @@ export function makeResults(parts: ResultParts): Results {
   const lostNodes = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lostNodes.includes(node);
-  const liveEvents = events.filter(isOnLiveHost);
+  const { tally, tour } = runRecord;
+  const faults = [...runRecord.faults, ...(tour?.faults ?? [])];
+  // The tour abandons reads and leaves nodes without requests, so it would distort the outages.
+  const tourNs = tour?.faults[0]?.startNs ?? Infinity;
+  const liveEvents = events.filter((event) => isOnLiveHost(event) && event.time < tourNs);
   const service = measureAvailability(
     plan.leaderOnly ? mergeNodes(plan, liveEvents, runRecord.faults) : liveEvents,
     runRecord.faults,
     runRecord.changes.filter(isOnLiveHost),
   );
   const classify = createClassifier(parts.workload, events);
-  const { tally } = runRecord;
   return {
     ...verdictPart(verdict),
     evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
@@ -225,12 +230,13 @@ export function makeResults(parts: ResultParts): Results {
     ...given({ races: plan.clients.races && countRaces(events) }),
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
     ...given({ finalWrite: runRecord.finalWrite }),
+    ...(tour && { finalTour: { partitions: tour.faults.length, served: tour.served } }),
     operations: tally.metrics(),
     errors: [...tally.errors]
       .map(([error, count]) => ({ error, count }))
       .sort((a, b) => b.count - a.count),
-    faults: runRecord.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
-    faultKinds: availabilityByKind(runRecord.faults, service),
+    faults: faults.map((record) => faultResult(record, plan.nodes, service.faults)),
+    faultKinds: availabilityByKind(faults, service),
     ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode || null },

@@ -7,6 +7,7 @@ import type { FailedRead } from '../clients/final-reads.ts';
 import type { MissingNode, Reaction, SystemEvent } from '../../cluster/system.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { CoverageProgress } from './coverage.ts';
+import type { TourRecord } from './final-tour.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
 import type { LostHost } from './lost-hosts.ts';
@@ -46,6 +47,7 @@ export type Phase =
   | 'observing'
   | 'writing'
   | 'comparing'
+  | 'touring'
   | 'probing'
   | 'ending'
   | 'done';
@@ -76,6 +78,8 @@ export interface Progress {
 
 export interface RunRecord {
   readonly faults: readonly FaultRecord[];
+  /** Its partitions are not among `faults`, because they occur without a load and so meet no obligation. */
+  readonly tour?: TourRecord | undefined;
   readonly diskSteps?: StepCoverage | undefined;
   readonly tally: Tally;
   /** It is absent if the guest that performed the run was lost, or if an extension performed the operations. */

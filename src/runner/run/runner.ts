@@ -22,6 +22,7 @@ import { ClusterMonitor } from './cluster-monitor.ts';
 import { countUpdates } from './count-updates.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
 import { FinalPhases } from './final-phases.ts';
+import { FinalTour } from './final-tour.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { Load } from './load.ts';
 import { lostText } from './lost-hosts.ts';
@@ -94,6 +95,7 @@ export class Runner {
   readonly #nemesis: RunNemesis;
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
+  readonly #tour: FinalTour | undefined;
   readonly #notes: string[];
   readonly #createdNs: number;
   readonly #ended = Promise.withResolvers<RunRecord>();
@@ -148,8 +150,10 @@ export class Runner {
       stopWork: () => this.#stopWork(),
       giveUp: () => this.#giveUp(),
     });
+    this.#tour = options.createNemesis === undefined ? this.#createTour() : undefined;
     this.#finalPhases = new FinalPhases({
       ...run,
+      tour: this.#tour,
       load: this.#load,
       monitor: this.#monitor,
       enter: (phase) => this.#enter(phase),
@@ -203,6 +207,7 @@ export class Runner {
       (next) => this.#heal(next),
       (next) => this.#finalPhases.awaitRecovery(next),
       (next) => this.#inspect(next),
+      (next) => this.#finalPhases.makeTour(next),
       ...this.#extensions.flatMap((each) => each.conclude?.bind(each) ?? []),
       () => this.#finish(),
     ]);
@@ -347,6 +352,7 @@ export class Runner {
     const record: RunRecord = {
       ...this.#monitor.stop(),
       faults: this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each)),
+      tour: this.#tour?.record,
       diskSteps: this.#nemesis.diskSteps,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
@@ -375,6 +381,7 @@ export class Runner {
     this.#isStopping = true;
     this.#load.clients.close();
     this.#nemesis.abandon();
+    this.#tour?.abandon();
     this.#finish();
   }
 
@@ -408,6 +415,21 @@ export class Runner {
         this.#load.clients.onFaultsDone();
         this.#onWorkDone('nemesis');
       },
+    });
+  }
+
+  /** A run that has already found a failure needs no tour. */
+  #createTour(): FinalTour {
+    return new FinalTour({
+      ...this.#options,
+      ...this.#injector,
+      clientSystem: this.#load.system,
+      onChange: (record, phase) => this.#sampleFault(record, phase),
+      isCancelled: () =>
+        this.#phase === 'done' ||
+        this.#isInterrupted ||
+        this.#violation !== undefined ||
+        this.#monitor.crashes.length > 0,
     });
   }
 
@@ -448,15 +470,21 @@ export class Runner {
     this.#nemesis.observe(event, access);
   }
 
-  #onFault(
+  #sampleFault(
     { fault, nodes, links, counters, bitten, error }: FaultRecord,
     phase: 'start' | 'stop',
   ): void {
     const { id, kind, shape } = fault;
     this.#sample({ type: 'fault', phase, id, kind, shape, nodes, links, counters, bitten, error });
+  }
+
+  #onFault(record: FaultRecord, phase: 'start' | 'stop'): void {
+    const { fault, nodes, error } = record;
+    this.#sampleFault(record, phase);
     this.#load.clients.race();
     this.#load.clients.pacer.onFault?.(fault, nodes, phase);
-    if (phase === 'stop' && error !== undefined && KINDS[kind].endsRunOnError) this.#stopWork();
+    if (phase === 'stop' && error !== undefined && KINDS[fault.kind].endsRunOnError)
+      this.#stopWork();
   }
 
   #onSystemEvent(event: SystemEvent): void {
@@ -507,7 +535,7 @@ export class Runner {
       phase: this.#phase,
       timeNs: clock.nowNs(),
       tally: this.#load.tally,
-      faults: this.#nemesis.records,
+      faults: [...this.#nemesis.records, ...(this.#tour?.record?.faults ?? [])],
       coverage: this.#nemesis.coverage?.measure(),
       status: this.#monitor.status,
       opening: this.#extensions.find((each) => each.open)?.describeOpening?.(),

@@ -55,6 +55,16 @@ test('takes the faults from the history, without those that had no effect', () =
   });
 });
 
+test('keeps the final tour only if the run has made it, and never as a step', () => {
+  const run = createRun(FAULTS);
+  const cut = (tour: typeof FAULTS) =>
+    cutRun({ ...run, plan: { ...run.plan, final: { ...run.plan.final, tour } } })[0]?.recipe;
+  const made = cut(FAULTS.slice(2));
+  expect(made?.plan.final.tour).toHaveLength(1);
+  expect(made?.steps.map(nameStep)).toEqual(['kill:one', 'pause:one']);
+  expect(cut(FAULTS.map((fault) => ({ ...fault, id: 9 })))?.plan.final.tour).toBeUndefined();
+});
+
 test('suspects the fault that is nearest to any operation of the evidence', () => {
   const anomalies = [cite(0, 'nonlinearizable', { operations: [2 * 1, 2 * 50] })];
   expect(cutRun({ ...createRun(FAULTS), anomalies })[0]?.suspects).toEqual([1, 2, 3]);

@@ -13,6 +13,7 @@ import type { Target } from '../../cluster/target.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
+import { listScheduledEvents, withRecordedTour } from '../trials/recorded-tour.ts';
 import type { FailedRun } from '../trials/failed-run.ts';
 
 export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'knobs'> {
@@ -22,8 +23,8 @@ export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'kn
 
 export function cutRun(run: RunToCut): CutRun[] {
   const { history, target, knobs, logPatterns } = run;
-  const plan = withFixedLength(run.plan, history);
-  const recorded = readSteps(plan, history.nemesis);
+  const plan = withFixedLength(withRecordedTour(run.plan, history.nemesis), history);
+  const recorded = readSteps(plan, listScheduledEvents(plan, history.nemesis));
   const schedule = hasHandovers(plan.faults) ? plan.faults : undefined;
   const steps = schedule === undefined ? recorded : summarizeHandovers(recorded);
   const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));
@@ -55,7 +56,10 @@ export function cutRun(run: RunToCut): CutRun[] {
 function withFixedLength(original: Plan, { nemesis }: History): Plan {
   const { coverage, minOps, sequences: _, ...plan } = original;
   if (coverage === undefined) return plan;
-  const endNs = Math.max(expectEndNs(plan.faults, coverage), nemesis.at(-1)?.time ?? 0);
+  const endNs = Math.max(
+    expectEndNs(plan.faults, coverage),
+    listScheduledEvents(original, nemesis).at(-1)?.time ?? 0,
+  );
   const faults = plan.faults.map(({ untilLast, ...fault }) => ({
     ...fault,
     ...(untilLast && { forNs: endNs - fault.atNs }),

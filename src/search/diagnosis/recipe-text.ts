@@ -50,7 +50,8 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
 }
 
 export function formatTitle({ steps, plan, schedule }: Recipe): string {
-  if (steps.length === 0) return `${plan.workload.name}, without faults`;
+  if (steps.length === 0)
+    return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final tour' : ''}`;
   const name = (step: Step): string => `${nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>
     i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,

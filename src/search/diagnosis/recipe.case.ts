@@ -46,6 +46,7 @@ export function createRun(
     clients: { count: 3, pacing: { opsPerSecond: 40 } },
     ops: 4000,
     timeLimitMs: 100_000,
+    final: { rejoinMs: 30_000, timeoutMs: 10_000 },
     faults,
     ...changes,
   } as Plan;

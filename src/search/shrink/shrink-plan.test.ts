@@ -195,7 +195,10 @@ test('adaptive faults get their recorded times, and those that never started are
     { time: 40, value: { id: 1 } },
     { time: 70, value: { id: 1, endedNs: 60 } },
   ];
-  expect(withRecordedFaults({ adaptive: true, faults } as never, nemesis as never)).toEqual({
+  expect(
+    withRecordedFaults({ adaptive: true, faults, final: {} } as never, nemesis as never),
+  ).toEqual({
+    final: {},
     faults: [{ id: 1, atNs: 40, forNs: 20 }],
   });
 });

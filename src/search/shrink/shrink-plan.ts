@@ -16,6 +16,7 @@ import {
   sizeOf,
   withOperations,
 } from '../trials/explicit-plan.ts';
+import { withRecordedTour } from '../trials/recorded-tour.ts';
 
 export interface ShrinkPlanOptions {
   /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */
@@ -33,7 +34,13 @@ export interface ShrinkPlanOptions {
  * move whenever operations are removed.
  */
 export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
-  const { adaptive, coverage: _, sequences: __, minOps: ___, ...rest } = plan;
+  const {
+    adaptive,
+    coverage: _,
+    sequences: __,
+    minOps: ___,
+    ...rest
+  } = withRecordedTour(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
   if (!isAdaptive && !hasHandovers(plan.faults)) return plan;
   const faults = plan.faults.flatMap(
