@@ -109,12 +109,13 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     explore: NO_RECONFIGURATION,
   },
   {
-    name: 'learner-in-quorum',
+    name: 'snapshot-omits-members',
     id: 'R13',
-    breaks: 'a leader counts the acknowledgements of learners when it commits an entry',
-    anomaly: 'a partitioned leader completes a write with a joining node, and the write is lost',
-    smallest: '3 nodes and 1 learner, 1 write, 1 leader change',
+    breaks: 'a snapshot omits the configuration, so a node that loads it uses the initial one',
+    anomaly: 'majorities of the initial and the current configuration elect two leaders',
+    smallest: '3 nodes, 2 configuration changes, 2 restarts from a snapshot',
     explore: NO_RECONFIGURATION,
+    options: FREQUENT_SNAPSHOTS,
   },
   {
     name: 'compaction-drops-suffix',

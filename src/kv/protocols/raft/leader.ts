@@ -152,9 +152,9 @@ export function onSnapshotChunkAck(s: RaftState, { id }: NodeRef, m: SnapshotChu
 export function advanceCommit(s: RaftState): void {
   if (s.role !== 'leader') return;
   const { self, bugs } = s.config;
-  const index = bugs.has('learner-in-quorum')
-    ? matchOfAnyReplicas(s)
-    : quorumValue(s.members, (id) => (id === self ? s.written : (s.peers.get(id)?.match ?? 0)));
+  const index = quorumValue(s.members, (id) =>
+    id === self ? s.written : (s.peers.get(id)?.match ?? 0),
+  );
   if (index <= s.commit || (termAt(s, index) !== s.term && !bugs.has('commit-old-term'))) return;
   const previousCommit = s.commit;
   commitTo(s, index);
@@ -162,10 +162,4 @@ export function advanceCommit(s: RaftState): void {
   for (const [id, peer] of s.peers)
     if (peer.next > lastIndex(s) && hasCommittedEntryFrom(s, previousCommit, id))
       sendHeartbeat(s, id, peer);
-}
-
-/** Returns the highest index that as many replicas have as a majority of the voters needs, whether or not they vote. */
-function matchOfAnyReplicas({ written, peers, members }: RaftState): number {
-  const matches = [written, ...[...peers.values()].map(({ match }) => match)];
-  return matches.toSorted((a, b) => b - a)[Math.floor(members.voters.length / 2)] ?? 0;
 }

@@ -10,7 +10,7 @@ import {
   adoptSnapshot,
 } from '../rsm/log.ts';
 import { compact, recomputeMembers, membersAt } from '../rsm/member-log.ts';
-import { MEMBERS } from '../rsm/members.ts';
+import { MEMBERS, initialMembers } from '../rsm/members.ts';
 import { type Snapshot, persistSnapshot } from '../rsm/snapshots.ts';
 import { readStore, writeStore } from '../rsm/store.ts';
 import type { RaftRecord } from './messages.ts';
@@ -31,7 +31,9 @@ function writeCheckpoint(s: RaftState): void {
 /** Builds a snapshot of the committed configuration and the current state. */
 export function buildSnapshot(s: RaftState): Snapshot {
   const w = new Writer();
-  MEMBERS.write(w, membersAt(s, s.commit));
+  const { bugs, members, acceptors = members } = s.config;
+  const omitsMembers = bugs.has('snapshot-omits-members');
+  MEMBERS.write(w, omitsMembers ? initialMembers(acceptors) : membersAt(s, s.commit));
   writeStore(w, s.store, s.config.machine);
   return { place: positionAt(s, s.commit), bytes: copyBytes(w.view()) };
 }
