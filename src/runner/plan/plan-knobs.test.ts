@@ -31,11 +31,12 @@ async function planThirdParty(flags: PlanRequest): Promise<Plan> {
   return (await prepare(flags, more))(1);
 }
 
-test('most seeds set the knobs, and some keep the defaults', async () => {
+test('nearly every seed gives each knob its extreme value, and some try the others or the defaults', async () => {
   const plan = await prepare({});
   const plans = SEEDS.map(plan);
-  expect(plans.filter(({ options }) => 'compact' in options).length).toBeGreaterThan(44);
-  expect(plans.filter(({ knobs }) => knobs === undefined).length).toBeGreaterThan(3);
+  const values = plans.map(({ options }) => options['compact']);
+  expect(values.filter((value) => value === 5).length).toBeGreaterThan(0.85 * SEEDS.length);
+  expect(new Set(values)).toEqual(new Set([5, 50, undefined]));
   for (const { knobs = [], options } of plans)
     expect(knobs).toEqual(Object.entries(options).map((entry) => entry.join('=')));
   expect(plan(1)).toEqual(plans[0]);

@@ -9,8 +9,12 @@ import type { InjectableBug, KnobSetting } from './subject.ts';
 
 export type Knobs = Readonly<Record<string, readonly KnobSetting[]>>;
 
-/** Most users run a single seed, so most seeds set every knob. One in eight tests the defaults. */
-const PLAIN_QUARTERS: readonly number[] = [0, 2, 4, 4, 4, 4, 4, 4];
+/**
+ * Most users run a single seed, and a run has too few updates to reach a mild value. Only one seed in this many therefore
+ * tests the defaults or other values than the extreme ones.
+ */
+const SEEDS_PER_MILD_RUN = 12;
+const MILD_QUARTERS: readonly number[] = [0, 4];
 
 /** Returns the settings that the seed chooses for a plain run, and none if a flag selects another schedule. */
 export function planKnobs(
@@ -28,13 +32,11 @@ export function planKnobs(
     listClassicScheduleFlags(request, context, bugs).length > 0 ||
     context.extensions.some((each) => each.isClassic);
   if (!ownsNodes(context) || isConfigured || isSlow || isClassic) return [];
-  const drawn = drawKnobs(
-    random(seed).split('knobs'),
-    selectKnobs(request, context),
-    PLAIN_QUARTERS,
-    // The most extreme value replaces the ordinary code instead of adding to it: a lagging node then never gets the log.
-    'mildest',
-  );
+  const source = random(seed).split('knobs');
+  const knobs = selectKnobs(request, context);
+  const drawn = source.chance(1, SEEDS_PER_MILD_RUN)
+    ? drawKnobs(source, knobs, MILD_QUARTERS, 'mildest')
+    : Object.values(knobs).flatMap((values) => values.slice(0, 1));
   return drawn.filter(({ isVariant }) => !isVariant);
 }
 
