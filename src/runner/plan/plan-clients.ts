@@ -14,6 +14,8 @@ import type { PlanRequest } from './plan-request.ts';
 const DEFAULT_CLIENTS = 5;
 /** Outages block most clients, so each node needs several readers and writers during handovers. */
 const HANDOVER_CLIENTS = '6n';
+/** If no follower forwards updates, a deposed leader gets only those of its own clients, and needs more for a long log. */
+const LEADER_ONLY_CLIENTS = '16n';
 /** A lost message blocks its key until it is retransmitted, so further keys give further chances in the same time. */
 const BURST_KEYS = 10;
 const CLIENT_TIMEOUT_MS = 1500;
@@ -40,7 +42,9 @@ export function planClientCount(
 ): number {
   const { workload, subject } = context;
   const defaults = { ...subject.target.defaults, ...workload.defaults };
-  const usual = pacing === 'handovers' ? HANDOVER_CLIENTS : DEFAULT_CLIENTS;
+  const leaderOnly = isLeaderOnly(request, context);
+  const duringHandovers = leaderOnly ? LEADER_ONLY_CLIENTS : HANDOVER_CLIENTS;
+  const usual = pacing === 'handovers' ? duringHandovers : DEFAULT_CLIENTS;
   const text = request.concurrency ?? String(defaults.concurrency ?? usual);
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
@@ -49,7 +53,7 @@ export function planClientCount(
       'For example: 5, or 2n for two per node.',
     );
   // If only the leader serves, only its clients are busy, and any node may become the leader.
-  const factor = perNode === 'n' || isLeaderOnly(request, context) ? nodes : 1;
+  const factor = perNode === 'n' || leaderOnly ? nodes : 1;
   return requireInteger('--concurrency', Number(number) * factor, 1, 10_000);
 }
 
