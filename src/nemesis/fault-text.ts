@@ -57,7 +57,8 @@ function formatHandovers(
   return [`${period}  ${length}; each partition lasts until the majority takes over`, ...lines];
 }
 
-function formatMove({ handover, afterWrites }: Fault): string {
+function formatMove({ handover, afterWrites, afterTakeover }: Fault): string {
+  if (afterTakeover) return ', after the takeover';
   if (afterWrites !== undefined) return `, after ${plural(afterWrites.count, 'disk write')}`;
   const updates = handover?.updates === 0 ? ', without updates' : '';
   return `${updates}${handover?.completes === undefined ? '' : `, which ends "${handover.completes}"`}`;
@@ -122,6 +123,10 @@ function formatScope(
 ): string {
   if (fault.nodes === 'leader') return 'the leader';
   if (fault.links.length === 0) return fault.nodes.length === 0 ? '' : `{${fault.nodes.join(' ')}}`;
+  if (fault.kind === 'member') {
+    const recipients = new Set(fault.links.map(([recipient]) => recipient));
+    return `{${fault.nodes.join(' ')}} through {${[...recipients].join(' ')}}`;
+  }
   // In a Compose project, a fault may involve services that no client connects to.
   const linked = [...new Set(fault.links.flat())];
   const isAmongNodes = linked.every((node) => nodes.includes(node));

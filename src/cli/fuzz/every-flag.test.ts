@@ -28,7 +28,7 @@ const VALID_VALUES: Readonly<Record<string, unknown>> = {
 const OTHER_SYSTEM =
   /^(?:cluster|compose|kubernetes|context|namespace|selector|address|hosts|exact)$/;
 /** These flags ask for what some runs do anyway. */
-const MAY_BE_DEFAULT = /^(?:yes|races|knobs|skip-initial-check)$/;
+const MAY_BE_DEFAULT = /^(?:yes|races|knobs|membership|skip-initial-check)$/;
 
 function setFlag({ flag, type }: Option): Partial<FuzzFlags> {
   return { [flag]: VALID_VALUES[flag] ?? VALUES[type.form] };

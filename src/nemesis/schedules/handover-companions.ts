@@ -71,6 +71,7 @@ export class Companions {
   #chooseStop(turn: Turn): Untimed | undefined {
     const { index, move, cutOff, forNs } = turn;
     if (move.crashesAfter !== undefined) return this.#interrupt(turn, move.crashesAfter);
+    if (move.crashesShared) return brief('kill', 'one', nodeSelection([turn.shared]));
     if (move.keepsRunning || move.updates === 'none') return undefined;
     // Only a handover that waits for several updates has time for a crash.
     const isBusy = move.updates === 'many';

@@ -19,6 +19,10 @@ export interface Move {
   readonly keepsRunning?: true;
   /** If set, the nodes that are cut off get enough updates for a deposed leader to have the longest log. */
   readonly floods?: true;
+  /** Whether the nodes that are cut off are asked to remove the others, or the majority to replace one of those nodes. */
+  readonly changes?: 'shrink' | 'replace';
+  /** If set, the shared node crashes as the move starts. */
+  readonly crashesShared?: true;
   /** The name of the sequence whose last move this is. */
   readonly completes?: string;
 }
@@ -54,29 +58,84 @@ const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
   'crash during elections': [{}, { crashesAfter: 0 }, { crashesAfter: 1 }, { swingsBack: true }],
 };
 
+/**
+ * These moves follow each other in this order, and each change stays in force until the last one ends. A majority of the
+ * new members is then cut off from a majority of the old ones, in which only the shared node knows of the changes.
+ */
+const MEMBER_SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
+  'removals by a deposed leader': [{ changes: 'shrink', keepsRunning: true, floods: true }],
+  'replacement of a member': [{ changes: 'replace', keepsRunning: true }],
+  'crash after a membership change': [{ crashesShared: true, keepsRunning: true }],
+};
+/** This sequence keeps its leader, so the handover after it is the most likely one to cut off a leader. */
+const BEFORE_MEMBERS = 'new followers';
+/** The membership changes replace up to this many moves of sequences that a run repeats. */
+const REPLACED_MOVES = 6;
+
 export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;
 
 /** Returns whether the move may end before the majority has taken over, or immediately afterwards. */
-export function isBrief({ updates, swingsBack, crashesAfter }: Move): boolean {
+export function isBrief(move: Move): boolean {
+  const { updates, swingsBack, crashesAfter } = move;
+  // Any requested change may commit, and leave the connected nodes without a quorum.
+  if (hasChangedMembers(move)) return true;
   return updates === 'none' || swingsBack === true || crashesAfter !== undefined;
 }
 
-export function listSequences({ withholding, crash }: MoveObstacles): MoveSequence[] {
-  return Object.entries(SEQUENCES).map(([name, moves]) => {
+export function listSequences(
+  { withholding, crash }: MoveObstacles,
+  changesMembers: boolean,
+): MoveSequence[] {
+  const sequences = { ...SEQUENCES, ...(changesMembers && MEMBER_SEQUENCES) };
+  return Object.entries(sequences).map(([name, moves]) => {
     const withholds = moves.some(({ updates }) => updates === 'none');
-    const crashes = moves.some(({ crashesAfter }) => crashesAfter !== undefined);
+    const crashes = moves.some((move) => move.crashesAfter !== undefined || move.crashesShared);
     return { name, ...given({ obstacle: withholds ? withholding : crashes ? crash : undefined }) };
   });
 }
 
-/** Returns the moves of each possible sequence, with the sequences in a random order. */
-export function drawRound(random: Random, sequences: readonly MoveSequence[]): Move[] {
-  return random
-    .shuffle(sequences.filter(({ obstacle }) => obstacle === undefined))
-    .flatMap(({ name }) => {
-      const moves = SEQUENCES[name] as readonly Move[];
-      return moves.with(-1, { ...moves.at(-1), completes: name });
-    });
+/** Returns the names of the possible sequences in a random order, without those that change the membership. */
+export function drawRound(random: Random, sequences: readonly MoveSequence[]): string[] {
+  return random.shuffle(listPossible(sequences, SEQUENCES));
+}
+
+/** Appends the possible membership changes to one or more rounds, and leaves out repetitions to make time for them. */
+export function addMemberChanges(
+  names: readonly string[],
+  sequences: readonly MoveSequence[],
+): readonly string[] {
+  const changes = listPossible(sequences, MEMBER_SEQUENCES);
+  if (changes.length === 0) return names;
+  const kept = names.toSpliced(names.lastIndexOf(BEFORE_MEMBERS), 1);
+  const isRepeated = (name: string, i: number): boolean => kept.indexOf(name) < i;
+  for (let i = kept.length - 1, spare = REPLACED_MOVES; i >= 0; i--) {
+    const name = kept[i] as string;
+    const { length } = getMoves(name);
+    if (!isRepeated(name, i) || length > spare) continue;
+    kept.splice(i, 1);
+    spare -= length;
+  }
+  return [...kept, BEFORE_MEMBERS, ...changes];
+}
+
+export function listMoves(names: readonly string[]): Move[] {
+  return names.flatMap((name) => {
+    const moves = getMoves(name);
+    return moves.with(-1, { ...moves.at(-1), completes: name });
+  });
+}
+
+/** Returns whether a membership change may be in force during the move. */
+export function hasChangedMembers(move: Move | undefined): boolean {
+  return move?.completes !== undefined && move.completes in MEMBER_SEQUENCES;
+}
+
+function getMoves(name: string): readonly Move[] {
+  return (SEQUENCES[name] ?? MEMBER_SEQUENCES[name]) as readonly Move[];
+}
+
+function listPossible(sequences: readonly MoveSequence[], among: object): string[] {
+  return sequences.flatMap(({ name, obstacle }) => (name in among && !obstacle ? name : []));
 }
 
 /** Returns complete handovers, of which every third waits for several updates. */

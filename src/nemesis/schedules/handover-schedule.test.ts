@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import { type Fault, sortByStart } from '../fault.ts';
@@ -8,7 +8,7 @@ import { buildHandoverSchedule, type HandoverOptions } from './handover-schedule
 
 const KINDS: readonly FaultKind[] = ['partition', 'pause', 'kill', 'disconnect', 'messages'];
 
-function* drawSchedules(count = cases(100, 20)) {
+function* drawSchedules(count = cases(100, 20), more: Partial<HandoverOptions> = {}) {
   for (let i = 0; i < count; i++) {
     const source = random(TEST_SEED + i);
     const replicas = Array.from({ length: source.between(3, 7) }, (_, k) => `n${k + 1}`);
@@ -25,6 +25,7 @@ function* drawSchedules(count = cases(100, 20)) {
       steersLoad: source.chance(3, 4),
       seesWrites: source.chance(3, 4),
       rounds: source.pick([undefined, 1, 2]),
+      ...more,
     };
     const period = { fromNs: 0, toNs: source.between(2, 60) * 1e9 };
     const {
@@ -50,7 +51,7 @@ test('each handover cuts off a largest minority, and consecutive majorities shar
 });
 
 test('the faults are in the order of their times, so that sorting keeps each companion with its handover', () => {
-  for (const { faults } of drawSchedules()) {
+  for (const { faults } of drawSchedules(undefined, { membership: 'moves' })) {
     const sequence = faults.filter((fault) => fault.sequence !== undefined);
     const handovers = (list: readonly Fault[]) =>
       sequence.map((fault) =>
@@ -161,4 +162,73 @@ test('a run of eight hours has a bounded number of handovers, which suffice howe
   expect(handovers.length).toBeLessThanOrEqual(30_000);
   expect(handovers.reduce((ns, { minNs }) => ns + minNs, 0)).toBeGreaterThan(0.99 * toNs);
   expect(handovers.some(({ minNs, forNs }) => minNs >= forNs)).toBe(false);
+});
+
+test('every other pause starts with its handover', () => {
+  const [{ faults } = expect.unreachable()] = drawSchedules(1);
+  const delays = faults.flatMap(({ kind, atNs }, i) =>
+    kind === 'pause' ? atNs - faults[i - 1]!.atNs : [],
+  );
+  expect(new Set(delays.map(Math.sign))).toEqual(new Set([0, 1]));
+});
+
+describe('the membership', () => {
+  const DURABLE = { membership: 'moves', data: 'disk', seesWrites: true } as const;
+
+  /** Returns each handover of the first membership changes with its companions, and then the next handover. */
+  function listChanges(faults: readonly Fault[]): Fault[][] {
+    const starts = faults.flatMap(({ handover }, i) => (handover ? i : []));
+    const groups = starts.map((start, i) => faults.slice(start, starts[i + 1]));
+    const first = groups.findIndex((group) => group.some(({ kind }) => kind === 'member'));
+    return groups.slice(first, first + 4);
+  }
+
+  test('is changed at a deposed leader, at the majority and before a crash, and is then restored', () => {
+    for (const { options, faults } of drawSchedules(undefined, { ...DURABLE, rounds: 1 })) {
+      const [shrink = [], replace = [], crash = [], next = []] = listChanges(faults);
+      const find = (group: Fault[], shape: string) => group.find((each) => each.shape === shape)!;
+      const listRecipients = ({ links }: Fault) => new Set(links.map(([recipient]) => recipient));
+      const cutOff = shrink[0]!.nodes;
+      const requests = find(shrink, 'remove');
+      expect(listRecipients(requests)).toEqual(new Set(cutOff));
+      expect(requests.atNs).toBeGreaterThan(shrink[0]!.atNs);
+      expect(Array.from(requests.nodes).filter((node) => cutOff.includes(node))).toEqual([]);
+      expect(options.replicas.length - requests.nodes.length).toBe(2 * cutOff.length - 1);
+
+      const removal = find(replace, 'remove');
+      expect([find(replace, 'add').afterTakeover, removal.afterTakeover]).toEqual([
+        undefined,
+        true,
+      ]);
+      expect(replace[0]!.nodes).toContain(removal.nodes[0]);
+      expect(requests.nodes).toContain(removal.nodes[0]);
+
+      const [killed] = crash.find(({ kind }) => kind === 'kill')!.nodes;
+      expect(listRecipients(removal)).toContain(killed);
+      expect(crash[0]!.nodes).not.toContain(killed);
+      const waits = [shrink, replace, crash, next].map(([first]) => first!.handover!.settleNs);
+      expect(waits).toEqual([undefined, undefined, undefined, 0]);
+    }
+  });
+
+  test('is changed without any crash unless the data is on disk', () => {
+    const undeclared = { ...DURABLE, data: undefined, crashAll: undefined, rounds: 1 };
+    for (const { faults } of drawSchedules(10, undeclared)) {
+      const [shrink = [], replace = [], next = []] = listChanges(faults);
+      expect([...shrink, ...replace].map(({ kind }) => kind)).not.toContain('kill');
+      expect(next[0]?.handover?.settleNs).toBe(0);
+    }
+  });
+
+  test('takes the place of repeated sequences, and leaves out none of the others', () => {
+    const twice = { ...DURABLE, rounds: 2 };
+    const unchanged = [...drawSchedules(20, { ...twice, membership: undefined })];
+    for (const [i, { handovers, sequences, coverage }] of [...drawSchedules(20, twice)].entries()) {
+      expect(coverage!.handovers).toBeLessThan(unchanged[i]!.coverage!.handovers);
+      const required = handovers.slice(0, coverage!.handovers);
+      expect(new Set(required.flatMap(({ handover }) => handover!.completes ?? []))).toEqual(
+        new Set(sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name))),
+      );
+    }
+  });
 });

@@ -12,9 +12,13 @@ import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
 import type { CoverageGoal, Fault, Handover, MoveSequence, Schedule } from '../fault.ts';
 import type { FaultKind } from '../kinds.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
+import { drawSingleChanges, listChanges } from './handover-members.ts';
 import {
+  addMemberChanges,
   drawRound,
+  hasChangedMembers,
   isBrief,
+  listMoves,
   listPlainMoves,
   listSequences,
   listSides,
@@ -33,6 +37,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly delaysLinks: boolean;
   /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
   readonly dynamicQuorum?: boolean;
+  /** Whether the membership changes during moves, or only by single changes while all nodes serve. */
+  readonly membership?: 'moves' | 'single' | undefined;
   /** Whether hermes chooses when the clients read and when they update. */
   readonly steersLoad?: boolean;
   /** Whether hermes can observe a node's writes without mounting its disk. */
@@ -66,6 +72,11 @@ const MAX_UPDATES = 100;
 const BRIEF_FAILOVERS = 2;
 /** A brief move also waits for the restarts of earlier crashes, for up to this long. */
 const RESTART_NS = 10e9;
+/** The time that a membership change gets to commit, and that a restarted node gets to win an election, in failovers. */
+const COMMIT_FAILOVERS = 0.4;
+const REELECTION_FAILOVERS = 1.5;
+/** A shorter period has no time for single membership changes before its handovers. */
+const MIN_CHANGE_FAILOVERS = 8;
 /** The coverage of a run: its updates, and its handovers if the system allows no moves. */
 const GOAL_UPDATES = 200;
 const GOAL_HANDOVERS = 6;
@@ -128,12 +139,17 @@ export function buildHandoverSchedule(
   const sequences = selectSequences(kinds, options);
   const period = { fromNs: startNs, toNs };
   const { handovers, coverage } = drawHandovers(random, companions, sequences, period, options);
+  const hasTime = toNs - fromNs >= MIN_CHANGE_FAILOVERS * options.failoverNs;
+  const preceding = [
+    ...(options.membership === 'single' && hasTime
+      ? drawSingleChanges(random.split('members'), options.replicas)
+      : []),
+    ...companions.listPreceding(),
+  ];
   const faults = [
     ...(hasMessages ? messages : []),
     ...(options.delaysLinks ? [delay] : []),
-    ...companions
-      .listPreceding()
-      .map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: SEQUENCE })),
+    ...preceding.map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: SEQUENCE })),
     ...handovers,
   ];
   return { faults, sequences, ...given({ coverage }) };
@@ -143,7 +159,8 @@ export function buildHandoverSchedule(
 function selectSequences(kinds: readonly FaultKind[], options: HandoverOptions): MoveSequence[] {
   if (options.data === 'memory' || options.dynamicQuorum) return [];
   const withholding = options.steersLoad ? undefined : 'the classic load cannot withhold updates';
-  return listSequences({ withholding, crash: findCrashObstacle(kinds, options) });
+  const crash = findCrashObstacle(kinds, options);
+  return listSequences({ withholding, crash }, options.membership === 'moves');
 }
 
 function findCrashObstacle(
@@ -178,22 +195,22 @@ function drawHandovers(
   const longIndex = shareNs > 2 * longNs ? 3 : required - 1;
   const opening = Math.max(required, longNs > 0 ? longIndex + 1 : 0);
   const source = random.split('moves');
-  const round = drawRound(source, sequences);
-  // If some sequences are impossible, the others are repeated in their place.
-  const repeated = Math.floor(((rounds ?? 0) * ROUND_MOVES) / round.length) * round.length;
-  const goal = round.length > 0 ? opening + repeated : GOAL_HANDOVERS;
+  const hasMoves = sequences.length > 0;
+  const requiredMoves = hasMoves ? drawRequiredMoves(source, sequences, rounds) : [];
+  const goal = hasMoves ? opening + requiredMoves.length : GOAL_HANDOVERS;
   const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
   // Brief moves have no least duration, so more of them fit into the period.
-  const leastStepNs = round.length > 0 ? Math.round(minNs / 2) : minNs;
+  const leastStepNs = hasMoves ? Math.round(minNs / 2) : minNs;
   const stepNs = Math.max(leastStepNs, Math.ceil((endNs - fromNs) / MAX_HANDOVERS));
   const fitting = Math.ceil((endNs - fromNs) / stepNs);
   const length = Math.max(required, fitting, coverage === undefined ? 0 : goal + SPARE_HANDOVERS);
-  const moves = [...listPlainMoves(round.length > 0 ? opening : length), ...round];
-  const lacksOpening = !companions.kinds.includes('messages');
-  while (moves.length < length)
-    moves.push(
-      ...(moves.length === goal && lacksOpening ? BUSY_MOVES : drawRound(source, sequences)),
-    );
+  const moves = [...listPlainMoves(hasMoves ? opening : length), ...requiredMoves];
+  if (coverage !== undefined && !companions.kinds.includes('messages')) moves.push(...BUSY_MOVES);
+  while (moves.length < length) {
+    const round = drawRound(source, sequences);
+    // The spare handovers only add updates, which a membership change is too slow for.
+    moves.push(...listMoves(coverage === undefined ? addMemberChanges(round, sequences) : round));
+  }
   const sides = listSides(random.shuffle(replicas), moves);
   const handovers = moves.slice(0, length).flatMap((move, i) => {
     const cutOff = inOrder((sides[i] as Sides).cutOff, replicas);
@@ -201,7 +218,10 @@ function drawHandovers(
     // A complete handover makes up for the brief ones after it, so that a fast system does not run out of handovers.
     const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
-    const handover = describeMove(random, move, { leastNs, limitNs }, options);
+    const handover: Handover = {
+      ...describeMove(random, move, { leastNs, limitNs }, options),
+      ...(hasChangedMembers(moves[i - 1]) && !hasChangedMembers(move) && { settleNs: 0 }),
+    };
     const usualNs = Math.min(
       Math.max(limitNs, Math.round(leastNs + failoverNs)),
       i < required ? shareNs : Infinity,
@@ -219,16 +239,35 @@ function drawHandovers(
       shape: 'majority',
     } as const;
     const turn = { ...(sides[i] as Sides), index: i, move, cutOff, forNs };
+    // A deposed leader first appends the updates that it cannot replicate. Every other pause starts at once instead,
+    // because a leader with a short lease has stepped down by then.
+    const pauseNs = i % 2 === 0 ? Math.round(minNs / 4) : 0;
+    const accompanying = [
+      ...companions
+        .draw(random, turn)
+        .map((fault) => ({ ...fault, atNs: fault.kind === 'pause' ? pauseNs : 0 })),
+      ...listChanges(move, sides[i] as Sides, replicas),
+    ].map((fault): Fault => {
+      return { forNs, ...fault, ...timing, atNs: timing.atNs + fault.atNs, accompanies: true };
+    });
     return [
       { ...partition, ...timing, forNs, handover, ...(i >= required && { recoveryNs: limitNs }) },
-      ...companions.draw(random, turn).map((fault): Fault => {
-        // A deposed leader first appends the updates that it cannot replicate.
-        const delayNs = fault.kind === 'pause' ? Math.round(minNs / 4) : 0;
-        return { ...fault, ...timing, atNs: timing.atNs + delayNs, accompanies: true };
-      }),
+      ...accompanying,
     ];
   });
   return { handovers, coverage };
+}
+
+/** If some sequences are impossible, the others are repeated in their place. */
+function drawRequiredMoves(
+  random: Random,
+  sequences: readonly MoveSequence[],
+  rounds: number | undefined,
+): Move[] {
+  const names = drawRound(random, sequences);
+  const count = Math.floor(((rounds ?? 0) * ROUND_MOVES) / listMoves(names).length);
+  for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
+  return listMoves(addMemberChanges(names, sequences));
 }
 
 function describeMove(
@@ -237,6 +276,7 @@ function describeMove(
   { leastNs, limitNs }: Record<'leastNs' | 'limitNs', number>,
   { failoverNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
 ): Handover {
+  const toNs = (failovers: number): number => Math.round(failovers * failoverNs);
   return {
     // After a single update, the nodes that are cut off can have the longer logs.
     updates: move.updates === 'none' ? 0 : 1,
@@ -247,9 +287,17 @@ function describeMove(
     ...(awaitsRead && { awaitsRead }),
     ...(data === 'memory' && { awaitsCopies: true }),
     minNs: leastNs,
-    holdNs: Math.round(HOLD_FAILOVERS * failoverNs),
+    holdNs: toNs(HOLD_FAILOVERS),
     ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
-    ...(isBrief(move) && { minNs: 0, maxNs: Math.round(BRIEF_FAILOVERS * failoverNs) }),
+    ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
+    ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS) }),
+    // The updates let the changes commit, and then move them from the log into a snapshot.
+    ...(move.changes === 'replace' && {
+      updates: MAX_UPDATES,
+      updatesNs: toNs(COMMIT_FAILOVERS),
+      maxNs: toNs(MAX_FAILOVERS),
+    }),
+    ...(move.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
     ...given({ floods: move.floods, completes: move.completes }),
   };
 }

@@ -397,7 +397,7 @@ export const PLAN_OPTIONS = {
     flag: 'concurrency',
     type: QUANTITY,
     group: 'WORKLOAD',
-    help: 'number of clients, such as 5, or 2n for two per node (default: 6n during handovers, otherwise 5)',
+    help: 'number of clients, such as 5, or 2n for two per node (default: 6n or more during handovers, otherwise 5)',
     inCompose: true,
   },
   ops: {
@@ -489,6 +489,13 @@ export const PLAN_OPTIONS = {
     type: BOOLEAN,
     group: 'FAULT',
     help: 'heal each fault once the system has reacted to it, and end the run after the last one',
+  },
+  membership: {
+    flag: 'membership',
+    type: BOOLEAN,
+    group: 'FAULT',
+    help: 'let the default schedule remove and add members, if the system supports that (default: on)',
+    allowNo: true,
   },
   options: {
     flag: 'option',

@@ -61,6 +61,13 @@ test('the flags of the load keep their meaning', async () => {
   expect((await plan({ opsPerKey: 0 })).clients.pacing).toBe('bursts');
 });
 
+test('a leader that gets no forwarded updates has more clients of its own', async () => {
+  const { subject } = (await prepareTest({ runtime: 'process' })).context;
+  const more = { subject: { ...subject, target: { ...subject.target, leaderOnly: true } } };
+  expect((await plan({})).clients.count).toBe(6 * 5);
+  expect((await plan({}, more)).clients.count).toBe(16 * 5);
+});
+
 test('a system without a leader skips nothing', async () => {
   const all = fromKeys(FAULT_KINDS, () => true as const);
   const capabilities = { ...all, 'partition:leader': 'it has no leader' };
@@ -171,4 +178,48 @@ test('a custom workload gets the handovers, but keeps its own load', async () =>
   const { faults, clients } = await plan({ workload: 'examples/new/workload.ts' });
   expect(hasHandovers(faults)).toBe(true);
   expect(clients).toMatchObject({ count: 5, pacing: 'bursts' });
+});
+
+describe('the membership', () => {
+  const listChanges = async (flags: PlanRequest, more?: Partial<PlanContext>) =>
+    (await listShapes(flags, more)).filter((shape) => shape.startsWith('member'));
+
+  test.each(['raft', 'paxos', 'zab'])('of %s changes during handovers', async (protocol) => {
+    expect(await listChanges({ protocol })).toEqual(['member:remove', 'member:add']);
+  });
+
+  test.each<[PlanRequest, Partial<PlanContext>]>([
+    [{ protocol: 'hermes' }, {}],
+    [{ protocol: 'craq' }, {}],
+    [{ protocol: 'raft' }, { dynamicQuorum: true }],
+  ])('changes one node at a time, before the handovers, with %j and %j', async (...args) => {
+    const sequence = (await plan(...args)).faults.filter((fault) => fault.sequence !== undefined);
+    const changes = sequence.filter(({ kind }) => kind === 'member');
+    expect(changes).toEqual(sequence.slice(0, 2));
+    expect(changes).toMatchObject([
+      { shape: 'leave', params: { survivors: 4 } },
+      { shape: 'join' },
+    ]);
+  });
+
+  test.each<[PlanRequest, Partial<PlanContext>]>([
+    [{ membership: false }, {}],
+    [{ nemesis: ['partition,kill'] }, {}],
+    [{ valueBytes: 100_000 }, {}],
+    [{ protocol: 'hermes', timeLimitS: 5 }, {}],
+    [{}, { runtime: 'cluster default' }],
+    [{}, { capabilities: { partition: true, member: 'it is unsupported' } as never }],
+    [
+      {},
+      { modes: [{ name: 'lax', promises: [], about: '', faultCaveats: { member: 'Unsafe.' } }] },
+    ],
+  ])('stays as it is with %j and %j', async (flags, more) => {
+    expect(await listChanges({ protocol: 'raft', ...flags }, more)).toEqual([]);
+  });
+
+  test('is not owed by a run whose time limit may come first', async () => {
+    const { faults, owedFaults = [] } = await plan({ protocol: 'raft', timeLimitS: 10 });
+    expect(faults.map(({ kind }) => kind)).toContain('member');
+    expect(owedFaults.map(({ kind }) => kind)).not.toContain('member');
+  });
 });

@@ -46,6 +46,7 @@ export function planHandovers(
   // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.
   const sparesNodes = declared === 'memory' ? isLeaderOnly(request, context) : dynamicQuorum;
   const data = sparesNodes ? undefined : declared;
+  const dependsOnMembers = declared === 'memory' || dynamicQuorum;
   const isPlain = request.nemesis === undefined;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
@@ -63,6 +64,11 @@ export function planHandovers(
     awaitsRead: hasReads(request, context),
     delaysLinks: isPlain && canDelay && context.regions === undefined,
     crashAll: isPlain && data === 'disk' ? chooseCrash(request, context) : undefined,
+    membership: mayChangeMembers(request, context)
+      ? dependsOnMembers
+        ? 'single'
+        : 'moves'
+      : undefined,
     steersLoad: canSteerLoad(request, context),
     seesWrites: seesDiskWrites(context),
     // At the highest rate, the load cannot wait for the faults.
@@ -144,6 +150,15 @@ function hasReads(request: PlanRequest, context: PlanContext): boolean {
   const mix = planMix(request.mix, workload, context);
   const total = Object.values(mix).reduce((sum, weight) => sum + weight, 0);
   return (mix['read'] ?? 0) > MIN_READ_SHARE * total && !usesTransactions(workload, context);
+}
+
+function mayChangeMembers(request: PlanRequest, context: PlanContext): boolean {
+  const { nemesis, membership = true, valueBytes } = request;
+  const mode = findMode(request.mode, context);
+  const caveat = mode && findFaultCaveat(mode, { kind: 'member', shape: 'leave' });
+  const isSupported = context.capabilities.member === true && caveat === undefined;
+  // A node may need longer to copy large values than a change may take.
+  return membership && nemesis === undefined && isSupported && ownsNodes(context) && !valueBytes;
 }
 
 function chooseCrash(request: PlanRequest, context: PlanContext): HandoverOptions['crashAll'] {

@@ -98,9 +98,11 @@ function listOwed(
   faults: readonly Fault[],
 ): OwedFault[] {
   const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
+  // A run may end before the companions that can expire, and then lists their kinds as not tested.
+  const certain = faults.filter(({ accompanies, deadlineNs }) => !accompanies || !deadlineNs);
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
-    ...oweKinds(faults, words === undefined ? 'default' : 'drawn'),
+    ...oweKinds(certain, words === undefined ? 'default' : 'drawn'),
     ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
   ];
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));

@@ -43,6 +43,19 @@ test('the next handover starts after the takeover, and before the previous one i
   expect(second.endNs - second.startNs).toBeLessThan(2 * ELECTION_NS);
 });
 
+test.each([
+  [ELECTION_NS, 'takeover'],
+  [Infinity, 'end'],
+])('after an election of %d ns, a companion that needs a leader starts at the %s', async (ns) => {
+  const system = new ElectingMap();
+  system.electionNs = ns;
+  const [first] = listHandovers(1, { minNs: 1e9 }) as [Fault];
+  const waiting: Fault = { ...accompany(first, 1e6), afterTakeover: true };
+  const [handover, companion] = await run([first, waiting], 60_000, system);
+  const { takeoverMs = first.forNs / 1e6 } = handover.counters;
+  expect(Math.abs((companion.startNs - handover.startNs) / 1e6 - takeoverMs)).toBeLessThan(15);
+});
+
 test('a handover lasts for its minimum even if the takeover is faster', async () => {
   const [first, second] = await run(listHandovers(2, { minNs: 1e9 }));
   expect(first.counters['takeoverMs']).toBeLessThan(500);

@@ -65,6 +65,17 @@ test('keeps the final tour only if the run has made it, and never as a step', ()
   expect(cut(FAULTS.map((fault) => ({ ...fault, id: 9 })))?.plan.final.tour).toBeUndefined();
 });
 
+test('keeps a fault whose requests were sent, although none took effect', () => {
+  const run = createRun(parseFaults('member:remove n1'));
+  const refused = { bitten: false, counters: { requested: 2 } };
+  const nemesis = run.history.nemesis.map((event) =>
+    event.f === 'stop member' ? { ...event, value: { ...event.value, ...refused } } : event,
+  );
+  expect(listCuts({ ...run, history: { ...run.history, nemesis } })).toEqual({
+    consistency: ['member:remove'],
+  });
+});
+
 test('suspects the fault that is nearest to any operation of the evidence', () => {
   const anomalies = [cite(0, 'nonlinearizable', { operations: [2 * 1, 2 * 50] })];
   expect(cutRun({ ...createRun(FAULTS), anomalies })[0]?.suspects).toEqual([1, 2, 3]);

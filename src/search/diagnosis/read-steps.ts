@@ -1,7 +1,7 @@
 /** Reads the faults of a run from its history, because a run that shares its cluster gets the faults of another plan. */
 import { given } from '../../base/given.ts';
 import type { NemesisEvent } from '../../history/event.ts';
-import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import type { Fault, FaultKind, FaultReport } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
 import { nameShape, type Step } from './recipe.ts';
@@ -19,10 +19,14 @@ export function summarizeHandovers(steps: readonly Step[]): Step[] {
 /** Returns the faults that started, except for those that demonstrably had no effect. */
 export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
   return [...Map.groupBy(events, ({ value }) => value.id).values()].flatMap(([start, stop]) =>
-    start?.f.startsWith('start ') === true && stop?.value['bitten'] !== false
-      ? toStep(plan, start, stop)
-      : [],
+    start?.f.startsWith('start ') === true && mayHaveEffect(stop) ? toStep(plan, start, stop) : [],
   );
+}
+
+/** A request to remove a member may change a node's state even if the removal never commits. */
+function mayHaveEffect(stop: NemesisEvent | undefined): boolean {
+  const { bitten, counters } = (stop?.value ?? {}) as Partial<FaultReport>;
+  return bitten !== false || (counters?.['requested'] ?? 0) > 0;
 }
 
 function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined): Step {

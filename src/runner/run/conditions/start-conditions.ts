@@ -5,6 +5,7 @@ import type { FaultMoments } from '../fault-moments.ts';
 import { type FaultState, initialState, mayStartLate } from '../fault-state.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 import { whenWritten } from './disk-writes.ts';
+import { whenElected } from './takeover.ts';
 
 /** How long before a fault without a step its maintenance operation starts. */
 const MAINTENANCE_LEAD_NS = 300e6;
@@ -32,6 +33,7 @@ export function createStartCondition(
 function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
   const { after, onMessage, params, handover, afterWrites } = entry.fault;
   if (afterWrites !== undefined) return whenWritten(entry, run, begin);
+  if (entry.fault.afterTakeover) return whenElected(entry, run, begin);
   if (handover?.settleNs !== undefined)
     return whenSettled(handover.settleNs, handover.holdNs, run, begin);
   if (params['leaderLast'] === 1) return whenFollower(entry, run, begin);

@@ -1,4 +1,4 @@
-/** The end condition of a handover. It is met when the nodes that the handover has left connected have taken over. */
+/** The conditions that are met when the nodes that a handover has left connected have taken over. */
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { FaultReport, Handover } from '../../../nemesis/fault.ts';
 import type { FaultState } from '../fault-state.ts';
@@ -6,7 +6,9 @@ import type { Condition, ConditionContext } from './condition.ts';
 
 /** A handover continues for this long after its last update, so that reads of it reach the nodes that are cut off. */
 const LAST_READS_NS = 3e6;
+const POLL_NS = 10e6;
 
+/** Returns the end condition of a handover. */
 export function whenTakenOver(
   entry: FaultState,
   run: ConditionContext,
@@ -51,6 +53,21 @@ export function whenTakenOver(
       check(run.nowNs() - (entry.startNs as number));
     },
   };
+}
+
+/** Returns the start condition of a companion that needs a leader among the connected nodes. */
+export function whenElected(
+  entry: FaultState,
+  run: ConditionContext,
+  begin: () => void,
+): Condition {
+  const isElecting = ({ fault, state, counters }: FaultState): boolean =>
+    fault.handover !== undefined && state === 'on' && !('takeoverMs' in counters);
+  const poll = (): void => {
+    if (entry.cutShort || !run.listActive().some(isElecting)) begin();
+    else run.at(run.nowNs() + POLL_NS, poll);
+  };
+  return { arm: (dueNs) => run.at(dueNs, poll) };
 }
 
 /** Counts the handovers after which an update and a read succeeded. */

@@ -1,0 +1,60 @@
+/** Chooses the membership changes of a run with handovers. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { linkSelection, nodeSelection } from '../draw.ts';
+import type { Fault } from '../fault.ts';
+import type { Link, Selection } from '../selection.ts';
+import type { Move, Sides } from './handover-moves.ts';
+
+/** A change whose `atNs` is relative to the start of its handover. */
+type Change = Omit<Fault, 'id' | 'forNs'>;
+
+/** Any delay makes a request wait until the partition is in force. */
+const AFTER_CUT_NS = 1e6;
+/** The time for which the load runs on a membership that a single change has produced. */
+const SINGLE_CHANGE_NS = 300e6;
+
+/** Returns the changes that accompany a move. They stay in force until the network is healed. */
+export function listChanges(
+  { changes }: Move,
+  { cutOff, shared, nextShared }: Sides,
+  replicas: readonly NodeName[],
+): Change[] {
+  if (changes === undefined) return [];
+  const others = replicas.filter((node) => ![...cutOff, shared, nextShared].includes(node));
+  const connected = [...new Set([shared, ...others, nextShared])];
+  if (changes === 'replace') {
+    // The first request may be refused, because the join is still pending.
+    const recipients = [...connected, ...connected].toReversed();
+    return [
+      { ...nodeSelection([]), kind: 'member', shape: 'add', atNs: AFTER_CUT_NS },
+      { ...requestRemovals(recipients, cutOff.slice(0, 1)), afterTakeover: true },
+    ];
+  }
+  // With this many fewer members, the nodes that are cut off would be a majority. The first ones are also cut off next,
+  // so that the replacement adds no further node to those that must be restored.
+  const count = connected.length - cutOff.length + 1;
+  return [requestRemovals(cutOff, connected.slice(0, count))];
+}
+
+/**
+ * Returns a leave and a join that follow each other on a healed network. They are all that a system gets whose data or
+ * quorum depends on its members.
+ */
+export function drawSingleChanges(
+  random: Random,
+  replicas: readonly NodeName[],
+): Omit<Fault, 'id' | 'atNs'>[] {
+  const change = (shape: string, selection: Selection) =>
+    ({ ...selection, kind: 'member', shape, forNs: SINGLE_CHANGE_NS }) as const;
+  return [
+    change('leave', nodeSelection([random.pick(replicas)], { survivors: replicas.length - 1 })),
+    change('join', nodeSelection([])),
+  ];
+}
+
+/** The schedule does not know which of the recipients leads, so each gets every request. */
+function requestRemovals(recipients: readonly NodeName[], members: readonly NodeName[]): Change {
+  const links = members.flatMap((member) => recipients.map((to): Link => [to, member]));
+  return { ...linkSelection(links, members), kind: 'member', shape: 'remove', atNs: AFTER_CUT_NS };
+}
