@@ -10,12 +10,12 @@ import type { Behaviour } from './member-store.case.ts';
 
 const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));
 
-/** Injects one fault into n2, and returns the results and the changes that the store has executed. */
+/** Injects one fault into n2, and returns the results, the changes that the store has executed, and how n2 was started. */
 export async function changeMembers(
   dir: string,
   behaviour: readonly Behaviour[],
   fault: Partial<Fault>,
-): Promise<Results & { readonly changes: readonly string[] }> {
+): Promise<Results & Record<'changes' | 'starts', readonly string[]>> {
   const faults = [{ kind: 'member', nodes: ['n2'], atNs: 0.5e9, forNs: 1e6, ...fault }];
   const nemesis = join(dir, 'nemesis.mjs');
   writeFileSync(
@@ -26,6 +26,9 @@ export async function changeMembers(
   const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
   const { stdout, stderr } = await start(argv, { BEHAVIOUR: behaviour.join() }).ended;
   expect(stdout, stderr).toContain('"valid"');
-  const log = readFileSync(join(dir, 'latest/nodes/n1.log'), 'utf8');
-  return { ...(JSON.parse(stdout) as Results), changes: log.trim().split('\n') };
+  const readLog = (node: string): string[] =>
+    readFileSync(join(dir, `latest/nodes/${node}.log`), 'utf8')
+      .trim()
+      .split('\n');
+  return { ...(JSON.parse(stdout) as Results), changes: readLog('n1'), starts: readLog('n2') };
 }

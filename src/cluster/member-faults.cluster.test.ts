@@ -24,6 +24,7 @@ test('a node that returns empty is removed for certain first, and is told that i
   const results = await changeMembers(dir, ['exits', 'needs-empty', 'declares'], fault);
   expect(results.valid).toBe(true);
   expect(results.changes).toEqual(['leave n2', 'leave n2', 'join n2']);
+  expect(results.starts).toEqual(['first', 'joining']);
 });
 
 test('a replacement removes the dead node', async () => {

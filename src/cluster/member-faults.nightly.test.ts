@@ -14,6 +14,19 @@ test('the pass is weak if a node cannot rejoin with its data', async () => {
   expect(JSON.stringify(results)).toMatch(/n2 did not rejoin .*set members\.returnsEmpty/);
 });
 
+test('a node that cannot leave is not emptied', async () => {
+  const fault = { shape: 'remove', links: [['n3', 'n2']] } as const;
+  const results = await changeMembers(dir, ['refuses', 'declares'], fault);
+  expect(results.faults[0]?.counters).toEqual({ requested: 1, left: 0, returned: 1 });
+  expect(results.starts).toEqual(['first']);
+});
+
+test('a replaced node is restarted if it must request its own removal', async () => {
+  const results = await changeMembers(dir, ['asks-itself'], { shape: 'replace' });
+  expect(results.valid).toBe(true);
+  expect([...new Set(results.changes)]).toEqual(['join n4', 'leave n2', 'join n2', 'leave n4']);
+});
+
 test('a removal that loses data is found', async () => {
   const results = await changeMembers(dir, ['loses-data'], { shape: 'leave' });
   expect(results.valid).toBe(false);

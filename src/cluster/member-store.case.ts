@@ -15,6 +15,10 @@ export type Behaviour =
   | 'needs-empty'
   /** The target declares `returnsEmpty`. */
   | 'declares'
+  /** The removal is refused. */
+  | 'refuses'
+  /** The target sends the request to the leaving node instead of the first. */
+  | 'asks-itself'
   /** The removal discards all values. */
   | 'loses-data';
 
@@ -32,10 +36,12 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
   const values = new Map<string, string>();
   if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
   writeFileSync('data', '');
+  if (name !== 'n1') console.log(start);
   const execute = (path: string, body: string): string => {
     const [, kind, key = ''] = path.split('/');
     if (kind === 'key' && body !== '') values.set(key, body);
     if (kind === 'key') return values.get(key) ?? 'null';
+    if (kind === 'leave' && has('refuses')) throw new Error('refused');
     console.log(kind, key);
     if (kind === 'leave' && has('loses-data')) values.clear();
     return 'null';
@@ -89,7 +95,8 @@ const target: Target = {
     join: async (node, signal) =>
       void (await send(`${locate(node)}/join/${node.name}`, '', signal)),
     async leave(node, signal, recipient) {
-      const url = recipient === undefined ? locatePrimary(node) : locate(recipient);
+      const usual = has('asks-itself') ? locate(node) : locatePrimary(node);
+      const url = recipient === undefined ? usual : locate(recipient);
       await send(`${url}/leave/${node.name}`, '', signal);
       await send(`${locate(node)}/notice`, '', signal).catch(() => {});
     },

@@ -100,7 +100,7 @@ export interface Members {
   /** Joins a node and waits until it is serving as a member. */
   join(node: NodeName, timeoutMs?: number): Work<boolean>;
   /** Removes a member gracefully and waits until it has left. */
-  leave(node: NodeName): Work<boolean>;
+  leave(node: NodeName, timeoutMs?: number): Work<boolean>;
   /** Sends one request to remove a member. It yields false if the outcome is indeterminate, or never finishes. */
   requestRemoval(node: NodeName, recipient: NodeName): Work<boolean>;
   /** Waits until the node's presence in the latest view equals `wanted`. */
@@ -126,6 +126,8 @@ export interface MemberTraits {
 export interface Restorer {
   /** The original members that may have been removed, each with whether that is certain. */
   readonly removed: Map<NodeName, boolean>;
+  /** The nodes whose directory was emptied when they were last restored. */
+  readonly emptied: ReadonlySet<NodeName>;
   /** The nodes that could not be restored, each with a clause that says so. */
   readonly missing: ReadonlyMap<NodeName, string>;
   /** Returns the original members that no fault has tried to remove. */
@@ -134,8 +136,8 @@ export interface Restorer {
   admit(active: ActiveFault, node: NodeName): void;
   /** Waits until no fault cuts off or stops nodes, and then reverts the changes of all faults. */
   restore(): Work<void>;
-  /** Waits for a restoration that is in progress, and optionally for those that still wait for an outage to end. */
-  awaitIdle(includesWaiting: boolean): Work<void>;
+  /** Runs a change while no other change or restoration runs, which might concern the same node. */
+  exclusively(change: Work<void>): Work<void>;
 }
 
 /** Coordinates the active faults. `FaultEngine` implements it. */

@@ -39,7 +39,7 @@ interface Absence {
   exitsUntilMs: number;
   /** Whether the node started or will start with an empty directory. */
   isEmpty: boolean;
-  /** Whether the node has exited as expected, or was stopped. */
+  /** Whether the node has been emptied, or has exited as expected and may start again as it is. */
   needsStart: boolean;
   hasCrashed?: boolean;
   lastError?: string;
@@ -75,8 +75,11 @@ export class ClusterMembers implements Members {
     const absence = this.#absences.get(node);
     if (absence !== undefined) {
       absence.hasCrashed = isCrash(exit);
-      absence.needsStart = !absence.hasCrashed;
-      return !absence.hasCrashed;
+      absence.needsStart = !absence.hasCrashed && (absence.isEmpty || !this.#traits.returnsEmpty);
+      if (absence.hasCrashed) return false;
+      const text = `${node} exited with code ${code} after its removal was requested`;
+      if (code !== 0 && !absence.isEmpty) this.#context.emit({ type: 'note', text });
+      return true;
     }
     if (code !== 0 || !this.#returnedWithData.has(node)) return false;
     this.#markAbsent(node);
@@ -111,11 +114,11 @@ export class ClusterMembers implements Members {
     });
   }
 
-  leave(node: NodeName): Work<boolean> {
+  leave(node: NodeName, timeoutMs: number = LEAVE_TIMEOUT_MS): Work<boolean> {
     return fromPromise(async () => {
       const absence = this.#markAbsent(node);
       await this.#cancelRequests(absence);
-      absence.isOut = await this.#retry(absence, LEAVE_TIMEOUT_MS, (signal) =>
+      absence.isOut = await this.#retry(absence, timeoutMs, (signal) =>
         this.#leave(node, absence, signal),
       );
       if (!absence.isOut) absence.hasOpenRequest = true;
@@ -198,11 +201,16 @@ export class ClusterMembers implements Members {
     }));
   }
 
-  /** A target that ignores the signal may still be sending its request, which must not follow the next change. */
+  /**
+   * Lets the open requests finish, and aborts those that take long. A target that ignores the signal may then still be
+   * sending its request, which must not follow the next change.
+   */
   async #cancelRequests(absence: Absence): Promise<void> {
+    const requests = Promise.all(absence.requests.splice(0));
+    await waitAtMost(LATE_REQUEST_MS, requests);
     absence.cancel.abort();
     absence.cancel = new AbortController();
-    await waitAtMost(LEAVE_TIMEOUT_MS, Promise.all(absence.requests.splice(0)));
+    await waitAtMost(LEAVE_TIMEOUT_MS, requests);
   }
 
   async #leave(

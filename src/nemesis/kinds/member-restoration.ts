@@ -33,12 +33,11 @@ interface AddedNode {
 
 export class MemberRestoration implements Restorer {
   readonly removed = new Map<NodeName, boolean>();
+  readonly emptied = new Set<NodeName>();
   readonly missing = new Map<NodeName, string>();
   readonly #added = new Map<NodeName, AddedNode>();
   readonly #site: FaultSite;
   readonly #outages: Outages;
-  /** The calls of `restore` that have not finished, and whether one of them is changing the membership. */
-  #calls = 0;
   #isBusy = false;
 
   constructor(site: FaultSite, outages: Outages) {
@@ -55,22 +54,20 @@ export class MemberRestoration implements Restorer {
     this.#added.set(node, { active, awaitJoin });
   }
 
-  *awaitIdle(includesWaiting: boolean): Work<void> {
-    while (includesWaiting ? this.#calls > 0 : this.#isBusy) yield* this.#site.sleep(POLL_MS);
+  *exclusively(change: Work<void>): Work<void> {
+    while (this.#isBusy) yield* this.#site.sleep(POLL_MS);
+    this.#isBusy = true;
+    try {
+      yield* change;
+    } finally {
+      this.#isBusy = false;
+    }
   }
 
   *restore(): Work<void> {
-    this.#calls += 1;
-    let isMine = false;
-    try {
-      do yield* this.#awaitHealedNetwork();
-      while (this.#isBusy);
-      this.#isBusy = isMine = true;
-      yield* this.#restore();
-    } finally {
-      this.#calls -= 1;
-      if (isMine) this.#isBusy = false;
-    }
+    do yield* this.#awaitHealedNetwork();
+    while (this.#isBusy);
+    yield* this.exclusively(this.#restore());
   }
 
   *#restore(): Work<void> {
@@ -78,24 +75,27 @@ export class MemberRestoration implements Restorer {
     const { returnsEmpty, isBuiltIn } = yield* members.describe();
     const removed = new Map(this.removed);
     const hasAdded = this.#added.size > 0;
-    const emptied = returnsEmpty ? yield* this.#empty([...removed.keys()]) : [];
+    if (returnsEmpty) yield* this.#empty([...removed.keys()]);
     for (const [node, added] of [...this.#added]) yield* this.#dismiss(node, added);
     if (hasAdded && isBuiltIn)
       for (const node of yield* this.#listEvicted()) removed.set(node, true);
-    if (returnsEmpty) for (const node of emptied) yield* this.#rejoin(node, true);
+    if (returnsEmpty) for (const node of removed.keys()) yield* this.#rejoin(node, true);
     else yield* all([...removed].map(([node, isCertain]) => this.#rejoin(node, isCertain)));
     for (const node of removed.keys()) this.removed.delete(node);
   }
 
-  /** A member that loses its data forgets its votes, so a node is emptied only once its removal is certain. */
-  *#empty(nodes: readonly NodeName[]): Work<NodeName[]> {
+  /**
+   * A member that loses its data forgets its votes, so a node is emptied only once its removal is certain. One that cannot
+   * leave, such as the leader of some systems, keeps its data.
+   */
+  *#empty(nodes: readonly NodeName[]): Work<void> {
     const { members } = this.#site;
-    const left: NodeName[] = [];
     for (const node of nodes)
-      if (yield* this.#retryAfterOutages(() => this.#leaveWithoutOutage(node))) left.push(node);
-      else this.#giveUp(node, `did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`);
+      if (yield* this.#retryAfterOutages(() => this.#leaveWithoutOutage(node)))
+        this.emptied.add(node);
+      else this.emptied.delete(node);
+    const left = nodes.filter((node) => this.emptied.has(node));
     yield* all(left.flatMap((node) => members.erase?.(node) ?? []));
-    return left;
   }
 
   *#leaveWithoutOutage(node: NodeName): Work<boolean> {
@@ -111,9 +111,10 @@ export class MemberRestoration implements Restorer {
     const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));
     this.#added.delete(node);
     active.counters['dismissed'] = hasLeft ? 1 : 0;
-    // A node that may still be a member keeps running, because the quorum may depend on it.
+    if (!hasJoined) active.error = `${node} did not join within ${JOIN_TIMEOUT_MS / 1000} s`;
+    else if (!hasLeft) active.error = `${node} did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`;
+    // A node that is still a member keeps running, because the quorum may depend on it.
     if (hasLeft || !hasJoined) yield* members.remove(node);
-    else active.error = `${node} did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`;
   }
 
   /** A log-based protocol evicts the members that are unreachable when another node joins. */
@@ -132,13 +133,10 @@ export class MemberRestoration implements Restorer {
       if (yield* this.#retryAfterOutages(() => join(CONFIRM_TIMEOUT_MS))) return;
       yield* members.leave(node);
     }
-    if (!(yield* this.#retryAfterOutages(join)))
-      this.#giveUp(node, `did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`);
-  }
-
-  #giveUp(node: NodeName, problem: string): void {
+    if (yield* this.#retryAfterOutages(join)) return;
+    const problem = `did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
     this.missing.set(node, `${node} ${problem}`);
-    this.#site.members.reportMissing?.(node, problem);
+    members.reportMissing?.(node, problem);
   }
 
   /** Repeats a change whose failure an outage may have caused. */

@@ -18,19 +18,21 @@ import { linkSelection, nodeSelection } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
 import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
 import type { Link, Selector } from '../selection.ts';
-import { all, startWork, type Work } from '../work.ts';
+import { all, fromSync, startWork, type Work } from '../work.ts';
 import { JOIN_TIMEOUT_MS } from './member-restoration.ts';
 
 type Change = (active: ActiveFault, site: FaultSite, restorer: Restorer) => Work<void>;
 
 /** The interval between the requests of one fault. A change that cannot commit is still pending at the next one. */
 const REQUEST_INTERVAL_MS = 20;
+/** The removal of a dead node needs no election, because its replacement has just joined. */
+const DEAD_LEAVE_TIMEOUT_MS = 2_000;
 
 const SHAPES: Readonly<Record<string, Change>> = {
   join: withEpochs(join),
   leave: withEpochs(leave),
   replace: withEpochs(replace),
-  remove,
+  remove: (...args) => fromSync(() => remove(...args)),
   add,
 };
 
@@ -54,16 +56,11 @@ export const member: FaultKindSpec = {
   colors: ['#2f57d6', '#90aaff'],
   costs: (shape) =>
     shape === 'replace' ? 'memory' : shape === 'leave' || shape === 'remove' ? 'place' : 'nothing',
-  proof: { joined: 1, left: 1, replaced: 1 },
+  proof: { joined: 1, left: 1, replaced: 1, emptied: 1 },
   *begin(active, site, { restorer }) {
-    const change = SHAPES[active.fault.shape];
-    if (change === undefined)
-      throw new Error(`this runtime does not support "member:${active.fault.shape}"`);
-    // A restoration must not run into a later change. Only `remove` and `add` can become part of one that has not begun.
-    yield* restorer.awaitIdle(change !== remove && change !== add);
-    // Each further node that does not return would bring the cluster closer to losing its quorum.
-    if (restorer.missing.size === 0) yield* change(active, site, restorer);
-    else active.details = [`skipped, because ${[...restorer.missing.values()].join(' and ')}`];
+    const work = begin(active, site, restorer);
+    // The built-in store orders concurrent requests by itself, and waiting would change its existing seeds.
+    yield* (yield* site.members.describe()).isBuiltIn ? work : restorer.exclusively(work);
   },
   shapes: {
     join: { draw: () => nodeSelection([]) },
@@ -81,6 +78,15 @@ export const member: FaultKindSpec = {
   },
 };
 
+function* begin(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
+  const { shape } = active.fault;
+  const change = SHAPES[shape];
+  if (change === undefined) throw new Error(`this runtime does not support "member:${shape}"`);
+  // Each further node that does not return would bring the cluster closer to losing its quorum.
+  if (restorer.missing.size === 0) yield* change(active, site, restorer);
+  else active.details = [`skipped, because ${[...restorer.missing.values()].join(' and ')}`];
+}
+
 function withEpochs(change: Change): Change {
   return function* (active, site, restorer) {
     active.counters['epochBefore'] = (yield* site.members.view()).epoch;
@@ -94,9 +100,8 @@ function withEpochs(change: Change): Change {
   };
 }
 
-function* remove(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
+function remove(active: ActiveFault, site: FaultSite, restorer: Restorer): void {
   const { removed } = restorer;
-  const { returnsEmpty } = yield* site.members.describe();
   // Every request may succeed, so one of the original members must never be named.
   for (const node of active.nodes)
     if (restorer.listRemaining().some((each) => each !== node) && !removed.has(node))
@@ -116,9 +121,8 @@ function* remove(active: ActiveFault, site: FaultSite, restorer: Restorer): Work
   const awaitRequests = startWork(requestAll());
   active.undo = function* () {
     yield* awaitRequests();
-    const returned = yield* restore(active, restorer, nodes);
-    // A node that returns empty has left, even if the request was refused.
-    active.counters['left'] = new Set([...left, ...(returnsEmpty ? returned : [])]).size;
+    yield* restore(active, restorer, nodes);
+    active.counters['left'] = left.size;
   };
 }
 
@@ -161,23 +165,30 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
     throw error;
   }
   active.nodes = [oldNode, name];
-  const replaced = (yield* site.members.join(name)) && (yield* evict(site, oldNode, name));
+  const replaced = (yield* site.members.join(name)) && (yield* evict(active, site));
   active.counters['replaced'] = replaced ? 1 : 0;
   active.undo = function* () {
-    if (!returnsEmpty) yield* site.start(oldNode);
+    if (!replaced || !returnsEmpty) yield* site.start(oldNode);
     yield* rejoin(active, site, restorer, [oldNode], replaced ? [oldNode] : []);
     yield* removeTemporaryNode(active, site, name);
   };
 }
 
 /** Removes a dead node, unless the system evicts it by itself. */
-function* evict({ members }: FaultSite, deadNode: NodeName, newNode: NodeName): Work<boolean> {
+function* evict(active: ActiveFault, site: FaultSite): Work<boolean> {
+  const { members } = site;
+  const [deadNode, newNode] = active.nodes as [NodeName, NodeName];
   if (yield* members.has(deadNode, false)) return true;
-  // A log-based protocol of the built-in store evicts an unresponsive member only when another node asks to join.
-  const isRequested = (yield* members.describe()).isBuiltIn
-    ? (yield* members.leave(newNode)) && (yield* members.join(newNode))
-    : yield* members.leave(deadNode);
-  return isRequested && (yield* members.has(deadNode, false));
+  if ((yield* members.describe()).isBuiltIn) {
+    // A log-based protocol evicts an unresponsive member only when another node asks to join.
+    if (!(yield* members.leave(newNode)) || !(yield* members.join(newNode))) return false;
+  } else if (!(yield* members.leave(deadNode, DEAD_LEAVE_TIMEOUT_MS))) {
+    // Some targets send the request to the leaving node itself.
+    active.down = [];
+    yield* site.start(deadNode);
+    if (!(yield* members.leave(deadNode))) return false;
+  }
+  return yield* members.has(deadNode, false);
 }
 
 /** Readmits nodes, of which those in `left` are known to have been removed. */
@@ -190,7 +201,7 @@ function* rejoin(
 ): Work<void> {
   if (!(yield* members.describe()).isBuiltIn) {
     for (const node of nodes) restorer.removed.set(node, left.includes(node));
-    return void (yield* restore(active, restorer, nodes));
+    return yield* restore(active, restorer, nodes);
   }
   // A replica of the built-in store repeats its request through any outage.
   const joined = yield* all(nodes.map((node) => members.join(node)));
@@ -200,17 +211,14 @@ function* rejoin(
     active.error = `${missing.join(' ')} did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
 }
 
-/** Restores all members, and yields those of `nodes` that have returned. */
-function* restore(
-  active: ActiveFault,
-  restorer: Restorer,
-  nodes: readonly NodeName[],
-): Work<NodeName[]> {
+/** Restores all members, and reports on the fault's own nodes. */
+function* restore(active: ActiveFault, restorer: Restorer, nodes: readonly NodeName[]): Work<void> {
   yield* restorer.restore();
   const problems = nodes.flatMap((node) => restorer.missing.get(node) ?? []);
   active.counters['returned'] = nodes.length - problems.length;
+  const emptied = nodes.filter((node) => restorer.emptied.has(node)).length;
+  if (emptied > 0) active.counters['emptied'] = emptied;
   if (problems.length > 0) active.error = problems.join(', and ');
-  return nodes.filter((node) => !restorer.missing.has(node));
 }
 
 /**
