@@ -34,3 +34,14 @@ test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () 
   expect(measureRate(runs)).toBeGreaterThan(0.65);
   expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.5);
 });
+
+test.each(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots'))(
+  'a plain run finds $bug in half of its seeds (nightly)',
+  { timeout: 300_000 },
+  async (bug) => {
+    let found = 0;
+    for (let seed = 101; seed <= 116 && found < 8; seed++)
+      if ((await runBlind(bug, seed, SIM)).valid === false) found++;
+    expect(found).toBe(8);
+  },
+);

@@ -10,6 +10,7 @@ import { abd } from '../protocols/abd/abd.ts';
 import type { BugInfo } from '../protocols/bug-info.ts';
 import { hermesModel } from '../protocols/hermes/model.ts';
 import { hermes } from '../protocols/hermes/hermes.ts';
+import { RAFT_BUGS } from '../protocols/raft/bugs.ts';
 import type { DetectionResults } from './detect-bug.ts';
 import { findBugExamples } from './bug-examples.ts';
 import { listBugs } from './bug-list.ts';
@@ -78,3 +79,12 @@ test('a log that is not synced at recovery is detected in simulation, by the cli
   const limits = { seeds: 200, seconds: 80, invariants: false };
   expect(await detectBySimulation(bug, limits)).toMatchObject({ broke: 'nonlinearizable' });
 });
+
+test.each(RAFT_BUGS.filter(({ needsMoves, options }) => needsMoves || options !== undefined))(
+  '$id $name is detected with its own flags, by the clients alone (nightly)',
+  { timeout: 150_000 },
+  async (bug) => {
+    const limits = { seeds: 30, seconds: 140, invariants: false };
+    expect(await detectBySimulation(bug, limits)).toMatchObject({ broke: 'nonlinearizable' });
+  },
+);

@@ -78,7 +78,8 @@ export async function detectBySimulation(
 }
 
 /** Builds a request for short runs with all fault types, unless the bug requires other settings. */
-export function simulatedRequest({ name, sim }: BugInfo): PlanRequest {
+export function simulatedRequest({ name, sim, needsMoves }: BugInfo): PlanRequest {
+  if (needsMoves) return { bugs: [name], runtime: 'sim' };
   const { nemesis = 'swarm', ...needs } = sim ?? {};
   return {
     concurrency: '10',

@@ -107,6 +107,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     anomaly: 'a partitioned leader shrinks its quorum, and the writes that it completes are lost',
     smallest: '3 nodes, 2 removals, 1 write, 1 leader change',
     explore: NO_RECONFIGURATION,
+    needsMoves: true,
   },
   {
     name: 'snapshot-omits-members',
@@ -115,6 +116,7 @@ export const RAFT_BUGS: readonly BugInfo[] = [
     anomaly: 'majorities of the initial and the current configuration elect two leaders',
     smallest: '3 nodes, 2 configuration changes, 2 restarts from a snapshot',
     explore: NO_RECONFIGURATION,
+    needsMoves: true,
     options: FREQUENT_SNAPSHOTS,
   },
   {
