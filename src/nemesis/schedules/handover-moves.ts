@@ -99,10 +99,14 @@ export function drawRound(random: Random, sequences: readonly MoveSequence[]): s
   return random.shuffle(listPossible(sequences, SEQUENCES));
 }
 
-/** Appends the possible membership changes to one or more rounds, and leaves out repetitions to make time for them. */
+/**
+ * Appends the possible membership changes to one or more rounds, and leaves out repetitions to make time for them. The
+ * first change may miss the leader, so with `repeatsFirst` it also precedes the rounds.
+ */
 export function addMemberChanges(
   names: readonly string[],
   sequences: readonly MoveSequence[],
+  repeatsFirst = false,
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
@@ -115,7 +119,7 @@ export function addMemberChanges(
     kept.splice(i, 1);
     spare -= length;
   }
-  return [...kept, BEFORE_MEMBERS, ...changes];
+  return [...changes.slice(0, repeatsFirst ? 1 : 0), ...kept, BEFORE_MEMBERS, ...changes];
 }
 
 export function listMoves(names: readonly string[]): Move[] {

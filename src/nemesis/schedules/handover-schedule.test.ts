@@ -226,6 +226,8 @@ describe('the membership', () => {
     for (const [i, { handovers, sequences, coverage }] of [...drawSchedules(20, twice)].entries()) {
       expect(coverage!.handovers).toBeLessThan(unchanged[i]!.coverage!.handovers);
       const required = handovers.slice(0, coverage!.handovers);
+      const isRemoval = ({ handover }: Fault) => handover!.completes?.startsWith('removals');
+      expect(required.filter(isRemoval)).toHaveLength(2);
       expect(new Set(required.flatMap(({ handover }) => handover!.completes ?? []))).toEqual(
         new Set(sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name))),
       );

@@ -267,7 +267,7 @@ function drawRequiredMoves(
   const names = drawRound(random, sequences);
   const count = Math.floor(((rounds ?? 0) * ROUND_MOVES) / listMoves(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
-  return listMoves(addMemberChanges(names, sequences));
+  return listMoves(addMemberChanges(names, sequences, (rounds ?? 1) > 1));
 }
 
 function describeMove(
@@ -290,12 +290,11 @@ function describeMove(
     holdNs: toNs(HOLD_FAILOVERS),
     ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
     ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
-    ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS) }),
+    ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
     // The updates let the changes commit, and then move them from the log into a snapshot.
     ...(move.changes === 'replace' && {
       updates: MAX_UPDATES,
       updatesNs: toNs(COMMIT_FAILOVERS),
-      maxNs: toNs(MAX_FAILOVERS),
     }),
     ...(move.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
     ...given({ floods: move.floods, completes: move.completes }),
