@@ -116,7 +116,7 @@ test('repeats a simulated run exactly and shrinks it to a few steps', async () =
 test('shrinks a simulated run whose read follows the response to a write at the same instant', async () => {
   const store = ['--store', join(dir, 'instant')];
   const bug = ['--runtime', 'sim', '--protocol', 'raft', '--bug', 'read-from-leader'];
-  const flags = ['--nodes', '3', '--ops', '200', '--seed', '2', '--stop-on-violation'];
+  const flags = ['--nodes', '3', '--ops', '200', '--seed', '7', '--stop-on-violation'];
   const run = await hermes('fuzz', ...bug, ...flags, '--no-report', ...store);
   // A change of the default schedule may require another seed.
   expect(run.stdout).toMatch(/(\d+\.\d{3}) +ok .*\n +\1 +read /);
