@@ -83,6 +83,10 @@ const GOAL_HANDOVERS = 6;
 /** A handover needs about this many operations, and this share of all operations are acknowledged updates. */
 const OPS_PER_HANDOVER = 40;
 const UPDATE_SHARE = 0.05;
+/** The faults continue until this share of the operations that the user has asked for have begun. */
+const OPS_SHARE = 0.91;
+/** A smaller load hardly falls behind, and needs its operations for updates instead of further reads. */
+const MIN_AWAITED_OPS = 1000;
 /** The limit of a run that ends by coverage allows for this many failovers per handover. */
 const LIMIT_FAILOVERS = 4;
 const MIN_LIMIT_NS = 60e9;
@@ -306,13 +310,16 @@ function planCoverage(
   goal: number,
   fromNs: number,
   minNs: number,
-  { failoverNs, dynamicQuorum, ops = Infinity }: HandoverOptions,
+  { failoverNs, dynamicQuorum, steersLoad, ops = Infinity }: HandoverOptions,
 ): CoverageGoal {
   const handovers = Math.min(goal, Math.ceil(ops / OPS_PER_HANDOVER));
   const allowedNs = handovers * (LIMIT_FAILOVERS * failoverNs + (dynamicQuorum ? RESTART_NS : 0));
   return {
     handovers,
     updates: Math.min(GOAL_UPDATES, Math.floor(ops * UPDATE_SHARE)),
+    ...(steersLoad &&
+      ops >= MIN_AWAITED_OPS &&
+      ops < Infinity && { ops: Math.floor(ops * OPS_SHARE) }),
     minNs,
     limitNs: Math.round(Math.max(MIN_LIMIT_NS, 2 * minNs, fromNs + allowedNs)),
     handoverNs: failoverNs,

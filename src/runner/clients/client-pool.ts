@@ -63,6 +63,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly endNs: number;
   /** If set, `endNs` is only the expected end, and the load follows this estimate. */
   readonly estimate?: Estimate | undefined;
+  /** Whether the pacing `handovers` must spend nearly all operations during the faults. */
+  readonly catchesUp?: boolean;
   readonly random: Random;
   /** If `operations` is set, exactly these operations run, in time order, and the workload and pacing are ignored. */
   readonly operations?: readonly PlannedOperation[] | undefined;

@@ -34,6 +34,8 @@ export interface HandoverLoadOptions {
   readonly estimate?: Estimate | undefined;
   /** If set, a burst has all its writers, on up to this many keys. Older plans lack it. */
   readonly burstKeys?: number | undefined;
+  /** Whether nearly all operations must be spent during the faults, as reads if the bursts are too slow. */
+  readonly catchesUp?: boolean;
   readonly timeoutNs: number;
   readonly countRemaining: () => number;
   /** Returns the operation that the workload chooses. */
@@ -59,6 +61,8 @@ const BURST_NS = 200 * MS;
 /** The shares of the run's operations that a burst needs to start, and that reads may take ahead of their time. */
 const BURST_SHARE = 0.03;
 const RESERVE_SHARE = 0.05;
+/** A load that catches up may be behind by this share of its remaining operations, which later bursts can still use. */
+const SAVED_SHARE = 0.3;
 /** The operations are spent earlier than evenly, because outages leave few chances to spend them. */
 const PACE_EXPONENT = 0.45;
 const MAX_HOT_KEYS = 3;
@@ -229,7 +233,8 @@ export class HandoverLoad implements Pacer {
     if (this.#isFinishing) return 1;
     const share = estimate?.().share ?? Math.min(1, (system.nowNs() - this.#startNs) / lengthNs);
     const due = share ** PACE_EXPONENT;
-    return (1 - 2 * RESERVE_SHARE) * due - (ops - countRemaining()) / ops;
+    const reserve = (this.#options.catchesUp ? 1 : 2) * RESERVE_SHARE;
+    return (1 - reserve) * due - (ops - countRemaining()) / ops;
   }
 
   #dispatch(): void {
@@ -244,6 +249,25 @@ export class HandoverLoad implements Pacer {
     const mayProbe = this.#burst.size === 0 && this.#handover?.updates !== 0;
     if (mayProbe && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
     for (const worker of this.#burst) if (worker.idle) this.#submit(worker, this.#generate(worker));
+    if (this.#isBehind(credit)) this.#catchUp(connected, nowNs);
+  }
+
+  #isBehind(credit: number): boolean {
+    const { catchesUp = false, ops, countRemaining } = this.#options;
+    return catchesUp && credit > Math.max(2 * BURST_SHARE, (SAVED_SHARE * countRemaining()) / ops);
+  }
+
+  /** A few clients cannot keep the pace with updates, because those are slow and may be sent only during a part of the handovers. */
+  #catchUp(connected: readonly NodeClients[], nowNs: number): void {
+    // A read may lengthen the log, which a flood must not, and it is wasted during an outage.
+    if (this.#awaitsUpdate || this.#handover?.floods || this.#written.length === 0) return;
+    // One writer of each node stays free for the first update of the next handover.
+    const workers = connected
+      .filter(({ retryNs }) => nowNs >= retryNs)
+      .flatMap(({ readers, writers }) => [...readers, ...writers.slice(1)]);
+    for (const worker of workers)
+      if (worker.idle)
+        this.#submit(worker, { f: 'read', key: worker.random.pick(this.#written), value: null });
   }
 
   /** Returns the nodes that get the updates, which are the connected ones, or only their leader if that is known. */

@@ -1,6 +1,7 @@
 /** Runs that end by coverage, in virtual time. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import { numberFaults } from '../../nemesis/fault.ts';
 import {
   buildHandoverSchedule,
@@ -90,6 +91,33 @@ test.each([
     expect(result.problems).toEqual([]);
   },
 );
+
+/** Returns the share of the operations that six clients begin during the faults. */
+async function measureShare(ops: number, hasGoal: boolean): Promise<number> {
+  const plan = planFor({ ops }, { ops, data: 'memory', steersLoad: hasGoal });
+  const { invoked, endNs } = await run({ ...plan, clients: { ...plan.clients, count: 6 } }, 200e6);
+  return invoked.filter(({ time }) => time < endNs).length / ops;
+}
+
+test('the handovers continue until nine tenths of the operations have begun', async () => {
+  expect(await measureShare(2000, false)).toBeLessThan(0.6);
+  expect(await measureShare(2000, true)).toBeGreaterThan(0.9);
+});
+
+test('a load that is far behind adds reads', async () => {
+  expect(await measureShare(4000, true)).toBeGreaterThan(1.1 * (await measureShare(4000, false)));
+});
+
+test.each([
+  [400, true],
+  [500, false],
+  [1000, true],
+])('with %i of 1,000 operations, the coverage is reached: %s', (invoked, isReached) => {
+  const goal = { handovers: 0, updates: 0, ops: 1000, minNs: 0, limitNs: 1e9, handoverNs: 1e9 };
+  const coverage = new Coverage(goal, [], () => 0);
+  for (let i = 0; i < invoked; i++) coverage.observe({ type: 'invoke' } as HistoryEvent, 'read');
+  expect(coverage.isReached).toBe(isReached);
+});
 
 test('a pass is weak if the limit leaves a sequence untried', async () => {
   const plan = planFor();

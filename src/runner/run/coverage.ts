@@ -34,6 +34,7 @@ export class Coverage {
   #handovers = 0;
   #lastEndNs: number;
   #updates = 0;
+  #invoked = 0;
   #share = 0;
   #measuredNs = 0;
 
@@ -45,8 +46,11 @@ export class Coverage {
   }
 
   get isReached(): boolean {
-    const { handovers, updates, minNs } = this.#goal;
-    return this.#handovers >= handovers && this.#updates >= updates && this.#nowNs() >= minNs;
+    const { handovers, updates, minNs, ops = 0 } = this.#goal;
+    // The faults do not wait for a load that is so slow that they would last more than twice as long.
+    const awaitsOps = this.#invoked < ops && this.#invoked >= ops / 2;
+    const hasLoad = this.#updates >= updates && !awaitsOps;
+    return this.#handovers >= handovers && hasLoad && this.#nowNs() >= minNs;
   }
 
   onFaultStart(): void {
@@ -59,6 +63,7 @@ export class Coverage {
   }
 
   observe({ type }: HistoryEvent, access: Access): void {
+    if (type === 'invoke') this.#invoked += 1;
     if (this.#hasBegun && type === 'ok' && access === 'update') this.#updates += 1;
   }
 
@@ -84,6 +89,7 @@ export class Coverage {
     return progress;
   }
 
+  /** The operations do not count, because a load that is behind would then slow down instead of catching up. */
   #estimateLeftNs(nowNs: number): number {
     const { handovers, updates, minNs, handoverNs, limitNs } = this.#goal;
     const spentNs = this.#lastEndNs - this.#fromNs;

@@ -92,6 +92,7 @@ export class Load {
       minOps: plan.operations === undefined ? plan.minOps : undefined,
       endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : scheduleEndNs(plan.faults),
       estimate: plan.coverage && options.estimate,
+      catchesUp: plan.coverage?.ops !== undefined,
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => this.#take(event, invocation),
     });
