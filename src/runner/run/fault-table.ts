@@ -4,6 +4,9 @@ import { type FaultState, isActive } from './fault-state.ts';
 export class FaultTable {
   /** All faults, in their planned order. */
   readonly entries: FaultState[] = [];
+  /** The faults that have started, in that order, and those of them that damage files. */
+  readonly started: FaultState[] = [];
+  readonly corruptions: FaultState[] = [];
   #current: readonly FaultState[] = [];
   /** The entries without the finished ones at their end, so that a search from there stops early. */
   readonly #unfinished: FaultState[] = [];
@@ -16,6 +19,12 @@ export class FaultTable {
   add(entry: FaultState): void {
     this.entries.push(entry);
     this.#unfinished.push(entry);
+  }
+
+  start(entry: FaultState): void {
+    this.started.push(entry);
+    if (entry.fault.kind === 'corrupt') this.corruptions.push(entry);
+    this.track(entry);
   }
 
   /** Adds a fault to the current ones. */
