@@ -238,7 +238,10 @@ export function describeHandovers({ handovers, fixedLeader }: Results): string |
 }
 
 export function describeFinalTour({ finalTour }: Results): string | undefined {
-  return finalTour && `${finalTour.served} of ${finalTour.partitions} majorities served every key`;
+  return (
+    finalTour &&
+    `${finalTour.served} of ${plural(finalTour.partitions, 'majority', 'majorities')} served every key`
+  );
 }
 
 export function describeUntested({
