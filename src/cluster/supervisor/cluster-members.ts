@@ -118,11 +118,11 @@ export class ClusterMembers implements Members {
     return fromPromise(async () => {
       const absence = this.#markAbsent(node);
       await this.#cancelRequests(absence);
-      absence.isOut = await this.#retry(absence, timeoutMs, (signal) =>
+      const hasLeft = await this.#retry(absence, timeoutMs, (signal) =>
         this.#leave(node, absence, signal),
       );
-      if (!absence.isOut) absence.hasOpenRequest = true;
-      return absence.isOut;
+      if (!hasLeft) absence.hasOpenRequest = true;
+      return hasLeft;
     });
   }
 
@@ -223,6 +223,7 @@ export class ClusterMembers implements Members {
     const { infos } = this.#context.cluster;
     const via = recipient === undefined ? undefined : findNode(infos, recipient);
     await changes.leave(findNode(infos, node), signal, via);
+    absence.isOut = true;
     if (this.#traits?.isBuiltIn === false)
       absence.exitsUntilMs = performance.now() + LATE_REQUEST_MS;
     return true;
