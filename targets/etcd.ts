@@ -4,7 +4,6 @@ import {
   type Knobs,
   type Mode,
   type NodeInfo,
-  type NodePlace,
   type Op,
   type Program,
   type StartOptions,
@@ -24,6 +23,7 @@ import {
 } from './etcd/client.ts';
 import { etcdSetting } from './etcd/flags.ts';
 import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
+import { findLeader, findPlace, getUrl, members } from './etcd/members.ts';
 import { EtcdWatch } from './etcd/watch.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 
@@ -77,9 +77,11 @@ function etcd(mode: string): Target {
     ports: ['peer'],
     monotonicJumps: true,
     knobs,
+    members,
+    leader: findLeader,
     program,
     async settled(nodes) {
-      if ((await leader(nodes, {})) === undefined) throw new Error('there is no leader');
+      if ((await findLeader(nodes)) === undefined) throw new Error('there is no leader');
     },
   };
 }
@@ -157,23 +159,28 @@ function knobs(version: string | undefined): Knobs {
   };
 }
 
-function program(node: NodeInfo, { version }: StartOptions): Program {
+function program(node: NodeInfo, { version, joining }: StartOptions): Program {
   const env = { [etcdSetting(PROGRESS_INTERVAL, version)]: '1s' };
-  return { command: 'etcd', args: buildFlags(node), env, notAsRoot: true };
+  return { command: 'etcd', args: buildFlags(node, joining), env, notAsRoot: true };
 }
 
-function buildFlags({ name, run, dataDir, places = [] }: NodeInfo): readonly string[] {
-  const url = ({ host, ports }: NodePlace, port: string): string => `http://${host}:${ports[port]}`;
-  const self = places.find((node) => node.name === name) as NodePlace;
+function buildFlags(node: NodeInfo, joining: StartOptions['joining']): readonly string[] {
+  const { name, run, dataDir, places = [] } = node;
+  const self = findPlace(node);
+  // A joining node exits unless this list equals that of the cluster.
+  const cluster = places.filter((place) => joining?.members.includes(place.name) ?? true);
   const flags = {
     name,
     'data-dir': `${dataDir}/etcd`,
-    'listen-client-urls': url(self, 'client'),
-    'advertise-client-urls': url(self, 'client'),
-    'listen-peer-urls': url(self, 'peer'),
-    'initial-advertise-peer-urls': url(self, 'peer'),
-    'initial-cluster': places.map((each) => `${each.name}=${url(each, 'peer')}`).join(','),
+    'listen-client-urls': getUrl(self, 'client'),
+    'advertise-client-urls': getUrl(self, 'client'),
+    'listen-peer-urls': getUrl(self, 'peer'),
+    'initial-advertise-peer-urls': getUrl(self, 'peer'),
+    'initial-cluster': cluster.map((each) => `${each.name}=${getUrl(each, 'peer')}`).join(','),
     'initial-cluster-token': run,
+    ...(joining && { 'initial-cluster-state': 'existing' }),
+    // The check protects only availability. It rejects every change until the members have been connected for 5 s.
+    'strict-reconfig-check': false,
     logger: 'zap',
   };
   return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);

@@ -22,6 +22,14 @@ export interface EtcdResponse {
   readonly header?: { readonly member_id: string; readonly revision: string };
   readonly deleted?: string;
   readonly ID?: string;
+  readonly member?: EtcdMember;
+  readonly members?: readonly EtcdMember[];
+}
+
+export interface EtcdMember {
+  readonly ID: string;
+  readonly peerURLs: readonly string[];
+  readonly isLearner?: boolean;
 }
 
 interface KeyValue {
@@ -157,15 +165,23 @@ export function call(
 export async function readFreeQuota(
   node: NodeInfo,
   signal: AbortSignal,
-  { tls }: Access,
+  access: Access,
 ): Promise<number | undefined> {
+  const metric = await readMetrics(node, signal, access);
+  const quota = metric('etcd_server_quota_backend_bytes');
+  return quota > 0 ? quota - metric('etcd_mvcc_db_total_size_in_bytes') : undefined;
+}
+
+/** Returns a function that looks up a metric of the member. A missing one is 0. */
+export async function readMetrics(
+  node: NodeInfo,
+  signal: AbortSignal,
+  { tls }: Access = {},
+): Promise<(name: string) => number> {
   const http = new HttpClient(node, tls);
   const response = http.send({ method: 'GET', path: '/metrics', headers: {} }, signal);
   const metrics = await response.then(readBody).finally(() => http.close());
-  const metric = (name: string): number =>
-    Number(new RegExp(`^${name} (.+)`, 'm').exec(metrics)?.[1] ?? 0);
-  const quota = metric('etcd_server_quota_backend_bytes');
-  return quota > 0 ? quota - metric('etcd_mvcc_db_total_size_in_bytes') : undefined;
+  return (name) => Number(new RegExp(`^${name} (.+)`, 'm').exec(metrics)?.[1] ?? 0);
 }
 
 function errorMessage(body: string): string | undefined {
