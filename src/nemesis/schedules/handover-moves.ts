@@ -63,14 +63,18 @@ const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
  * new members is then cut off from a majority of the old ones, in which only the shared node knows of the changes.
  */
 const MEMBER_SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
-  'removals by a deposed leader': [{ changes: 'shrink', keepsRunning: true, floods: true }],
+  // The first move keeps the leader and reconnects its predecessor, so that only one node can accept the requests.
+  'removals by a deposed leader': [
+    { swingsBack: true, keepsRunning: true },
+    { changes: 'shrink', keepsRunning: true, floods: true },
+  ],
   'replacement of a member': [{ changes: 'replace', keepsRunning: true }],
   'crash after a membership change': [{ crashesShared: true, keepsRunning: true }],
 };
-/** This sequence keeps its leader, so the handover after it is the most likely one to cut off a leader. */
+/** The leader of this sequence stays in the next majority, which saves the membership changes an election. */
 const BEFORE_MEMBERS = 'new followers';
 /** The membership changes replace up to this many moves of sequences that a run repeats. */
-const REPLACED_MOVES = 6;
+const REPLACED_MOVES = 8;
 
 export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;
 
@@ -110,7 +114,7 @@ export function addMemberChanges(
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
-  const kept = names.toSpliced(names.lastIndexOf(BEFORE_MEMBERS), 1);
+  const kept = [...names];
   const isRepeated = (name: string, i: number): boolean => kept.indexOf(name) < i;
   for (let i = kept.length - 1, spare = REPLACED_MOVES; i >= 0; i--) {
     const name = kept[i] as string;
@@ -119,7 +123,8 @@ export function addMemberChanges(
     kept.splice(i, 1);
     spare -= length;
   }
-  return [...changes.slice(0, repeatsFirst ? 1 : 0), ...kept, BEFORE_MEMBERS, ...changes];
+  const others = kept.toSpliced(kept.lastIndexOf(BEFORE_MEMBERS), 1);
+  return [...changes.slice(0, repeatsFirst ? 1 : 0), ...others, BEFORE_MEMBERS, ...changes];
 }
 
 export function listMoves(names: readonly string[]): Move[] {
