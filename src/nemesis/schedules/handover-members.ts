@@ -7,10 +7,12 @@ import type { Link, Selection } from '../selection.ts';
 import type { Move, Sides } from './handover-moves.ts';
 
 /** A change whose `atNs` is relative to the start of its handover. */
-type Change = Omit<Fault, 'id' | 'forNs'>;
+type Change = Omit<Fault, 'id' | 'forNs'> & Pick<Selection, 'forNs'>;
 
 /** Any delay makes a request wait until the partition is in force. */
 const AFTER_CUT_NS = 1e6;
+/** Healing waits for the network in any case, so a longer time would only slow down the retry of refused requests. */
+const REQUESTS_NS = 1e9;
 /** The time for which the load runs on a membership that a single change has produced. */
 const SINGLE_CHANGE_NS = 300e6;
 
@@ -56,5 +58,11 @@ export function drawSingleChanges(
 /** The schedule does not know which of the recipients leads, so each gets every request. */
 function requestRemovals(recipients: readonly NodeName[], members: readonly NodeName[]): Change {
   const links = members.flatMap((member) => recipients.map((to): Link => [to, member]));
-  return { ...linkSelection(links, members), kind: 'member', shape: 'remove', atNs: AFTER_CUT_NS };
+  return {
+    ...linkSelection(links, members),
+    kind: 'member',
+    shape: 'remove',
+    atNs: AFTER_CUT_NS,
+    forNs: REQUESTS_NS,
+  };
 }
