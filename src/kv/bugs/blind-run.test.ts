@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { cases, selectVariants } from '../../base/cases.case.ts';
 import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { type BlindBug, listBlindBugs, runBlind } from './blind-run.case.ts';
 
@@ -17,7 +18,7 @@ test('a plain run hands the majority over, and finds a node that acknowledges be
 });
 
 test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, async (protocol) => {
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 1; seed <= cases(5, 1); seed++) {
     const { problem, handovers } = await runBlind({ protocol }, seed, SIM);
     expect(problem).toBeUndefined();
     expect(handovers).toBeGreaterThan(0);
@@ -28,15 +29,15 @@ test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, asyn
 test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
   for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))
-    for (const seed of [1, 2])
+    for (const seed of selectVariants([1, 2]))
       runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
   const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;
   expect(measureRate(runs)).toBeGreaterThan(0.65);
   expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.5);
 });
 
-test.each(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots'))(
-  'a plain run finds $bug in half of its seeds (nightly)',
+test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots')))(
+  'a plain run finds $bug in half of its seeds',
   { timeout: 300_000 },
   async (bug) => {
     let found = 0;

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { selectVariants } from '../../base/cases.case.ts';
 import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
 import { abd } from '../protocols/abd/abd.ts';
@@ -80,8 +81,12 @@ test('a log that is not synced at recovery is detected in simulation, by the cli
   expect(await detectBySimulation(bug, limits)).toMatchObject({ broke: 'nonlinearizable' });
 });
 
-test.each(RAFT_BUGS.filter(({ needsMoves, options }) => needsMoves || options !== undefined))(
-  '$id $name is detected with its own flags, by the clients alone (nightly)',
+test.each(
+  selectVariants(
+    RAFT_BUGS.filter(({ needsMoves, options }) => needsMoves || options !== undefined),
+  ),
+)(
+  '$id $name is detected with its own flags, by the clients alone',
   { timeout: 150_000 },
   async (bug) => {
     const limits = { seeds: 30, seconds: 140, invariants: false };
