@@ -35,7 +35,11 @@ function listCapabilities(): Record<string, Capabilities> {
     'Store in `netns` or `docker`': computeCapabilities(store, 'proxy', isolated),
     'Target in `process`': computeCapabilities(etcd, 'direct', MACHINE),
     'Target in `netns` or `docker`, or Compose': computeCapabilities(etcd, 'direct', isolated),
-    Kubernetes: computeCapabilities(etcd, 'direct', { ...PACKETS, hasControllers: true }),
+    Kubernetes: computeCapabilities(etcd, 'direct', {
+      ...PACKETS,
+      hasControllers: true,
+      limits: { member: 'the pods are fixed' },
+    }),
   };
 }
 
