@@ -189,9 +189,9 @@ export default defineConfig(({ mode }) => {
             name: 'cluster',
             include: cluster,
             ...CLUSTER,
-            // Real processes depend on real time, so they run after the unit tests, which use every core.
-            sequence: { groupOrder: 1 },
-            maxWorkers: CLUSTER_WORKERS,
+            // Real processes depend on real time, so they run after the unit tests. The smoke test alone runs beside them.
+            sequence: { groupOrder: mode === 'quick' ? 0 : 1 },
+            maxWorkers: mode === 'quick' ? UNIT.maxWorkers : CLUSTER_WORKERS,
           },
         },
         {

@@ -28,7 +28,7 @@ test('the stages of a part add up, and the files of a stage share its workers', 
 
 test('the record keeps unmeasured times, and drops the files that are quick or deleted', () => {
   const recorded = { LICENSE: [5, 9], 'README.md': [5, 0], deleted: [5, 5] } as const;
-  const measured = { 'README.md': 0.9, 'package.json': 2.6 };
+  const measured = { 'README.md': 0.4, 'package.json': 2.6 };
   expect(mergeTimes(recorded, measured, false)).toEqual({
     LICENSE: [5, 9],
     'package.json': [3, 0],

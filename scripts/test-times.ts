@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Reporter, TestModule } from 'vitest/node';
 
-/** The whole seconds that each file takes in CI and in full. A file that takes less than one in both is not listed. */
+/** The rounded seconds that each file takes in CI and in full. A file whose times are both 0 is not listed. */
 export type TestTimes = Readonly<Record<string, readonly [ci: number, full: number]>>;
 
 /** A file, and the stage of the run to which it belongs. Stages run one after another. */
@@ -50,7 +50,7 @@ export function mergeTimes(
   const times = { ...recorded };
   for (const [file, exact] of Object.entries(measured)) {
     const [ci, full] = times[file] ?? [0, 0];
-    const seconds = exact < 1 ? 0 : Math.round(exact);
+    const seconds = Math.round(exact);
     times[file] = isFull ? [ci, seconds] : [seconds, full];
   }
   const slow = Object.entries(times).filter(

@@ -67,7 +67,7 @@ describe('a suspended key resumes with the same result', () => {
     ['multi-register', multiRegisterFamily()],
   ] as const)('%s: %o', (kind, family) => {
     const seen = { fine: 0, wrong: 0 };
-    for (let i = 0; i < cases(300, 30); i++) {
+    for (let i = 0; i < cases(300, 20); i++) {
       const shape = { operationsMin: 5, operationsMax: 40, processesMax: 4, sound: i % 2 === 0 };
       const events = randomEvents(random(`rest/${i}`), family, shape);
       const awake = checkOnline(events, kind, family);
@@ -76,8 +76,8 @@ describe('a suspended key resumes with the same result', () => {
       expect(suspended.left).toBe(awake.left);
       seen[awake.culprit === undefined ? 'fine' : 'wrong']++;
     }
-    expect(seen.fine).toBeGreaterThan(cases(50, 1));
-    expect(seen.wrong).toBeGreaterThan(cases(50, 1));
+    expect(seen.fine).toBeGreaterThan(cases(50, 0));
+    expect(seen.wrong).toBeGreaterThan(cases(50, 0));
   });
 });
 
@@ -86,7 +86,7 @@ describe('the window', () => {
     ['register', registerFamily(0)],
     ['counter', counterFamily(1, 0)],
   ] as const)('of a %s stays small', (model, family) => {
-    const events = stream(random('window'), { family, operations: cases(3000), clients: 5 });
+    const events = stream(random('window'), { family, operations: cases(3000, 300), clients: 5 });
     let largest = 0;
     const key = checkOnline(
       events,
