@@ -41,16 +41,18 @@ export function listChanges(
 
 /**
  * Returns a leave and a join that follow each other on a healed network. They are all that a system gets whose data or
- * quorum depends on its members.
+ * quorum depends on its members, or that has no failover.
  */
 export function drawSingleChanges(
   random: Random,
   replicas: readonly NodeName[],
+  fixedLeader = false,
 ): Omit<Fault, 'id' | 'atNs'>[] {
   const change = (shape: string, selection: Selection) =>
     ({ ...selection, kind: 'member', shape, forNs: SINGLE_CHANGE_NS }) as const;
+  const leaving = random.pick(replicas.slice(fixedLeader ? 1 : 0));
   return [
-    change('leave', nodeSelection([random.pick(replicas)], { survivors: replicas.length - 1 })),
+    change('leave', nodeSelection([leaving], { survivors: replicas.length - 1 })),
     change('join', nodeSelection([])),
   ];
 }

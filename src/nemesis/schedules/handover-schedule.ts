@@ -39,6 +39,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly dynamicQuorum?: boolean;
   /** Whether the membership changes during moves, or only by single changes while all nodes serve. */
   readonly membership?: 'moves' | 'single' | undefined;
+  /** Whether the system has no failover, so that its first node must remain a member. */
+  readonly fixedLeader?: boolean;
   /** Whether hermes chooses when the clients read and when they update. */
   readonly steersLoad?: boolean;
   /** Whether hermes can observe a node's writes without mounting its disk. */
@@ -146,7 +148,7 @@ export function buildHandoverSchedule(
   const hasTime = toNs - fromNs >= MIN_CHANGE_FAILOVERS * options.failoverNs;
   const preceding = [
     ...(options.membership === 'single' && hasTime
-      ? drawSingleChanges(random.split('members'), options.replicas)
+      ? drawSingleChanges(random.split('members'), options.replicas, options.fixedLeader)
       : []),
     ...companions.listPreceding(),
   ];

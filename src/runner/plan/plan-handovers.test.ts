@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
@@ -215,6 +216,18 @@ describe('the membership', () => {
     ],
   ])('stays as it is with %j and %j', async (flags, more) => {
     expect(await listChanges({ protocol: 'raft', ...flags }, more)).toEqual([]);
+  });
+
+  test('keeps the first node of a system without failover', async () => {
+    const system = join(import.meta.dirname, '../../cluster/member-store.case.ts');
+    const { request, context } = await prepareTest({ runtime: 'process', system });
+    const capabilities = fromKeys(FAULT_KINDS, () => true as const);
+    const named = Array.from({ length: 20 }, (_, seed) =>
+      makePlan(request, seed, { ...context, capabilities }),
+    ).flatMap(({ faults }) =>
+      faults.flatMap(({ kind, nodes }) => (kind === 'member' ? nodes : [])),
+    );
+    expect(new Set(named)).toEqual(new Set(['n2', 'n3']));
   });
 
   test('is not owed by a run whose time limit may come first', async () => {

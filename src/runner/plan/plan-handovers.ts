@@ -15,6 +15,7 @@ import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.
 import {
   type FaultPlanning,
   findMode,
+  findModeTarget,
   findDataLocation,
   hasDynamicQuorum,
   isLeaderOnly,
@@ -46,7 +47,8 @@ export function planHandovers(
   // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.
   const sparesNodes = declared === 'memory' ? isLeaderOnly(request, context) : dynamicQuorum;
   const data = sparesNodes ? undefined : declared;
-  const dependsOnMembers = declared === 'memory' || dynamicQuorum;
+  const fixedLeader = findModeTarget(request.mode, context).fixedLeader === true;
+  const dependsOnMembers = declared === 'memory' || dynamicQuorum || fixedLeader;
   const isPlain = request.nemesis === undefined;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
@@ -69,6 +71,7 @@ export function planHandovers(
         ? 'single'
         : 'moves'
       : undefined,
+    fixedLeader,
     steersLoad: canSteerLoad(request, context),
     seesWrites: seesDiskWrites(context),
     // At the highest rate, the load cannot wait for the faults.
