@@ -1,18 +1,23 @@
 /** A node of a custom target may exit when it is removed. */
 import { afterAll, expect, test } from 'vitest';
+import { selectVariants } from '../base/cases.case.ts';
 import { testDirectory } from '../history/directory.case.ts';
 import { usePrivateStateDirectory } from './lab.case.ts';
 import { changeMembers } from './member-faults.case.ts';
+import type { Behaviour } from './member-store.case.ts';
 
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 const dir = testDirectory();
 
-test('a node that exits after its removal is restarted and rejoins', async () => {
-  const results = await changeMembers(dir, ['exits'], { shape: 'leave' });
-  expect(results.valid).toBe(true);
-  expect(results.faults[0]?.counters).toMatchObject({ left: 1, returned: 1 });
-});
+test.for(selectVariants<Behaviour[]>([['fails', 'has-hooks'], ['exits'], ['terminates']]))(
+  'a node that %s after its removal is restarted and rejoins',
+  async (behaviour) => {
+    const results = await changeMembers(dir, behaviour, { shape: 'leave' });
+    expect(results.valid).toBe(true);
+    expect(results.faults[0]?.counters).toMatchObject({ left: 1, returned: 1 });
+  },
+);
 
 test('a node that dies on a signal after its removal has crashed', async () => {
   const results = await changeMembers(dir, ['aborts'], { shape: 'leave' });

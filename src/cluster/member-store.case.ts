@@ -11,6 +11,11 @@ export type Behaviour =
   /** The removed node exits shortly afterwards, with code 0 or on a signal. */
   | 'exits'
   | 'aborts'
+  /** The removed node exits with code 255, as after `exit(-1)`, or shuts itself down with SIGTERM. */
+  | 'fails'
+  | 'terminates'
+  /** The target has fault hooks, as the built-in store does. */
+  | 'has-hooks'
   /** The removed node exits at every later start, unless its directory is empty and it is told to join. */
   | 'needs-empty'
   /** The target declares `returnsEmpty`. */
@@ -49,6 +54,8 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
   const onRemoval = (): void => {
     if (has('needs-empty')) writeFileSync('removed', '');
     if (has('aborts')) process.kill(process.pid, 'SIGKILL');
+    if (has('terminates')) process.kill(process.pid, 'SIGTERM');
+    if (has('fails')) process.exit(-1);
     if (has('exits')) process.exit(0);
   };
   const handle = async (path: string, body: string): Promise<string> => {
@@ -90,6 +97,7 @@ const target: Target = {
     return { command: process.execPath, args, env: { BEHAVIOUR } };
   },
   ready: async (node, signal) => void (await send(`${locate(node)}/ready`, '', signal)),
+  ...(has('has-hooks') && { faults: { apply: async () => ({}), undo: async () => ({}) } }),
   members: {
     returnsEmpty: has('declares'),
     join: async (node, signal) =>

@@ -1,7 +1,7 @@
 /** Changes the membership of a real cluster through its target, and restarts the nodes that exit because of a change. */
+import { constants } from 'node:os';
 import { raceAbort } from '../../base/aborted.ts';
 import { describeError } from '../../base/client-error.ts';
-import { isThirdParty } from '../../base/deployment-facts.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
@@ -13,6 +13,7 @@ import type { Exit } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import type { SystemEvent } from '../system.ts';
 import type { MemberChanges, Target } from '../target.ts';
+import { getSpec, isReplica } from '../target/target-spec.ts';
 import type { Cluster } from './cluster.ts';
 import { fetchStatuses } from './fetch-statuses.ts';
 import { LATE_REQUEST_MS } from './program-faults.ts';
@@ -48,8 +49,11 @@ interface Absence {
 const RETRY_DELAY_MS = 100;
 /** A node that exits until the others have admitted it is started at most this often. */
 const RESTART_INTERVAL_MS = 300;
-/** A shell reports that a signal has ended its command by a code above this one. */
-const MAX_EXIT_CODE = 128;
+/** A shell reports a signal as this code plus the signal's number. Higher codes are ordinary, such as that of `exit(-1)`. */
+const SIGNAL_CODE = 128;
+const MAX_SIGNAL = 64;
+/** A server may shut itself down by sending these signals to its own process. */
+const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 /** `join` and `leave` are retried until they succeed. They yield false on timeout or when the cluster is stopping. */
 export class ClusterMembers implements Members {
@@ -68,16 +72,17 @@ export class ClusterMembers implements Members {
     return [...this.#absences.keys()];
   }
 
-  /** Returns whether a change of the membership explains an exit. It never explains a signal or a failed assertion. */
+  /** Returns whether a change of the membership explains an exit. It never explains a crash. */
   explainsExit(exit: Exit): boolean {
-    const { node, code } = exit;
+    const { node, code, signal } = exit;
     if (this.#traits?.isBuiltIn !== false) return false;
     const absence = this.#absences.get(node);
     if (absence !== undefined) {
       absence.hasCrashed = isCrash(exit);
       absence.needsStart = !absence.hasCrashed && (absence.isEmpty || !this.#traits.returnsEmpty);
       if (absence.hasCrashed) return false;
-      const text = `${node} exited with code ${code} after its removal was requested`;
+      const cause = code === null ? `on ${signal}` : `with code ${code}`;
+      const text = `${node} exited ${cause} after its removal was requested`;
       if (code !== 0 && !absence.isEmpty) this.#context.emit({ type: 'note', text });
       return true;
     }
@@ -283,7 +288,7 @@ export class ClusterMembers implements Members {
     if (members === undefined) throw new Error(`${name} does not support membership changes`);
     this.#traits = {
       returnsEmpty: members.returnsEmpty === true,
-      isBuiltIn: !isThirdParty(target),
+      isBuiltIn: isReplica(getSpec(target)),
     };
     return members;
   }
@@ -295,8 +300,11 @@ export class ClusterMembers implements Members {
 }
 
 /** The run finds the panics of most runtimes in the log, but some report a failed assertion only by an ordinary exit. */
-function isCrash({ code, log, lost }: Exit): boolean {
-  if (code === null || code > MAX_EXIT_CODE || lost !== undefined) return true;
+function isCrash({ code, signal, log, lost }: Exit): boolean {
+  if (lost !== undefined) return true;
+  const number = (code ?? 0) - SIGNAL_CODE;
+  if (code === null || (number > 0 && number <= MAX_SIGNAL))
+    return !SHUTDOWN_SIGNALS.some((name) => name === signal || constants.signals[name] === number);
   return code !== 0 && log.some((line) => /assert(?:ion)?(?:\b|error)/i.test(line));
 }
 
