@@ -3,7 +3,7 @@
  * namespace. Namespaces require that this process was started with `unshareCommand`, and they disappear with it.
  */
 import { mkdirSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { lstat, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -99,8 +99,14 @@ export class Machine implements Driver {
   }
 
   async erase(node: NodeName): Promise<void> {
-    // The directory itself stays, because it may be a mount point. rm(1) follows no symbolic links.
     const directory = this.dataDir(node);
+    // The node may have removed its directory, or replaced it with a link to one that the run has not created.
+    const stats = await lstat(directory).catch(() => undefined);
+    if (stats?.isDirectory() !== true) {
+      removeTree(directory);
+      mkdirSync(directory, { mode: 0o700 });
+    }
+    // The directory itself stays, because it may be a mount point. rm(1) follows no symbolic links.
     const entries = (await readdir(directory)).map((name) => join(directory, name));
     await runTool(['rm', '-rf', '--', ...entries], { timeoutMs: 0 });
   }
