@@ -7,7 +7,7 @@ import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { TARGET_MEMBERS } from '../../runner/setup/module-members.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { resolveSubject, wrapTarget } from '../../runner/setup/resolve-subject.ts';
-import { type LoadedWorkload, withoutFrames } from '../../runner/setup/user-modules.ts';
+import { type LoadedWorkload, limitObjectTarget } from '../../runner/setup/user-modules.ts';
 import { applyCheckFlags, withLoadedChecks } from '../../runner/setup/workload-checks.ts';
 import type { Subject } from '../../runner/plan/subject.ts';
 import type { Target } from '../../cluster/target.ts';
@@ -73,7 +73,7 @@ async function resolveSystem(request: PlanRequest, { name, value }: LoadedTest):
   if (system !== undefined || protocol !== undefined) return resolveSubject(request);
   if (typeof value.target === 'object')
     return wrapTarget(
-      withoutFrames(validateObject<Target>(value.target, name, 'target', TARGET_MEMBERS)),
+      limitObjectTarget(validateObject<Target>(value.target, name, 'target', TARGET_MEMBERS)),
       request,
     );
   if (address !== undefined) {

@@ -37,9 +37,13 @@ function describeMembers(
   faults: readonly FaultRecord[],
   context: PlanContext,
 ): string | undefined {
-  if (faults.some(({ fault, bitten }) => fault.kind === 'member' && bitten)) return undefined;
-  if (context.capabilities.member === true) return 'member (try --nemesis member)';
-  return findModeTarget(plan.mode?.name, context).members && `member (${NEEDS_OWN_NODES})`;
+  const changes = faults.filter(({ fault }) => fault.kind === 'member');
+  if (changes.some(({ bitten }) => bitten)) return undefined;
+  // A change that has failed would fail again with the flag.
+  const { error = 'try --nemesis member' } = changes.find((each) => each.error) ?? {};
+  if (context.capabilities.member === true) return `member (${error})`;
+  const { members, unable } = findModeTarget(plan.mode?.name, context);
+  return members && `member (${unable?.member ?? NEEDS_OWN_NODES})`;
 }
 
 function describeMaintenance(

@@ -83,6 +83,13 @@ test('declared members are listed unless a change took effect', () => {
   expect(list(['member:join'], {}, { members }, { record: { bitten: false } })).toContain(entry);
 });
 
+test('declared members are listed with the reason why they could not change', () => {
+  const record = { bitten: false, error: 'n4 did not leave' };
+  expect(list(['member:add'], {}, { members }, { record })).toContain('member (n4 did not leave)');
+  const target = { members, unable: { member: 'it is unsafe' } };
+  expect(list(DELAYED, {}, target, { runtime: 'process' })).toEqual(['member (it is unsafe)']);
+});
+
 test('a maintenance operation is listed unless it preceded a fault', () => {
   const maintenance = { compact: async () => {}, defragment: async () => {} };
   const record = { maintenance: { name: 'compact', succeeded: 1 } };

@@ -20,6 +20,12 @@ test.each(WORKLOADS)('the workload %s is registered under its own name', async (
   expect(module).toBeUndefined();
 });
 
+test('a target that is an object gets no membership changes, because the supervisor cannot load it', async () => {
+  const { value } = await loadTarget('etcd');
+  const loaded = await loadTarget('mine', new Map([['mine', value]]));
+  expect(loaded.value.unable).toEqual({ member: expect.stringContaining('given as an object') });
+});
+
 describe("a user's file", () => {
   test('is loaded from TypeScript, with its hash', async () => {
     const path = file('calm.ts', `export default { name: 'calm' as string, schedule: () => [] };`);

@@ -87,7 +87,7 @@ export async function loadTarget(
   objects?: GivenObjects,
 ): Promise<Loaded<Target>> {
   if (objects?.has(nameOrPath) === true)
-    return withoutFrames(await loadFile(nameOrPath, 'target', TARGET_MEMBERS, objects));
+    return limitObjectTarget(await loadFile(nameOrPath, 'target', TARGET_MEMBERS, objects));
   if (!isPath(nameOrPath) && !TARGETS.includes(nameOrPath))
     throw new UserError(
       `unknown target "${nameOrPath}".`,
@@ -102,12 +102,17 @@ export async function loadTarget(
   return isPath(nameOrPath) ? loaded : { ...loaded, module: undefined };
 }
 
-/** The link proxy cannot get the frame format of a target that has no file. */
-export function withoutFrames(loaded: Loaded<Target>): Loaded<Target> {
+/** The link proxy and the supervisor run in other processes, which cannot load a target that has no file. */
+export function limitObjectTarget(loaded: Loaded<Target>): Loaded<Target> {
   const { frames, ...target } = loaded.value;
-  if (frames === undefined) return loaded;
-  const messages = 'the link proxy needs the file of the target, which was given as an object';
-  return { ...loaded, value: { ...target, unable: { messages, ...target.unable } } };
+  if (frames === undefined && target.members === undefined) return loaded;
+  const needsFile = 'needs the file of the target, which was given as an object';
+  const unable = {
+    ...(frames && { messages: `the link proxy ${needsFile}` }),
+    ...(target.members && { member: `the supervisor ${needsFile}` }),
+    ...target.unable,
+  };
+  return { ...loaded, value: { ...target, unable } };
 }
 
 function builtInTargetPath(name: string): string {
