@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { interruptAt, start } from '../src/cli/start.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 
@@ -82,12 +82,10 @@ async function hunt(members: object, startMs: number, flags: string): Promise<Hu
     };`,
   );
   const common = `hunt --target ${target} --store ${store} --jobs 1 --seed 1 --for 10m --json -v`;
-  const { child, ended } = start(`${common} ${flags}`.split(' '), env);
+  const started = start(`${common} ${flags}`.split(' '), env);
   // The hunt ends with its first run, so that the machine's speed does not matter.
-  child.stderr.on('data', (text: string) => {
-    if (!child.killed && /^(?:passed|failed|suspect|wasted)/m.test(text)) child.kill('SIGINT');
-  });
-  return JSON.parse((await ended).stdout) as HuntResult;
+  const { stdout } = await interruptAt(started, /^(?:passed|failed|suspect|wasted)/m);
+  return JSON.parse(stdout) as HuntResult;
 }
 
 test('the first cluster of a hunt gets faults (nightly)', async () => {

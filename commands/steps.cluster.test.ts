@@ -3,7 +3,7 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { interruptAt, start } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { Results } from '../src/runner/run/results.ts';
@@ -213,7 +213,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
 
   test('explain a failure in a hunt', async () => {
     const directory = save('race', COUNTED);
-    const { child, ended } = start([
+    const hunt = start([
       'hunt',
       join(directory, 'app.hermes.ts'),
       '--store',
@@ -221,8 +221,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
       '--jobs',
       '1',
     ]);
-    child.stderr.on('data', (text: string) => text.includes('✘ new') && child.kill('SIGINT'));
-    const { code, stdout } = await ended;
+    const { code, stdout } = await interruptAt(hunt, /✘ new/);
     const summary = flatten(stdout);
     expect([code, summary]).toEqual([1, expect.stringContaining('! A is held before')]);
     expect(summary).toMatch(/steps \d+ of \d+ race/);
