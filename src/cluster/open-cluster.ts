@@ -29,7 +29,7 @@ import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
-import { NotReadyError } from './not-ready-error.ts';
+import { EarlyExitError, NotReadyError } from './start-errors.ts';
 import { setUp, SharedSetupError, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { type OnWait, untilReady, watchRetries } from './until-ready.ts';
 import { isThirdParty } from '../base/deployment-facts.ts';
@@ -319,7 +319,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
       const foreground = event.code === 0 && 'Its command must stay in the foreground.';
       const hint = [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.';
-      reject(new UserError(text, hint));
+      reject(new EarlyExitError(event.node, text, hint));
     });
   });
 }

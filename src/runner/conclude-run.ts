@@ -138,7 +138,7 @@ function decideVerdict(
   checked: Verdict,
   { runRecord, history }: Recording,
   panics: readonly Panic[],
-  { plan, options, setup: { context, extensions } }: StartedRun,
+  { plan, options, setup: { context, extensions, unmet } }: StartedRun,
 ): Verdict {
   const runVerdict = decideRunVerdict(checked, runRecord, {
     isSystematic: extensions.some((each) => each.isSystematic?.(plan)),
@@ -155,6 +155,7 @@ function decideVerdict(
       (plan.workload.opsPerKey > 1 || plan.faults.length === 0),
     hasHandovers: hasHandovers(plan.faults),
     schedule: plan,
+    unmet,
     canFailOver:
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,

@@ -16,6 +16,7 @@ import { listWarnings } from './plan/plan-warnings.ts';
 import { warnOfSchedule } from './plan/schedule-warnings.ts';
 
 import { concludeRun } from './conclude-run.ts';
+import { findKnobFallback } from './knob-fallback.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
 import type { OpenRun } from './run/run-extension.ts';
 
@@ -31,12 +32,18 @@ export async function fuzzRun(
   const run = await startRun(setup, seed, options, observer);
   const elsewhere = await setup.extensions.find((each) => each.record)?.record?.(run);
   if (elsewhere !== undefined) return concludeRun(elsewhere, run, undefined);
-  return withSystem(run, async (opened) => {
-    const replanned = options.plan === undefined ? await replan(run, opened) : run;
-    const planned = await raiseTimeout(replanned, opened);
-    const recording = await recordRun(opened, planned);
-    return concludeRun(recording, planned, opened);
-  });
+  try {
+    return await withSystem(run, async (opened) => {
+      const replanned = options.plan === undefined ? await replan(run, opened) : run;
+      const planned = await raiseTimeout(replanned, opened);
+      const recording = await recordRun(opened, planned);
+      return concludeRun(recording, planned, opened);
+    });
+  } catch (error) {
+    const fallback = findKnobFallback(error, run);
+    if (fallback === undefined) throw explainStartError(error, run.plan, setup.context);
+    return fuzzRun(fallback, seed, options, observer);
+  }
 }
 
 /** Plans the run, and creates its directory. */
@@ -62,7 +69,7 @@ async function startRun(
   return { name: runName(), setup, plan, warnings, directory, options, observer, logWatcher };
 }
 
-/** Starts the system for `use`, and stops it unless `use` has done so. An error gets what the logs show. */
+/** Starts the system for `use`, and stops it unless `use` has done so. */
 async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<T>): Promise<T> {
   const { setup, plan, directory, options, observer } = run;
   let opened: OpenRun | undefined;
@@ -85,7 +92,7 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
     await stop();
     await run.logWatcher?.save().catch(() => {});
     await redactLogs(directory.nodes).catch(() => {});
-    throw explainStartError(error, plan, setup.context);
+    throw error;
   } finally {
     if (stopping === undefined) await stop();
   }

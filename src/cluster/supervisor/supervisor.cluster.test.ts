@@ -20,7 +20,7 @@ import {
   findClusterProcesses,
 } from '../lab.case.ts';
 import { createRuntime } from '../create-runtime.ts';
-import type { NotReadyError } from '../not-ready-error.ts';
+import type { NotReadyError } from '../start-errors.ts';
 import { attachCluster } from '../open-cluster.ts';
 import { RUNTIMES, type RuntimeName } from '../runtimes.ts';
 import { clusterDir, clusterNames, FILES } from '../state/state-directory.ts';

@@ -28,6 +28,8 @@ export interface Requirements {
   readonly hasHandovers?: boolean | undefined;
   /** The schedule, and the coverage that was to end it. */
   readonly schedule?: Pick<Plan, 'faults' | 'coverage'>;
+  /** The obligations that were already unmet when the run began. */
+  readonly unmet?: readonly Obligation[] | undefined;
 }
 
 /** Fewer updates than this, or a smaller share of those that got a response, rarely expose a bug. */
@@ -55,6 +57,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   // A failure to recover ends the faults, and so it is the cause of the missing ones.
   const rank = ({ reason }: Obligation): number => Number(reason !== 'not-recovered');
   return [
+    ...(requirements.unmet ?? []),
     ...(run.missingNodes ?? []).map(describeMissingNode),
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),

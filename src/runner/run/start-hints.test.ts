@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { NotReadyError } from '../../cluster/not-ready-error.ts';
+import { NotReadyError } from '../../cluster/start-errors.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -4,7 +4,7 @@
  */
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { NotReadyError } from '../../cluster/not-ready-error.ts';
+import { NotReadyError } from '../../cluster/start-errors.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { selectTail } from './run-logs.ts';

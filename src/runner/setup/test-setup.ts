@@ -19,6 +19,7 @@ import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
 import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
 import { withNetworkRemedy } from './network-remedy.ts';
 import { guardSpace, type SpaceReserve } from '../run/space-guard.ts';
+import type { Obligation } from '../obligations/obligation.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
@@ -45,6 +46,8 @@ export interface TestSetup {
   open(plan: Plan, options: OpenOptions): Promise<OpenRun>;
   readonly extensions: readonly Extension[];
   readonly observeGroups?: Deployment['observeGroups'];
+  /** What a run cannot show, because this setup replaces one that did not start. */
+  readonly unmet?: readonly Obligation[];
   /** Whether several runs may use one cluster, concurrently or in turn. */
   readonly isolatesRuns: boolean;
   /** Prepares another workload or mode of the same system on real nodes, without probing the runtime again. */

@@ -22,3 +22,13 @@ export class NotReadyError extends UserError {
     return this.#log;
   }
 }
+
+/** A node has exited before the cluster was up. */
+export class EarlyExitError extends UserError {
+  readonly node: NodeName;
+
+  constructor(node: NodeName, message: string, hint: string) {
+    super(message, hint);
+    this.node = node;
+  }
+}

@@ -1,0 +1,33 @@
+/**
+ * A node may exit during its start because of the knobs that the seed chose: its version may lack a setting, or a setting
+ * may expose a bug in the set-up. The run then starts again with the defaults, so that it can still find other bugs.
+ */
+import { join } from 'node:path';
+import { EarlyExitError } from '../cluster/start-errors.ts';
+import type { StartedRun } from './fuzz-types.ts';
+import type { Obligation } from './obligations/obligation.ts';
+import type { TestSetup } from './setup/test-setup.ts';
+
+/** Returns the setup without knobs, whose pass is weak, or undefined if the run must end with the error. */
+export function findKnobFallback(
+  error: unknown,
+  { plan, directory, options, setup }: StartedRun,
+): TestSetup | undefined {
+  if (!(error instanceof EarlyExitError) || plan.knobs === undefined) return undefined;
+  // A given plan must keep its settings, and a given directory must keep the logs of the failed start.
+  if (options.plan !== undefined || options.directory !== undefined) return undefined;
+  const unmet: Obligation = {
+    name: 'the knobs of the seed',
+    level: 'default',
+    reason: 'nothing-to-check',
+    problem: `${error.node} exited during a start with ${plan.knobs.join(' ')}, so this run has the default settings`,
+    remedy: `${join(directory.nodes, `${error.node}.log`)} shows whether it crashed or rejected a setting`,
+  };
+  const warnings = [...(setup.context.warnings ?? []), `${unmet.problem} (${unmet.remedy})`];
+  return {
+    ...setup,
+    request: { ...setup.request, knobs: false },
+    context: { ...setup.context, warnings },
+    unmet: [unmet],
+  };
+}
