@@ -73,8 +73,6 @@ const MEMBER_SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
 };
 /** The leader of this sequence stays in the next majority, which saves the membership changes an election. */
 const BEFORE_MEMBERS = 'new followers';
-/** The membership changes replace up to this many moves of sequences that a run repeats. */
-const REPLACED_MOVES = 8;
 
 export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;
 
@@ -104,8 +102,8 @@ export function drawRound(random: Random, sequences: readonly MoveSequence[]): s
 }
 
 /**
- * Appends the possible membership changes to one or more rounds, and leaves out repetitions to make time for them. The
- * first change may miss the leader, so with `repeatsFirst` it also precedes the rounds.
+ * Appends the possible membership changes to one or more rounds, and leaves out up to one round of repetitions to make
+ * time for them. The first change may miss the leader, so with `repeatsFirst` it also precedes the rounds.
  */
 export function addMemberChanges(
   names: readonly string[],
@@ -116,7 +114,7 @@ export function addMemberChanges(
   if (changes.length === 0) return names;
   const kept = [...names];
   const isRepeated = (name: string, i: number): boolean => kept.indexOf(name) < i;
-  for (let i = kept.length - 1, spare = REPLACED_MOVES; i >= 0; i--) {
+  for (let i = kept.length - 1, spare = ROUND_MOVES; i >= 0; i--) {
     const name = kept[i] as string;
     const { length } = getMoves(name);
     if (!isRepeated(name, i) || length > spare) continue;
