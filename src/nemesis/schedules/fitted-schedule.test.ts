@@ -81,6 +81,25 @@ test('some runs lose messages from start to end, if that fault is among the choi
   expect(schedules(options).flat().filter(isSteady)).toEqual([]);
 });
 
+test.each([
+  [{ durable: true, external: true, durationNs: 12e9 }],
+  [{ durable: true, external: false, durationNs: 3e9 }],
+  [{ durable: false, external: true, durationNs: 90e9 }],
+  [
+    {
+      durable: false,
+      external: false,
+      real: false,
+      messageTypes: { requests: ['PUT'], recovery: [] },
+    },
+  ],
+])('every named kind is injected with %j', (options) => {
+  for (const faults of schedules(options))
+    expect(faults.map(({ kind }) => kind)).toEqual(
+      expect.arrayContaining(CHOICES.map(({ kind }) => kind)),
+    );
+});
+
 function simulatedSchedules(nemesis: string, options: Partial<FittedOptions> = {}): Fault[][] {
   const messageTypes = { requests: ['PUT'], recovery: ['VOTE'] };
   return Array.from({ length: cases(100) }, (_, seed) =>

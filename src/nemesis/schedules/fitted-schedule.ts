@@ -79,8 +79,10 @@ export function buildFittedSchedule(
     simulated && intervalNs === undefined && random.split('style').chance(2, 3)
       ? drawChain(random.split('chain'), choices, nodes, simulated)
       : [];
+  const rest = chain.length > 0 ? listOmitted(chain, choices, options) : choices;
   const sequences = [
-    ...(chain.length > 0 ? chain : drawSequences(random, choices, nodes, options)),
+    ...chain,
+    ...(chain.length > 0 && rest.length === 0 ? [] : drawSequences(random, rest, nodes, options)),
     ...(simulated
       ? [
           ...drawSelectiveLosses(random.split('loss'), choices, nodes, simulated),
@@ -130,8 +132,54 @@ function drawSequences(
 ): Fault[][] {
   const { durable, external } = options;
   // Without knowing which nodes have the data, only faults that never overlap are certain to spare a copy.
+  if (external && !durable) return drawConcurrent(random, choices, nodes, options, 1);
+  // A short run fits all named kinds only if more of them overlap.
+  for (let count = random.pick((external ? EXTERNAL : BUILT_IN).sequences); ; count++) {
+    const sequences = drawConcurrent(random, choices, nodes, options, count);
+    const isComplete = listOmitted(sequences, choices, options).length === 0;
+    if (isComplete || count >= listNamed(choices).length) return sequences;
+  }
+}
+
+/** Returns the kinds that the verdict requires and that a random draw could omit. */
+function listNamed(choices: readonly FaultChoice[]): FaultChoice[] {
+  return choices.length > 1 ? choices.filter(({ asked }) => asked) : [];
+}
+
+/** A fault that is planned for the second half may be postponed beyond the end of the run, so it does not count. */
+function listOmitted(
+  sequences: readonly (readonly Fault[])[],
+  choices: readonly FaultChoice[],
+  { durationNs }: FittedOptions,
+): FaultChoice[] {
+  const early = sequences.flat().filter(({ atNs }) => atNs <= durationNs / 2);
+  return listNamed(choices).filter(({ kind }) => !early.some((fault) => fault.kind === kind));
+}
+
+/** Deals the named kinds to the sequences. Those that must not overlap go to the first. */
+function dealNamed(
+  random: Random,
+  choices: readonly FaultChoice[],
+  count: number,
+  external: boolean,
+): Map<number, FaultChoice[]> {
+  const named = random.shuffle(listNamed(choices));
+  const isExclusive = ({ kind }: FaultChoice): boolean => external && shareState(kind);
+  const ordered = [...named.filter(isExclusive), ...named.filter((each) => !isExclusive(each))];
+  return Map.groupBy(ordered, (choice, i) => (isExclusive(choice) ? 1 : 1 + (i % count)));
+}
+
+/** Each sequence begins with its share of the named kinds, and then repeats those and a few other shapes. */
+function drawConcurrent(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  options: FittedOptions,
+  count: number,
+): Fault[][] {
+  const { external } = options;
   const intensity = external ? EXTERNAL : BUILT_IN;
-  const count = external && !durable ? 1 : random.pick(intensity.sequences);
+  const named = dealNamed(random.split('named'), choices, count, external);
   const sequences: Fault[][] = [];
   for (let sequence = 1; sequence <= count; sequence++) {
     const free = choices.filter(
@@ -139,10 +187,11 @@ function drawSequences(
     );
     const source = random.split(`sequence ${sequence}`);
     const length = free.length === 0 ? 0 : source.pick(intensity.shapes);
-    const shapes = Array.from({ length }, () => drawShape(source, free));
-    sequences.push(
-      length === 0 ? [] : drawSequence(source, () => source.pick(shapes), nodes, options),
-    );
+    const first = (named.get(sequence) ?? []).map((choice) => drawShape(source, [choice]));
+    const others = Array.from({ length: length - first.length }, () => drawShape(source, free));
+    const shapes = [...first, ...others];
+    const nextShape = (): Shape => first.shift() ?? source.pick(shapes);
+    sequences.push(shapes.length === 0 ? [] : drawSequence(source, nextShape, nodes, options));
   }
   return sequences;
 }

@@ -75,6 +75,12 @@ export function findMissingFaults(
   });
 }
 
+/** Returns the names of the requested faults that a schedule lacks, which therefore cannot take effect. */
+export function listUnplanned(owed: readonly OwedFault[], faults: readonly Fault[]): string[] {
+  const planned = new Set(faults.map(nameKind));
+  return owed.filter(({ kind, origin }) => origin === 'named' && !planned.has(kind)).map(nameOwed);
+}
+
 /**
  * Returns whether a kind took effect, given its faults. One miss discredits them all, because the others may have been
  * too short for the clients to show theirs.

@@ -24,3 +24,11 @@ test('warns if the faults are aimed away from the data', () => {
     expect.stringContaining('away from db'),
   ]);
 });
+
+test('warns if the schedule lacks a kind that the user named', () => {
+  const owedFaults = ['kill', 'pause', 'partition'].map((kind) => ({ kind, origin: 'named' }));
+  const plan = { nemesis: [], faults: [{ kind: 'pause' }], owedFaults, workload: {} };
+  expect(listWarnings(plan as unknown as Plan, { target: {} } as Subject)).toEqual([
+    expect.stringContaining('lacks the requested kill and partition'),
+  ]);
+});

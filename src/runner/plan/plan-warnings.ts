@@ -1,5 +1,7 @@
+import { joinList } from '../../base/format.ts';
 import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
+import { listUnplanned } from '../obligations/owed-faults.ts';
 import type { Subject } from './subject.ts';
 import { findModeTarget } from './plan-context.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
@@ -14,6 +16,7 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     services === undefined || faults.length === 0 ? [] : listUnfaulted(faults, services);
   return [
     ...(services?.warnings ?? []),
+    ...warnOfUnplanned(plan),
     ...warnOfRestarts(plan, subject),
     ...warnOfDataLoss(plan, subject),
     ...warnOfReducedSize(plan),
@@ -39,6 +42,14 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(plan.withheld ?? []).map(
       (f) => `${f} is left out because it affects the whole store; --allow-store-wide permits it`,
     ),
+  ];
+}
+
+function warnOfUnplanned({ owedFaults = [], faults }: Plan): string[] {
+  const names = listUnplanned(owedFaults, faults);
+  if (names.length === 0) return [];
+  return [
+    `the schedule lacks the requested ${joinList(names)}, so this run alone cannot pass without --allow-missing-faults; try a longer --time-limit or another seed`,
   ];
 }
 
