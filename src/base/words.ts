@@ -265,7 +265,7 @@ An anomaly in which an invariant of a SQL workload returned rows. The summary sh
 hermes fuzz --target postgres --workload booking.sql --mode read-committed
 
 kafka, inconsistent-offsets, lost-write, unseen, precommitted-read, poll-skip, nonmonotonic-poll, nonmonotonic-send, int-poll-skip, int-nonmonotonic-poll, int-nonmonotonic-send
-The checker for append-only logs, as in Jepsen's Kafka workload. Each offset must hold one message, and every acknowledged message must be polled: it is unseen otherwise, and a lost write if a later offset was polled. A client must not skip messages or go backwards, and a transaction must not poll its own messages. Anomalies within one operation have the prefix int-.
+The checker for append-only logs, as in Jepsen's Kafka workload. Each offset must hold one message, and every acknowledged message must be polled: it is unseen if a final poll reached the end of its log without it, and a lost write if a later offset was polled. A client must not skip messages or go backwards, and a transaction must not poll its own messages. Anomalies within one operation have the prefix int-.
 hermes check --checker kafka history.edn
 
 kill

@@ -23,6 +23,7 @@ import { type TransactionsRequest, checkTxnHistory } from './elle/check-transact
 import { isTxnKind } from '../history/columnar/txns.ts';
 import type { LinearizableRequest } from './linearizable.ts';
 import { checkUpdates } from './linearizable-updates.ts';
+import { withoutMalformedCompletions } from './malformed-completions.ts';
 import { checkInEitherScope } from './model-scope.ts';
 import { checkProperty } from './properties/check-property.ts';
 import { findProperty } from './properties/properties.ts';
@@ -73,9 +74,8 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
     return unknownVerdict('not-applicable', `Unknown checker "${unknownName}".`);
   // In a run, a custom model describes each key.
   const independent = request.independent ?? (isCustomName(header.model) ? true : undefined);
-  const checks = listBuiltInChecks(history, { ...request, independent }, checkers);
   const verdicts = [
-    ...checks.flatMap((check) => runChecker(check, locateException) ?? []),
+    ...runBuiltInChecks(history, { ...request, independent }, checkers),
     ...customCheckers.map((checker) => runCustomChecker(checker, history, limits, locateException)),
   ];
   const appliedModel = typeof model === 'object' && checkers.some(usesModel) ? model : undefined;
@@ -96,6 +96,28 @@ function selectCheckers(header: HistoryHeader, { checkers, model }: CheckRequest
   return (named ?? requestedCheckers(header) ?? DEFAULT_CHECKERS).filter(
     (name) => !isCustomName(name) && !(lacksModel && usesModel(name)),
   );
+}
+
+/** A malformed completion prevents a pass, but does not hide the anomalies of the other transactions. */
+function runBuiltInChecks(
+  history: History,
+  request: CheckRequest,
+  checkers: readonly string[],
+): Verdict[] {
+  const readable = withoutMalformedCompletions(history.events);
+  const checked = readable === undefined ? history : { ...history, events: readable.events };
+  const verdicts = listBuiltInChecks(checked, request, checkers).flatMap(
+    (check) => runChecker(check, request.locateException) ?? [],
+  );
+  if (readable === undefined) return verdicts;
+  const why = `${readable.why} It is treated as indeterminate, and no anomaly was found in the rest of the history.`;
+  return verdicts.map((verdict) => {
+    if (verdict.valid === false) return verdict;
+    if (verdict.valid === 'unknown' && verdict.reason !== 'nothing-to-check')
+      return { ...verdict, why: `${readable.why} ${verdict.why}` };
+    const { checker, operations, keys } = verdict;
+    return { checker, operations, keys, valid: 'unknown', reason: 'not-applicable', why };
+  });
 }
 
 type Check = () => Verdict | undefined;

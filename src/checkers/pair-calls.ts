@@ -9,6 +9,7 @@ import { ProcessMap } from '../history/process-map.ts';
 import { contradicts } from '../history/written.ts';
 import { CallCopies } from './call-copies.ts';
 import { type Call, type KeyName, NEVER, malformed } from './calls.ts';
+import { withoutMalformedCompletions } from './malformed-completions.ts';
 import { registerSource } from './prefetch.ts';
 import { NONE } from './value-index.ts';
 
@@ -42,7 +43,14 @@ export function pairCalls(
   partitionOf: (invoke: HistoryEvent) => KeyName,
 ): KeyCalls[] {
   const pairing = new Pairing(events, partitionOf);
-  for (let position = 0; position < events.length; position++) pairing.add(position);
+  try {
+    for (let position = 0; position < events.length; position++) pairing.add(position);
+  } catch (error) {
+    // An anomaly is explained with the same operations that `checkHistory` has checked.
+    const readable = withoutMalformedCompletions(events);
+    if (readable === undefined) throw error;
+    return pairCalls(readable.events, partitionOf);
+  }
   pairing.groupRows();
   return [...pairing.keys.values()];
 }

@@ -6,7 +6,14 @@ import { describeValue } from './event-values.ts';
 import { canonicalName } from './conventions/vocabulary.ts';
 import { matchInvocation } from './conventions/canonical-text.ts';
 import { ProcessMap } from './process-map.ts';
-import { addsVersion, contradicts, itemsOf, outcomeIn, valueReturnedByCas } from './written.ts';
+import {
+  addsVersion,
+  contradicts,
+  describeMalformedResults,
+  itemsOf,
+  outcomeIn,
+  valueReturnedByCas,
+} from './written.ts';
 
 type Json = Record<string, unknown>;
 type Process = HistoryEvent['process'];
@@ -90,12 +97,8 @@ export class EventPairer {
     if (differs && !(this.#external && addsVersion(open.f, invoked, completed))) {
       const isLenient = !this.hasHeader;
       const outcome = isLenient ? outcomeIn(open.f, invoked, completed) : undefined;
-      const resolvedValue =
-        outcome !== undefined
-          ? invoked
-          : isLenient
-            ? matchInvocation(open.f, invoked, completed)
-            : undefined;
+      const match = isLenient ? matchInvocation : keepIfMalformed;
+      const resolvedValue = outcome === undefined ? match(open.f, invoked, completed) : invoked;
       json['type'] = outcome ?? 'ok';
       if (outcome === 'fail') json['result'] = completed;
       if (resolvedValue === undefined)
@@ -106,6 +109,11 @@ export class EventPairer {
     }
     this.#open.set(process, { event: undefined, line: 0 });
   }
+}
+
+/** A malformed response of the system is kept, so that the checker can treat it as unreadable. */
+function keepIfMalformed(f: string, invoked: Value, completed: Value): Value | undefined {
+  return describeMalformedResults(f, invoked, completed) === undefined ? undefined : completed;
 }
 
 /**

@@ -3,6 +3,7 @@
  * reads. If it reports a different written value, the recorder or the client is faulty, and a verdict on the history
  * would be meaningless.
  */
+import { plural } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
 
 /** The operations whose `value` field holds the value that they write. */
@@ -37,6 +38,32 @@ export function contradicts(f: string, invoked: Value, completed: Value): boolea
 /** Returns whether a transaction completed with a value such as `:timeout` instead of its micro-operations. */
 export function lacksResults(f: string, completed: Value): boolean {
   return f === 'txn' && completed !== null && !Array.isArray(completed);
+}
+
+/**
+ * Describes a transaction's completion that does not list the micro-operations of its invocation, as a phrase that
+ * follows "completed". Such a response is a fault of the system under test, so it does not invalidate the file.
+ */
+export function describeMalformedResults(
+  f: string,
+  invoked: Value,
+  completed: Value,
+): string | undefined {
+  if (f !== 'txn' || !contradicts(f, invoked, completed)) return undefined;
+  if (lacksResults(f, completed))
+    return `with ${JSON.stringify(completed).slice(0, 60)} instead of its micro-operations`;
+  const expected = microOperations(invoked).map(itemsOf);
+  const found = microOperations(completed).map(itemsOf);
+  if (found.length < expected.length)
+    return `with only ${found.length} of its ${plural(expected.length, 'micro-operation')}`;
+  if (found.length > expected.length)
+    return `with ${plural(found.length, 'micro-operation')}, although it invoked ${expected.length}`;
+  const at = expected.findIndex(
+    (micro, i) => !sameMicro(micro.slice(0, 2), (found[i] ?? []).slice(0, 2)),
+  );
+  return at === -1
+    ? undefined
+    : `with ${JSON.stringify(found[at])} in place of ${JSON.stringify(expected[at])}`;
 }
 
 /**

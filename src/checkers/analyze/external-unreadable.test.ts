@@ -49,6 +49,13 @@ describe('kafka', () => {
     expect(await check(badPoll, ...loss)).toMatch(/^unknown/);
   });
 
+  test('a shortened transaction may have polled anything, and hides no other anomaly', async () => {
+    const shortened: Operation = ['txn', '[[:send 2 5] [:poll]]', '[[:send 2 [0 5]]]'];
+    const sends = [send(1, 1, 0), send(1, 2, 1), send(1, 3, 2), poll('1 [[0 1]]'), shortened];
+    expect(await check(...sends, poll('1 [[2 3]]'))).toMatch(/^unknown\n.*only 1 of its 2/);
+    expect(await check(...sends, poll('1 [[2 1]]'))).toMatch(/^false\ninconsistent-offsets/);
+  });
+
   test('an unreadable transaction affects every log that it sends to', async () => {
     const both: Operation = ['txn', '[[:send 1 1] [:send 2 5]]'];
     expect(await check(send(1, 1, 0), both, poll('2 [[0 5]]'))).toMatch(/^unknown/);
@@ -89,6 +96,8 @@ describe('transactions', () => {
     ['a transaction that is not a list', ['txn', ':flush'], true],
     ['a read without results', ['txn', '[[:r :b nil]]', ':timeout'], false],
     ['a write without results', ['txn', '[[:w :b 3]]', ':timeout'], false],
+    ['a shortened transaction', ['txn', '[[:r :b nil] [:w :b 3]]', '[[:r :b 9]]'], false],
+    ['a result for another key', ['txn', '[[:r :b nil]]', '[[:r :a 9]]'], false],
   ])('%s hides only the reads that it may explain', async (_, unreadable, mayWrite) => {
     const invalid = /^false\nnot-read-atomic/;
     expect(await check(...writes, read(1), unreadable)).toMatch(invalid);
@@ -101,6 +110,23 @@ describe('transactions', () => {
     const readB = (b: string): Operation => ['txn', '[[:r :b nil]]', `[[:r :b ${b}]]`];
     for (const b of ['nil', '3'])
       expect(await checkText(asEdn([doubtful, readB(b)]))).toMatch(/^unknown/);
+  });
+
+  test.each([
+    ['[[:r :c nil]]', 'with only 1 of its 2 micro-operations'],
+    ['[]', 'with only 0 of its 2 micro-operations'],
+    ['[[:r :c nil] [:w :c 3] [:r :c 3]]', 'with 3 micro-operations, although it invoked 2'],
+    ['[[:r :c nil] [:w :d 3]]', 'with ["w","d",3] in place of ["w","c",3]'],
+    [':timeout', 'with "timeout" instead of its micro-operations'],
+  ])('names what is wrong with the completion %s', async (completed, problem) => {
+    const malformed: Operation = ['txn', '[[:r :c nil] [:w :c 3]]', completed];
+    const readC: Operation = ['txn', '[[:r :c nil]]', '[[:r :c 3]]'];
+    for (const options of [{}, { model: 'multi-register' }]) {
+      expect(await checkText(asEdn([malformed, readC]), options)).toContain(
+        `unknown\nThe transaction of process 0 completed at event 1 ${problem}.`,
+      );
+      expect(await checkText(asEdn([malformed, ...writes, read(1)]), options)).toMatch(/^false/);
+    }
   });
 
   test('an unknown operation may explain a concurrent read', async () => {

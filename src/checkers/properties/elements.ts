@@ -10,7 +10,7 @@ import {
   unreadableResult,
   unreadableWrite,
 } from '../unreadable.ts';
-import { findFinalReads } from './final-reads.ts';
+import { createLossTest, findFinalReads } from './final-reads.ts';
 import type { Findings } from './findings.ts';
 import { type Calls, type Evidence, withResult, keyAnomaly } from './property.ts';
 import { NONE, ValueIndex, isSameValue } from '../value-index.ts';
@@ -45,6 +45,8 @@ export class SetHistory {
   readonly reads: Call[] = [];
   /** For each element, the rank at which it was first acknowledged, or `NEVER`. */
   readonly acknowledgedAt: Int32Array;
+  /** Returns whether an element that is missing from a read, and from all later ones, is lost. */
+  readonly canProveLoss: (read: Call) => boolean;
   readonly #calls: readonly Call[];
   /** The adds of an element form a linked list of positions in `#calls`, in invocation order. */
   readonly #firstAdd: Int32Array;
@@ -52,7 +54,8 @@ export class SetHistory {
   /** For each element, the add that its next occurrence in a read must match. It is `#firstAdd` between reads. */
   readonly #unmatched: Int32Array;
 
-  constructor(calls: readonly Call[]) {
+  constructor(calls: readonly Call[], header: Calls['header']) {
+    this.canProveLoss = createLossTest({ header, all: calls });
     this.#calls = calls;
     this.elements = new ValueIndex(calls.length);
     this.acknowledgedAt = allocate(Int32Array, calls.length).fill(NEVER);
@@ -141,8 +144,8 @@ export class SetHistory {
 }
 
 /** Yields the set of each key, one at a time, so that the indexes of only one key are in memory. */
-export function* readSets({ all }: Calls): Generator<SetHistory> {
-  for (const calls of groupByKey(all).values()) yield new SetHistory(calls);
+export function* readSets({ header, all }: Calls): Generator<SetHistory> {
+  for (const calls of groupByKey(all).values()) yield new SetHistory(calls, header);
 }
 
 /** Returns whether the result of a read contains the element. */
@@ -219,8 +222,13 @@ export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): stri
     : `the read contains the element ${times} times, and the element was added ${added} times`;
 }
 
+/** Explains why an element that only a possibly stale read lacks prevents a pass. */
+export function explainUnproved(element: Value, read: Call): string {
+  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}, but it may be stale and no final read succeeded, so a loss cannot be ruled out.`;
+}
+
 /**
- * Explains why the reads are insufficient for a pass. `unread` is the first result of `explainUnread`. It is ignored if
+ * Explains why the reads are insufficient for a pass. `unread` is the first problem of any set. It is ignored if
  * nothing was observed on any key, because such a history is reported as `nothing-to-check`.
  */
 export function explainIncomplete(

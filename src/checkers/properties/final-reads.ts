@@ -1,8 +1,8 @@
 /**
- * Supports histories whose header has `finalReads`, which states that the run ends by reading every key to its end in
- * operations that are marked as final. Only those reads can show a loss, and the history cannot pass without them.
+ * Decides which reads can show a loss. `finalReads` in the header states that the run ends by reading every key to its
+ * end in operations that are marked as final, and the history cannot pass without them.
  */
-import type { Call, KeyName } from '../calls.ts';
+import { type Call, type KeyName, isOk } from '../calls.ts';
 import type { Calls } from './property.ts';
 
 export interface FinalReads {
@@ -16,9 +16,24 @@ export function hasFinalReads({ header }: Pick<Calls, 'header'>): boolean {
   return header['finalReads'] === true;
 }
 
-/** Returns whether an element that is missing from this read is lost. Any other read may be stale. */
-export function canProveLoss(calls: Pick<Calls, 'header'>, read: Call): boolean {
-  return !hasFinalReads(calls) || read.invoke.final === true;
+/** Without marked final reads, an element that this many successive reads lack is lost even if a later read failed. */
+export const CONFIRMING_READS = 50;
+
+/**
+ * Returns a test of whether an element that is missing from a read of a key, and from all later ones, is lost. Only a final
+ * read must be up to date. The test relies on what was invoked, so that an earlier read never replaces one that failed.
+ * If no read is marked, the final read of a node is the last one that it began, unless the header has `staleReads`.
+ */
+export function createLossTest({ header, all }: Calls): (read: Call) => boolean {
+  if (hasFinalReads({ header })) return ({ invoke }) => invoke.final === true;
+  const reads = all.filter(({ invoke }) => invoke.f === 'read');
+  const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
+  if (first !== undefined || header['staleReads'] === true)
+    return ({ call }) => call >= (first?.call ?? Infinity);
+  const unsuccessful = reads.filter((read) => !isOk(read));
+  const lastFailure = new Map(unsuccessful.map(({ invoke, call }) => [invoke.node, call]));
+  const confirmed = reads.filter(isOk).at(-CONFIRMING_READS)?.call ?? -1;
+  return ({ invoke, call, ret }) => call <= confirmed || ret > (lastFailure.get(invoke.node) ?? -1);
 }
 
 /** `reachesEnd` returns whether an operation observed the end of its key, as a dequeue from an empty queue does. */

@@ -11,7 +11,7 @@ import { itemsOf } from '../../history/written.ts';
 import { type Call, type Id, isFailed } from '../calls.ts';
 import type { Explanation, LogFindings } from './kafka-findings.ts';
 import type { Logs } from './kafka-logs.ts';
-import { logKey } from './kafka-operations.ts';
+import { isUnrecordedPoll, logKey, seeksToBeginning } from './kafka-operations.ts';
 import type { LogRecord, LogRecords } from './kafka-records.ts';
 import { nameOperation } from './property.ts';
 import { NONE } from '../value-index.ts';
@@ -89,12 +89,12 @@ function forgetUnassigned(
     if (resetsPosition(assign, keys.valueAt(key) as Id)) position.delete(key);
 }
 
-/** Returns whether the operation is an assignment after which the client may continue anywhere in the log. */
+/** Returns whether the client may continue anywhere in the log after an assignment or a poll whose result is unknown. */
 export function resetsPosition(call: Call, key: Id): boolean {
   const { f, value } = call.invoke;
+  if (isUnrecordedPoll(call)) return true;
   if ((f !== 'assign' && f !== 'subscribe') || isFailed(call)) return false;
-  const seeks = String(Reflect.get(call.invoke, 'seek-to-beginning?')) === 'true';
-  return seeks || !itemsOf(value).some((assigned) => logKey(assigned) === key);
+  return seeksToBeginning(call) || !itemsOf(value).some((assigned) => logKey(assigned) === key);
 }
 
 /** Returns whether the key of a record was revoked or assigned during its operation. */

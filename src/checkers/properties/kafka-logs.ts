@@ -4,7 +4,8 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import { minusOnes } from '../../base/int-list.ts';
-import { isOk } from '../calls.ts';
+import { type Call, type Id, isOk } from '../calls.ts';
+import { FinalPolls } from './kafka-final-polls.ts';
 import type { LogFindings } from './kafka-findings.ts';
 import { type LogRecord, type LogRecords, forEachRecord } from './kafka-records.ts';
 import { nameOperation } from './property.ts';
@@ -15,14 +16,14 @@ export class Logs {
   readonly records: LogRecords;
   /** The number of logs that were polled or received a committed message. */
   readonly size: number;
+  /** The number of acknowledged messages that no poll returned, and that none had to return. */
+  unpolled = 0;
   readonly #findings: LogFindings;
   /** Whether a message that was never polled is an anomaly. If the history has final reads, they decide instead. */
   readonly #reportsUnseen: boolean;
   /** The first send or poll that placed a message in a log, by slot and by message. */
   readonly #bySlot: Int32Array;
   readonly #byMessage: Int32Array;
-  /** For each log, the record with the highest offset in any successful poll. */
-  readonly #highestDelivered: Int32Array;
   /** Flags for the logs in use, the messages that a successful poll returned, and the operations that sent those. */
   readonly #isUsed: Uint8Array;
   readonly #isDelivered: Uint8Array;
@@ -43,14 +44,13 @@ export class Logs {
     this.#reportsUnseen = reportsUnseen;
     this.#bySlot = minusOnes(slots.size);
     this.#byMessage = minusOnes(messages.size);
-    this.#highestDelivered = minusOnes(keys.size);
     this.#isUsed = new Uint8Array(keys.size);
     this.#isDelivered = new Uint8Array(messages.size);
     this.#hasDelivery = new Uint8Array(calls.length);
     forEachRecord(polled, (poll) => records.isOk(poll) && this.#deliver(poll));
     forEachRecord(sent, (send) => this.#isCommitted(send) && this.#place(send));
     forEachRecord(polled, (poll) => this.#place(poll));
-    forEachRecord(sent, (send) => this.#checkDelivery(send));
+    this.#checkDeliveries();
     this.size = this.#isUsed.reduce((sum, isUsed) => sum + isUsed, 0);
   }
 
@@ -89,10 +89,6 @@ export class Logs {
   /** Records a message of a successful poll, and reports it if it was never sent or its send failed. */
   #deliver(poll: number): void {
     const { records } = this;
-    const key = records.keyOf(poll);
-    const highest = this.#highestDelivered[key] as number;
-    const reached = highest === NONE ? -Infinity : (records.offsetOf(highest) as number);
-    if ((records.offsetOf(poll) ?? -Infinity) > reached) this.#highestDelivered[key] = poll;
     if (this.#isDelivered[records.messageOf(poll)] === 1) return;
     this.#isDelivered[records.messageOf(poll)] = 1;
     const send = records.sendOf(poll);
@@ -121,16 +117,42 @@ export class Logs {
     if (isDuplicate) this.#findings.add('duplicate', [ofMessage, record], explainDuplicate);
   }
 
-  /** Reports a committed message that was never delivered. It is also lost if a poll got as far as its offset. */
-  #checkDelivery(send: number): void {
+  /** Reports the committed messages that were never delivered, although a poll passed them or reached the end. */
+  #checkDeliveries(): void {
     const { records } = this;
-    if (this.#isDelivered[records.messageOf(send)] === 1 || !this.#isCommitted(send)) return;
-    const beyond = this.#highestDelivered[records.keyOf(send)] as number;
-    const offset = records.offsetOf(send);
-    if (beyond !== NONE && offset !== undefined && offset <= (records.offsetOf(beyond) as number))
-      this.#findings.add('lost-write', [send, beyond], explainLostWrite);
-    if (this.#reportsUnseen && records.isOk(send))
-      this.#findings.add('unseen', [send], explainUnseen);
+    const undelivered = records.sent
+      .view()
+      .filter(
+        (send) => this.#isDelivered[records.messageOf(send)] === 0 && this.#isCommitted(send),
+      );
+    if (undelivered.length === 0) return;
+    const finals = new FinalPolls(records.calls);
+    const highest = this.#findHighest((poll) => !finals.hasUnsuccessfulPoll || finals.has(poll));
+    for (const send of undelivered) {
+      const key = records.keyOf(send);
+      const beyond = highest[key] as number;
+      const offset = records.offsetOf(send) ?? Infinity;
+      if (beyond !== NONE && offset <= (records.offsetOf(beyond) as number))
+        this.#findings.add('lost-write', [send, beyond], explainLostWrite);
+      if (!this.#reportsUnseen || !records.isOk(send)) continue;
+      const end = finals.findEnd(records.callOf(send), records.keys.valueAt(key) as Id);
+      if (end === undefined) this.unpolled++;
+      else this.#findings.add('unseen', [send], (record) => explainUnseen(record, end));
+    }
+  }
+
+  /** Returns, for each log, the record with the highest offset in the successful polls that satisfy `counts`. */
+  #findHighest(counts: (poll: Call) => boolean): Int32Array {
+    const { records } = this;
+    const highest = minusOnes(records.keys.size);
+    forEachRecord(records.polled, (poll) => {
+      const key = records.keyOf(poll);
+      const before = highest[key] as number;
+      const reached = before === NONE ? -Infinity : (records.offsetOf(before) as number);
+      const isHigher = (records.offsetOf(poll) ?? -Infinity) > reached;
+      if (isHigher && records.isOk(poll) && counts(records.callOf(poll))) highest[key] = poll;
+    });
+    return highest;
   }
 }
 
@@ -166,6 +188,6 @@ function explainLostWrite(send: LogRecord, beyond: LogRecord): string {
   return `${describeUndelivered(send)}, although ${nameOperation(beyond.call)} returned offset ${beyond.offset}.`;
 }
 
-function explainUnseen(send: LogRecord): string {
-  return `${describeUndelivered(send)} by the end of the history.`;
+function explainUnseen(send: LogRecord, end: Call): string {
+  return `${describeUndelivered(send)}, although the final ${nameOperation(end)} began later and found the end of the log.`;
 }

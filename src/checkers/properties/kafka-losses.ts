@@ -2,13 +2,13 @@
  * Finds the acknowledged messages that the final read of their log lacks. Jepsen's rules accept a message that any poll
  * returned, so they miss one that is lost after its first delivery.
  */
-import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isOk, valueId } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings } from './findings.ts';
-import { logKey } from './kafka-operations.ts';
+import { isEmptyPoll } from './kafka-final-polls.ts';
+import { logKey, polledLogs } from './kafka-operations.ts';
 import { forEachRecord, type LogRecord, type LogRecords } from './kafka-records.ts';
 import { type Calls, type Evidence, keyAnomaly, nameOperation } from './property.ts';
 
@@ -61,15 +61,4 @@ function lostAnomaly({ call, key, message, offset }: LogRecord, end: Call): Anom
   const position = offset === undefined ? '' : `offset ${offset} of `;
   const why = `${nameOperation(call)} sent ${message} to ${position}log ${key} and was acknowledged, but the final read of the whole log, which ended with ${nameOperation(end)}, did not return that message.`;
   return keyAnomaly('lost', why, [call, end], { message });
-}
-
-function isEmptyPoll(call: Call): boolean {
-  const hasMessages = polledLogs(call).some(([, entries]) => itemsOf(entries).length > 0);
-  return call.invoke.f === 'poll' && isOk(call) && !hasMessages;
-}
-
-/** Returns the `[key entries]` pairs that an operation polled. */
-function polledLogs({ end }: Call): (readonly Value[])[] {
-  const polls = itemsOf(end?.value).filter((micro) => itemsOf(micro)[0] === 'poll');
-  return polls.flatMap((micro) => itemsOf(itemsOf(micro)[1]).map(itemsOf));
 }

@@ -26,6 +26,7 @@ export const parseRecords: (calls: Calls) => ParsedRecords = oncePerHistory(({ a
   forEachCall(all, (call, operation) => {
     const { f } = call.invoke;
     parser.records.addOperation(operation, call);
+    if (isUnrecordedPoll(call)) parser.records.assignments.push(operation);
     if (f === 'send' || f === 'poll' || f === 'txn') parser.parse(call, operation);
   });
   return parser;
@@ -37,6 +38,27 @@ export const parseRecords: (calls: Calls) => ParsedRecords = oncePerHistory(({ a
 export function logKey(key: Value | undefined): Id {
   if (typeof key !== 'string') return valueId(key);
   return String(Number(key)) === key && key !== 'NaN' ? Number(key) : key;
+}
+
+export function hasPoll({ invoke: { f, value } }: Call): boolean {
+  return (
+    f === 'poll' || (f === 'txn' && itemsOf(value).some((micro) => itemsOf(micro)[0] === 'poll'))
+  );
+}
+
+/** Returns whether an indeterminate operation may have polled messages that the history does not list. */
+export function isUnrecordedPoll(call: Call): boolean {
+  return call.end?.type === 'info' && hasPoll(call) && polledLogs(call).length === 0;
+}
+
+/** Returns the `[key entries]` pairs that an operation polled. */
+export function polledLogs({ end }: Call): (readonly Value[])[] {
+  const polls = itemsOf(end?.value).filter((micro) => itemsOf(micro)[0] === 'poll');
+  return polls.flatMap((micro) => itemsOf(itemsOf(micro)[1]).map(itemsOf));
+}
+
+export function seeksToBeginning({ invoke }: Call): boolean {
+  return String(Reflect.get(invoke, 'seek-to-beginning?')) === 'true';
 }
 
 class RecordParser implements ParsedRecords {

@@ -29,7 +29,7 @@ export class LogRecords {
   /** The sends and the polls, each in ascending order. */
   readonly sent: IntList;
   readonly polled: IntList;
-  /** The positions of the `assign` and `subscribe` operations. */
+  /** The positions of the operations that may move a consumer: `assign`, `subscribe` and polls with an unknown result. */
   readonly assignments: number[] = [];
   /** The positions of the final operations. */
   readonly finals: number[] = [];

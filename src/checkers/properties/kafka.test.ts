@@ -85,12 +85,16 @@ class FaultyBroker {
 function generate(r: Random): History {
   const broker = new FaultyBroker(r);
   const history = simulate(r, 8, (process) => broker.plan(process));
-  const final = [[['poll']], [['poll', [...broker.logs.entries()]]]].map(
-    (value, i): HistoryEvent => {
-      const index = history.events.length + i;
-      return { index, time: index, process: 99, type: i === 0 ? 'invoke' : 'ok', f: 'poll', value };
-    },
-  );
+  const final = [
+    [['poll']],
+    [['poll', [...broker.logs.entries()]]],
+    [['poll']],
+    [['poll', []]],
+  ].map((value, i): HistoryEvent => {
+    const index = history.events.length + i;
+    const type = i % 2 === 0 ? 'invoke' : 'ok';
+    return { index, time: index, process: 99, type, f: 'poll', value, final: true };
+  });
   return { ...history, events: [...history.events, ...final] };
 }
 

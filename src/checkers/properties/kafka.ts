@@ -6,6 +6,7 @@
  * so write cycles (G0) and gaps between the sends of one transaction are allowed.
  */
 import type { Value } from '../../base/operation.ts';
+import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
 import { hasFinalReads } from './final-reads.ts';
@@ -63,9 +64,10 @@ export const kafka: Property = {
         acknowledged,
         polled,
         ...(losses.count > 0 && { lost: losses.count }),
+        ...(logs.unpolled > 0 && { unpolled: logs.unpolled }),
         ...findings.counts(),
       },
-      ...given({ inapplicable: losses.incomplete }),
+      ...given({ inapplicable: losses.incomplete ?? explainUnpolled(logs.unpolled) }),
     };
   },
 
@@ -91,3 +93,9 @@ export const kafka: Property = {
     return [withResult(calls, call, { value: micros })];
   },
 };
+
+function explainUnpolled(count: number): string | undefined {
+  return count === 0
+    ? undefined
+    : `no poll returned ${plural(count, 'acknowledged message')}, and no final poll reached the end of the log, so a loss cannot be ruled out.`;
+}

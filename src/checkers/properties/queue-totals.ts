@@ -89,7 +89,8 @@ export class QueueTotals {
       indeterminate,
     });
     const drain = this.#lastDrain;
-    const dequeues = onlyDrains ? [] : this.#emptyDequeues;
+    // An element may still arrive after an empty dequeue, so such a dequeue cannot replace a drain that failed.
+    const dequeues = onlyDrains || this.#isUndrained() ? [] : this.#emptyDequeues;
     const dequeue =
       dequeues.findLast((each) => countMissing(each) > countExplained(each)) ?? dequeues.at(-1);
     return [
@@ -100,7 +101,11 @@ export class QueueTotals {
 
   /** Returns the number of acknowledged elements that remain because every drain stopped before the end. */
   countUndrained(): number {
-    return this.#wasDrainAttempted && this.#lastDrain === undefined ? this.#unmatched.length : 0;
+    return this.#isUndrained() ? this.#unmatched.length : 0;
+  }
+
+  #isUndrained(): boolean {
+    return this.#wasDrainAttempted && this.#lastDrain === undefined;
   }
 
   /** Returns how often the element of an enqueue was removed. */

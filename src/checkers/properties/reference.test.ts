@@ -190,9 +190,15 @@ function misses(calls: Calls, alsoLater: boolean, knownByReads = true): boolean 
           other.call > read.call &&
           list(other).includes(e),
       );
-      return alsoLater || !later;
+      return alsoLater || (!later && endsWithSuccessfulRead(calls, read));
     });
   });
+}
+
+/** Returns whether no read of the key began after its last successful one had completed. */
+function endsWithSuccessfulRead({ all }: Calls, { invoke: { key } }: Call): boolean {
+  const reads = all.filter(({ invoke }) => invoke.f === 'read' && invoke.key === key);
+  return (reads.findLast(ok)?.ret ?? -1) > (reads.at(-1)?.call ?? 0);
 }
 
 /** The reference implementation of each property, which returns whether it is violated. */
@@ -303,7 +309,10 @@ function wrongAtTheEnd(calls: Calls): boolean {
     if (end === undefined) return false;
     const lost = acked.some((add) => add.ret < end.call && !list(end).includes(add.invoke.value));
     const others = own.filter((call) => !readOf(call));
-    return lost || hasUnexpected({ ...calls, all: [...others, end] });
+    return (
+      (lost && endsWithSuccessfulRead(calls, end)) ||
+      hasUnexpected({ ...calls, all: [...others, end] })
+    );
   });
 }
 
@@ -545,7 +554,9 @@ describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
       const expected = wrong(toCalls(history));
       seen[`${expected}`]++;
       if (verdict.valid === 'unknown')
-        expect(`${verdict.reason} ${verdict.why}`).toMatch(/^nothing-to-check|no read of key/);
+        expect(`${verdict.reason} ${verdict.why}`).toMatch(
+          /^nothing-to-check|a loss cannot be ruled out/,
+        );
       else expect(verdict.valid, JSON.stringify(history.events)).toBe(!expected);
       if (expected) expect(verdict.valid).toBe(false);
     }

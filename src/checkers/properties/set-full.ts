@@ -12,7 +12,9 @@ import { type Call, valueId, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { trackElements } from './element-reads.ts';
 import {
+  type SetHistory,
   explainIncomplete,
+  explainUnproved,
   withLostElement,
   readSets,
   containsElement,
@@ -21,7 +23,7 @@ import {
   selectReadsAndAdds,
   verifyUnexpected,
 } from './elements.ts';
-import { canProveLoss } from './final-reads.ts';
+import { CONFIRMING_READS } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -44,7 +46,7 @@ export const setFull: Property = {
   selectRelevant: selectReadsAndAdds,
   verify: verifyElement,
   sample: sampleSet,
-  mutations: (calls) => injectMissing(calls, true),
+  mutations: (calls) => injectMissing(calls, true, true),
 };
 
 /** The `set-full-linearizable` checker reports stale elements as anomalies, in addition to lost ones. */
@@ -71,6 +73,7 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   const count = { elements: 0, stable: 0, stale: 0, lost: 0, neverRead: 0 };
   const staleLatencies: number[] = [];
   let keys = 0;
+  let unproved = 0;
   let unread: string | undefined;
   for (const set of readSets(calls)) {
     const { firstPresent, lastPresent, lastAbsent, surplus } = trackElements(set, set.reads);
@@ -88,7 +91,11 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
         return;
       }
       const type = present < (lastAbsent[element] as number) ? 'lost' : 'stale';
-      if (type === 'lost' && !linearizable && !canProveLoss(calls, absence)) return;
+      if (type === 'lost' && !linearizable && !isLossProved(set, known, present)) {
+        unread ??= explainUnproved(set.elements.valueAt(element), absence);
+        unproved++;
+        return;
+      }
       count[type]++;
       if (type === 'stale')
         staleLatencies.push(Math.max(0, absence.invoke.time - (known.end?.time ?? 0)) / 1e6);
@@ -107,7 +114,7 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
     observed: stable + stale + lost,
     keys,
     anomalies: findings.anomalies,
-    ...given({ inapplicable: explainIncomplete(calls, stable + stale + lost, unread) }),
+    ...given({ inapplicable: explainIncomplete(calls, stable + stale + lost + unproved, unread) }),
     figures: {
       ...count,
       stableMsP50: quantile(latencies, 0.5),
@@ -115,6 +122,14 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
       stableMsMax: quantile(latencies, 1),
     },
   };
+}
+
+/** Returns whether a read that can show a loss lacks an element. `present` is the position of the last one to contain it. */
+function isLossProved({ reads, canProveLoss }: SetHistory, known: Call, present: number): boolean {
+  return [reads.length - 1, reads.length - CONFIRMING_READS].some((position) => {
+    const read = position > present ? reads[position] : undefined;
+    return read !== undefined && known.ret < read.call && canProveLoss(read);
+  });
 }
 
 /**
@@ -163,12 +178,13 @@ function verifyElement(evidence: Evidence): string | undefined {
 
 /**
  * Returns a copy of the history in which the last read omits an acknowledged element. If `last` is false, the second to
- * last read omits it instead.
+ * last read omits it instead. With `needsProof`, that read must be able to show a loss.
  */
-function injectMissing(calls: Calls, last: boolean): Calls[] {
+function injectMissing(calls: Calls, last: boolean, needsProof = false): Calls[] {
   for (const set of readSets(calls)) {
     const read = set.reads.at(last ? -1 : -2);
     const inLastRead = ValueIndex.of(itemsOf(set.reads.at(-1)?.end?.value));
+    if (needsProof && read !== undefined && !set.canProveLoss(read)) continue;
     const copy = withLostElement(calls, set, read, (value) => inLastRead.has(value));
     if (copy !== undefined) return [copy];
   }

@@ -12,6 +12,7 @@ import type { Anomaly } from '../verdict.ts';
 import {
   type SetHistory,
   explainIncomplete,
+  explainUnproved,
   withLostElement,
   readSets,
   containsElement,
@@ -21,7 +22,6 @@ import {
   verifyUnexpected,
 } from './elements.ts';
 import { trackElements } from './element-reads.ts';
-import { canProveLoss } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import { type Calls, type Property, withResult, keyAnomaly } from './property.ts';
 import { NONE } from '../value-index.ts';
@@ -46,9 +46,9 @@ export const setProperty: Property = {
     let keys = 0;
     let unread: string | undefined;
     for (const set of readSets(calls)) {
-      const { acknowledged, recovered } = checkFinalReads(calls, set, findings);
+      const { acknowledged, recovered, unproved } = checkFinalReads(set, findings);
       keys++;
-      unread ??= set.explainUnread();
+      unread ??= set.explainUnread() ?? unproved;
       if (set.reads.length > 0) observed += acknowledged;
       count.elements += set.elements.size;
       count.acknowledged += acknowledged;
@@ -90,7 +90,7 @@ export const setProperty: Property = {
  */
 function injectViolations(calls: Calls): Calls[] {
   for (const set of readSets(calls)) {
-    const read = finalReads(set).find((each) => canProveLoss(calls, each));
+    const read = finalReads(set).find(set.canProveLoss);
     const lost = withLostElement(calls, set, read);
     if (read === undefined || lost === undefined) continue;
     const value = [...itemsOf(read.end?.value), 'self-check: never added'];
@@ -111,25 +111,33 @@ function finalReads(set: SetHistory): readonly Call[] {
 
 /** Reports the anomalies of one set. Counts its acknowledged elements, and the others that a final read contains. */
 function checkFinalReads(
-  calls: Calls,
   set: SetHistory,
   findings: Findings,
-): { readonly acknowledged: number; readonly recovered: number } {
-  const finals = finalReads(set);
+): {
+  readonly acknowledged: number;
+  readonly recovered: number;
+  readonly unproved: string | undefined;
+} {
+  const reads = finalReads(set);
+  const proofs = reads.filter(set.canProveLoss);
+  // An anomaly cites the last read that lacks the element, so those that can show a loss come last.
+  const finals = [...reads.filter((read) => !set.canProveLoss(read)), ...proofs];
   const { lastPresent, lastAbsent, surplus } = trackElements(set, finals);
   let acknowledged = 0;
   let recovered = 0;
+  let unproved: string | undefined;
   for (let element = 0; element < set.elements.size; element++) {
     if (set.acknowledgedAt[element] !== NEVER) acknowledged++;
     else if (lastPresent[element] !== NONE) recovered++;
     const add = lastAbsent[element] === NONE ? undefined : set.acknowledgment(element);
     if (add === undefined) continue;
     const read = finals[lastAbsent[element] as number] as Call;
-    if (add.ret < read.call && canProveLoss(calls, read))
-      findings.add('lost', read, () => lostAnomaly(add, read));
+    if (add.ret > read.call) continue;
+    if (set.canProveLoss(read)) findings.add('lost', read, () => lostAnomaly(add, read));
+    else if (proofs.length === 0) unproved ??= explainUnproved(add.invoke.value, read);
   }
   for (const [read, values] of surplus) set.reportSurplus(read, values, findings);
-  return { acknowledged, recovered };
+  return { acknowledged, recovered, unproved };
 }
 
 function lostAnomaly(add: Call, read: Call): Anomaly {

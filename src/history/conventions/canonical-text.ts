@@ -5,7 +5,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
-import { contradicts, lacksResults } from '../written.ts';
+import { contradicts, describeMalformedResults } from '../written.ts';
 import { hasAmbiguousString } from '../survey.ts';
 
 /**
@@ -42,8 +42,9 @@ export function hasOtherForm(value: Value): boolean {
  * each other.
  */
 export function matchInvocation(f: string, invoked: Value, completed: Value): Value | undefined {
-  // Such a completion reports no written value. It is kept so that the checker can treat it as unreadable.
-  if (lacksResults(f, completed)) return completed;
+  // A malformed completion is kept so that the checker can treat it as unreadable.
+  if (describeMalformedResults(f, canonicalize(invoked), canonicalize(completed)) !== undefined)
+    return completed;
   if (contradicts(f, canonicalize(invoked), canonicalize(completed))) return undefined;
   if (f !== 'txn') return invoked;
   const micros = invoked as readonly (readonly Value[])[];

@@ -26,7 +26,6 @@ test('accepts a log that is read in order, even with gaps between offsets', () =
 
 test.each<[string, Op[]]>([
   ['lost-write', [send(0, 1, 0), send(1, 2, 1), poll(2, [1, 2])]],
-  ['unseen', [send(0, 1, 0)]],
   ['inconsistent-offsets', [send(0, 1, 0), send(1, 2, 0), poll(2, [0, 1]), poll(3, [0, 2])]],
   ['duplicate', [send(0, 1, 0), poll(2, [0, 1], [1, 1])]],
   ['G1a', [[0, 'send', [['send', 'k', 1]], 'fail'], poll(2, [0, 1])]],
@@ -60,6 +59,14 @@ test.each<[string, Op[]]>([
 ])('%s', (kind, ops) => {
   expect(kinds(...ops)).toContain(kind);
   expect(checkLogs(sequential(ops)).results['valid?']).toBe(false);
+});
+
+test('reports an unseen message only if a final poll reached the end of its log', () => {
+  const assign: Op = [1, 'assign', ['k'], { ok: ['k'] }];
+  const history = sequential([send(0, 1, 0), assign, poll(1)]);
+  expect(checkLogs(history).results['valid?']).toBe('unknown');
+  const rewound = history.map((event) => ({ ...event, seekToBeginning: true as const }));
+  expect(checkLogs(rewound).problems).toMatchObject([{ kind: 'unseen' }]);
 });
 
 test('allows a poll to skip offsets after an assignment', () => {

@@ -36,6 +36,14 @@ test('does not count an unacknowledged, unseen element as lost, and returns unkn
   expect(check(sequential([add(1, 'info'), read(1, 1), read(2)]))['lost']).toEqual([1]);
 });
 
+test('does not let a stale read replace the final reads that failed', () => {
+  const history = sequential([add(1), add(2), read(1, 1), [2, 'read', null, 'info']]);
+  const marked = history.map((event) =>
+    event.process === 2 ? { ...event, final: true as const } : event,
+  );
+  expect(check(marked)).toEqual({ valid: 'unknown', lost: [], never: [2] });
+});
+
 test('reports a node that is missing elements at the end of a valid test', () => {
   const last = (process: number, ...ok: number[]): Op => [
     process,

@@ -47,13 +47,18 @@ export function checkSet(
   const withOutcome = (outcome: ElementOutcome): ElementResult[] =>
     results.filter((each) => each.outcome === outcome);
   const stable = withOutcome('stable');
-  const lost = withOutcome('lost');
-  const never = withOutcome('never-read');
+  // If every final read failed, the last successful read may be stale, and shows no loss.
+  const finals = history.filter(({ f, final }) => f === 'read' && final === true);
+  const isUnread = finals.length > 0 && finals.every(({ type }) => type !== 'ok');
+  const unproved = isUnread ? withOutcome('lost') : [];
+  const lost = isUnread ? [] : withOutcome('lost');
+  const never = [...withOutcome('never-read'), ...unproved];
   const stale = stable.filter(({ latency = 0 }) => latency > 0);
   const worst = stale.toSorted((a, b) => (b.latency ?? 0) - (a.latency ?? 0)).slice(0, 8);
   const latencies = (group: readonly ElementResult[]): Map<number, number> | undefined =>
     group.length === 0 ? undefined : quantiles(group.map(({ latency = 0 }) => latency));
-  const valid = lost.length > 0 ? false : stable.length === 0 ? 'unknown' : true;
+  const valid =
+    lost.length > 0 ? false : stable.length === 0 || unproved.length > 0 ? 'unknown' : true;
   return {
     results: {
       'valid?': valid,
@@ -72,7 +77,11 @@ export function checkSet(
       duplicated: {},
     },
     problems: lost.slice(0, 8).map((each) => describeLostElement(each, field)),
-    remarks: [...findLaggingNodes(history, elements), ...duplicates],
+    remarks: [
+      ...(unproved.length > 0 ? ['No final read succeeded, so a loss cannot be ruled out.'] : []),
+      ...findLaggingNodes(history, elements),
+      ...duplicates,
+    ],
   };
 }
 

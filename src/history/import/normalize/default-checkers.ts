@@ -2,7 +2,8 @@
  * Recognizes the Jepsen and Maelstrom workloads that have a dedicated checker by their characteristic operations:
  * transfers, generated IDs, echoes, drained queues, Kafka's sends and polls, watches, increments that return a map,
  * broadcasts, and final reads after the network has recovered. Maelstrom's sets and counters only have to converge, so
- * they are not checked for linearizability.
+ * they are not checked for linearizability. The choice must not depend on whether the final operations succeeded,
+ * because a run whose final reads fail would then get a stricter checker.
  */
 import { plural } from '../../../base/format.ts';
 import type { Value } from '../../../base/operation.ts';
@@ -27,7 +28,9 @@ export function withDefaultChecker(history: History): {
   const check = checkerFor(events);
   if (check === undefined) return { history, notes: [] };
   const note = `checked with ${check}, ${DEFAULT_CHECKER_NOTE}`;
-  const header = { ...history.header, checks: [check] };
+  // Maelstrom marks the final reads of a broadcast, so the other reads may be stale even if the run was cut short.
+  const stale = surveyEvents(events).names.has('broadcast') && { staleReads: true };
+  const header = { ...history.header, checks: [check], ...stale };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
   let duplicateReads = 0;
   const plain = events.map((event): HistoryEvent => {
@@ -53,19 +56,32 @@ function checkerFor(events: readonly HistoryEvent[]): string | undefined {
   if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
   if (['send', 'poll'].some((f) => fs.has(f) || microNames.has(f)) && events.some(isLogTransaction))
     return 'kafka';
-  if (isOnly(fs, 'write', 'watch', 'final-watch') && events.some(hasWatchLog)) return 'watch-log';
+  if (
+    isOnly(fs, 'write', 'watch', 'final-watch') &&
+    (fs.has('final-watch') || events.some(hasWatchLog))
+  )
+    return 'watch-log';
   if (fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)) return 'monotonic';
   if (fs.has('transfer') && isOnly(fs, 'transfer', 'read', 'final-read')) return 'bank';
   if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
     return 'bank';
   if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
+  const hasFinal = hasRareField && events.some(({ final }) => final === true);
   if (isOnly(fs, 'enqueue', 'dequeue'))
-    return !hasOnlySuccesses && isBrokerQueue(events) ? 'total-queue' : undefined;
+    return hasFinal || (!hasOnlySuccesses && isBrokerQueue(events)) ? 'total-queue' : undefined;
   if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
-  if (!hasRareField || !isOnly(fs, 'add', 'read')) return undefined;
-  const final = events.find((event) => event.final === true && event.type === 'ok');
-  if (final === undefined) return undefined;
-  return typeof final.value === 'number' ? 'pn-counter' : 'set-full';
+  if (!hasFinal || !isOnly(fs, 'add', 'read')) return undefined;
+  return isCounter(events) ? 'pn-counter' : 'set-full';
+}
+
+/** A counter and a set of numbers have the same invocations, so only the type of a result tells them apart. */
+function isCounter(events: readonly HistoryEvent[]): boolean {
+  const reads = events.filter(({ f, type }) => f === 'read' && type === 'ok');
+  const sample =
+    reads.findLast(({ value }) => value !== null) ??
+    reads[0] ??
+    events.find(({ f }) => f === 'add');
+  return typeof sample?.value === 'number';
 }
 
 /** Returns whether the event has Kafka's micro-operations, `[send key message]` and `[poll]`. */
@@ -92,15 +108,14 @@ function isMonotonic(events: readonly HistoryEvent[]): boolean {
 
 /**
  * Returns whether a queue must be checked as a message broker, in which an element may be delivered after a dequeue
- * found none. That is so if its empty dequeues follow Jepsen's convention, or follow an unacknowledged delivery, or if
- * a drain crashed.
+ * found none. That is so if its empty dequeues follow Jepsen's convention, or follow an unacknowledged delivery.
  */
 function isBrokerQueue(events: readonly HistoryEvent[]): boolean {
   const unacknowledged = firstUnacknowledged(events);
-  return events.some((event) =>
-    isEmptyDequeue(event)
-      ? event.type === 'fail' || event.index > (unacknowledged.get(event.key) ?? Infinity)
-      : event.type === 'info' && event.final === true,
+  return events.some(
+    (event) =>
+      isEmptyDequeue(event) &&
+      (event.type === 'fail' || event.index > (unacknowledged.get(event.key) ?? Infinity)),
   );
 }
 

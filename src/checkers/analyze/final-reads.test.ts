@@ -1,0 +1,255 @@
+/** Something is missing only if a successful operation should have returned it, whichever checker applies. */
+import { describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { checkText, rows } from './external.case.ts';
+
+interface Operation {
+  readonly process: number;
+  readonly f: string;
+  readonly value: unknown;
+  readonly result?: unknown;
+  /** `open` leaves the operation without a completion. */
+  readonly type?: 'ok' | 'fail' | 'info' | 'open';
+  readonly fields?: object;
+}
+
+/** A run of a correct system whose reads may lag. With `loses`, the system drops its last update instead. */
+type Workload = (
+  r: Random,
+  loses: boolean,
+) => { readonly load: readonly Operation[]; readonly finals: readonly Operation[] };
+
+const FINAL = { 'final?': true };
+
+function format(operations: readonly Operation[]): string {
+  return rows(
+    operations.flatMap(({ value, result = value, type = 'ok', fields, ...common }) => [
+      { ...common, ...fields, type: 'invoke', value },
+      ...(type === 'open'
+        ? []
+        : [{ ...common, ...fields, type, value: type === 'ok' ? result : value }]),
+    ]),
+  );
+}
+
+/** Interleaves the updates 1, 2, … with reads of earlier states, and ends with the final reads of three clients. */
+function converging(
+  update: (n: number) => Omit<Operation, 'process'>,
+  read: (applied: number[]) => unknown,
+  fields: object = FINAL,
+  lags = true,
+): Workload {
+  return (r, loses) => {
+    const updates = Array.from({ length: r.between(2, 5) }, (_, i) => i + 1);
+    const state = (length: number): unknown => read(updates.slice(0, length));
+    const load = updates.flatMap((n): Operation[] => [
+      { process: 0, ...update(n) },
+      { process: 1, f: 'read', value: null, result: state(lags ? r.between(0, n - 1) : n) },
+    ]);
+    const result = state(updates.length - Number(loses));
+    const finals = [2, 3, 4].map((process) => ({
+      process,
+      f: 'read',
+      value: null,
+      result,
+      fields,
+    }));
+    return { load, finals };
+  };
+}
+
+const add = (value: number) => ({ f: 'add', value });
+const sum = (applied: number[]): number => applied.reduce((a, b) => a + b, 0);
+
+/** Money moves from account 1 to account 2, and a faulty system loses the last credit. */
+const bank: Workload = (r, loses) => {
+  const transfer = () => ({ f: 'transfer', value: { from: 1, to: 2, amount: 1 } });
+  const run = converging(transfer, ({ length }) => ({ 1: 9 - length, 2: length }))(r, false);
+  const finals = run.finals.map((read) => (loses ? { ...read, result: { 1: 8, 2: 0 } } : read));
+  return { ...run, finals };
+};
+
+/** With `lags`, the queue appears empty while it still has elements. */
+function queue(drain: 'drain' | 'dequeue', lags: boolean): Workload {
+  return (r, loses) => {
+    const elements = Array.from({ length: r.between(2, 5) }, (_, i) => i + 1);
+    const dequeue = (result: number | null) => ({ process: 1, f: 'dequeue', value: null, result });
+    const load = [...elements.map((value) => ({ process: 0, f: 'enqueue', value })), dequeue(1)];
+    const rest = elements.slice(1, loses ? -1 : undefined);
+    const finals =
+      drain === 'drain'
+        ? [{ process: 2, f: 'drain', value: null, result: rest }]
+        : [...rest, null].map((each, i) => ({ ...dequeue(each), process: 2 + i, fields: FINAL }));
+    return { load: lags ? [...load, dequeue(null)] : load, finals };
+  };
+}
+
+/** A consumer lags, or starts after a message whose offset a poll committed before it timed out. */
+const kafka: Workload = (r, loses) => {
+  const log = Array.from({ length: r.between(3, 6) }, (_, i) => [i, 10 + i]);
+  const assign = (process: number, fields = {}) => ({ process, f: 'assign', value: ['k'], fields });
+  const poll = (process: number, entries: number[][]): Operation => ({
+    process,
+    f: 'poll',
+    value: [['poll']],
+    result: [['poll', entries.length === 0 ? {} : { k: entries }]],
+  });
+  const sends = log.map((entry) => ({
+    process: 0,
+    f: 'send',
+    value: [['send', 'k', entry[1]]],
+    result: [['send', 'k', entry]],
+  }));
+  const skipped = r.below(2);
+  const load: Operation[] = [
+    ...sends,
+    ...(skipped > 0 ? [assign(1), { ...poll(1, []), type: 'info' as const }] : []),
+    assign(2),
+    poll(2, log.slice(skipped, r.below(log.length))),
+    poll(2, []),
+  ];
+  const finals = [3, 4].flatMap((process) => [
+    assign(process, { 'seek-to-beginning?': true }),
+    poll(process, log.slice(0, loses ? -1 : undefined)),
+    poll(process, []),
+  ]);
+  return { load, finals };
+};
+
+const watchLog: Workload = (r, loses) => {
+  const values = Array.from({ length: r.between(3, 6) }, (_, i) => i + 1);
+  const seen = r.below(values.length - 1);
+  const watch = (f: string, process: number, revision: number, log: number[]): Operation => ({
+    process,
+    f,
+    value: null,
+    result: { revision, log },
+  });
+  const load = values.map((value) => ({ process: 0, f: 'write', value }));
+  return {
+    load: seen === 0 ? load : [...load, watch('watch', 1, seen, values.slice(0, seen))],
+    finals: [
+      watch('final-watch', 1, values.length, values.slice(seen + Number(loses))),
+      watch('final-watch', 2, values.length, values),
+    ],
+  };
+};
+
+const monotonic = converging(
+  (n) => ({ f: 'inc', value: 'x', result: { x: n } }),
+  ({ length }) => ({ x: length }),
+  FINAL,
+  false,
+);
+
+/** Each workload has the checker that applies to it, and whether the importer selects that checker by itself. */
+const WORKLOADS: readonly (readonly [string, string, Workload, 'inferred' | 'named'])[] = [
+  ['a set', 'set', converging(add, Array.from), 'named'],
+  ['a set with unmarked final reads', 'set', converging(add, Array.from, {}), 'named'],
+  ['a set', 'set-full', converging(add, Array.from), 'inferred'],
+  ['a set with unmarked final reads', 'set-full', converging(add, Array.from, {}), 'named'],
+  ['a set without lag', 'set-full', converging(add, Array.from, FINAL, false), 'inferred'],
+  ['a set without lag', 'set-full-linearizable', converging(add, Array.from, {}, false), 'named'],
+  ['a set without lag', 'list-after-write', converging(add, Array.from, {}, false), 'named'],
+  [
+    'a broadcast',
+    'set-full',
+    converging((value) => ({ f: 'broadcast', value }), Array.from),
+    'inferred',
+  ],
+  ['a counter', 'pn-counter', converging(add, sum), 'inferred'],
+  ['a counter without lag', 'counter', converging(add, sum, {}, false), 'named'],
+  ['a queue that lags', 'total-queue', queue('drain', true), 'inferred'],
+  ['a queue', 'total-queue', queue('drain', false), 'inferred'],
+  ['a queue that lags and has final dequeues', 'total-queue', queue('dequeue', true), 'inferred'],
+  ['a bank', 'bank', bank, 'inferred'],
+  ['a log', 'kafka', kafka, 'inferred'],
+  ['a watch', 'watch-log', watchLog, 'inferred'],
+  ['increments', 'monotonic', monotonic, 'inferred'],
+];
+
+/** Without their final reads, these histories are the same as those of a system that has lost an update. */
+const NEEDS_FINAL_READS = /^a (?:set$|set with unmarked|queue that lags)/;
+
+describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, selection) => {
+  const named = { request: { checkers: [checker] } };
+  const requests = selection === 'inferred' ? [named, {}] : [named];
+  const r = random(`${name} ${checker}`);
+  const draw = (loses: boolean) => Array.from({ length: cases(3, 3) }, () => workload(r, loses));
+
+  test('is not invalid if its final reads fail, time out or never complete', async () => {
+    for (const { load, finals } of draw(false))
+      for (const request of requests) {
+        expect(await checkText(format([...load, ...finals]), request)).toMatch(/^true/);
+        for (const type of ['fail', 'info', 'open'] as const) {
+          const from = r.pick([0, r.below(finals.length)]);
+          const broken = finals
+            .map((each, i) => (i < from || each.f === 'assign' ? each : { ...each, type }))
+            .map((each, i) => (each.type === 'open' ? { ...each, process: 10 + i } : each));
+          const text = format([...load, ...broken]);
+          const result = await checkText(text, request);
+          expect(result, text).toMatch(/^(?:true|unknown)/);
+          if (request !== named) expect(result).toContain(`checked with ${checker},`);
+        }
+      }
+  });
+
+  test.skipIf(NEEDS_FINAL_READS.test(name))('is not invalid without them', async () => {
+    for (const { load, finals } of draw(false)) {
+      const text = format([...load, ...finals.slice(0, r.pick([0, r.below(finals.length)]))]);
+      expect(await checkText(text, named), text).toMatch(/^(?:true|unknown)/);
+    }
+  });
+
+  test('is invalid if an update is lost', async () => {
+    for (const { load, finals } of draw(true))
+      for (const request of requests)
+        expect(await checkText(format([...load, ...finals]), request)).toMatch(/^false/);
+  });
+});
+
+test.each(['set', 'set-full'])(
+  '%s finds a loss although another final read failed',
+  async (checker) => {
+    const { load, finals } = converging(add, Array.from)(random(1), true);
+    const broken = finals.map((each, i) => (i === 1 ? each : { ...each, type: 'info' as const }));
+    const request = { checkers: [checker] };
+    expect(await checkText(format([...load, ...broken]), { request })).toMatch(/^false\nlost/);
+  },
+);
+
+test('set-full finds a loss that many unmarked reads confirm, although the last one failed', async () => {
+  const read: Operation = { process: 1, f: 'read', value: null, result: [] };
+  const check = (reads: number): Promise<string> => {
+    const operations = [{ process: 0, ...add(1) }, ...Array<Operation>(reads).fill(read)];
+    const request = { checkers: ['set-full'] };
+    return checkText(format([...operations, { ...read, type: 'fail' }]), { request });
+  };
+  expect(await check(49)).toMatch(/^unknown\n.*may be stale/);
+  expect(await check(50)).toMatch(/^false\nlost/);
+});
+
+describe('a final poll', () => {
+  const send = {
+    process: 0,
+    f: 'send',
+    value: [['send', '3', 1]],
+    result: [['send', '3', [0, 1]]],
+  };
+  const seek = { process: 1, f: 'assign', value: ['3'], fields: { 'seek-to-beginning?': true } };
+  const poll: Operation = { process: 1, f: 'poll', value: [['poll']], result: [['poll', {}]] };
+
+  test('shows that a message is unseen', async () => {
+    expect(await checkText(format([send, seek, poll]))).toMatch(/^false\nunseen .* final poll/);
+  });
+
+  test.each<[string, Operation[]]>([
+    ['asked for another log', [send, { ...seek, value: [3] }, poll]],
+    ['has no result', [send, seek, { ...poll, result: [['poll']] }]],
+    ['began before the send', [seek, poll, send]],
+    ['is followed by one that failed', [send, seek, poll, { ...poll, type: 'fail' }]],
+  ])('shows nothing if it %s', async (_, operations) => {
+    expect(await checkText(format(operations))).toMatch(/^unknown\n.*no final poll/);
+  });
+});
