@@ -1,9 +1,12 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
+import { utf8Text } from '../../src/base/encodings.ts';
+import { RequestParser } from '../../src/kv/resp/resp-request.ts';
 import { eventually, startReplicas } from '../../src/kv/server/replicas.case.ts';
 import {
   createFilePath,
@@ -63,6 +66,28 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   await expect(runDocumented(EXPORT, n1, file)).rejects.toThrow('The export failed');
   expect(readdirSync(dirname(file))).toEqual(['keys.resp']);
   expect(readFileSync(file, 'latin1')).toBe(contents);
+});
+
+test('an export retries a read, and starts again after an invalid cursor', async () => {
+  const page = (cursor: number, key: string): string => `*2\r\n+${cursor}\r\n*1\r\n+${key}`;
+  const replies: Record<string, string[]> = {
+    SCAN: [page(5, 'old'), '-NOTSERVING no lease', '-ERR invalid cursor', page(0, 'new')],
+    GET: ['+1', '-NOTSERVING no lease', '+2'],
+  };
+  await using replica = createServer((socket) => {
+    const parser = new RequestParser();
+    socket.on('data', (chunk: Buffer) => {
+      parser.push(chunk);
+      for (let name; (name = parser.next()?.[0]);)
+        socket.write(`${replies[utf8Text(name)]?.shift() ?? '+OK'}\r\n`);
+    });
+  });
+  await once(replica.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(replica.address() as AddressInfo).port}`;
+  const file = createFilePath();
+  const args = [join(import.meta.dirname, 'export.ts'), address, file];
+  expect((await promisify(execFile)(process.execPath, args)).stdout).toContain('Exported 1 keys');
+  expect(readFileSync(file, 'latin1')).toBe('*3\r\n$3\r\nSET\r\n$3\r\nnew\r\n$1\r\n2\r\n');
 });
 
 test('an interrupted export leaves no file', async () => {

@@ -136,7 +136,9 @@ test.each(['hermes', 'craq'])(
     writeFileSync(file, '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n');
     const expectFailures = async (node: TestReplica, code: string): Promise<void> => {
       for (const line of [PROBE, EXPORT, LOAD])
-        await expect(runDocumented(line, node, file)).rejects.toThrow(code);
+        await expect(
+          runDocumented(line, node, line === EXPORT ? `${file} 1` : file),
+        ).rejects.toThrow(code);
     };
     const waitForState = (node: TestReplica, state: string): Promise<void> =>
       eventually(async () => (await status(node)).state === state);

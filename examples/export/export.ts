@@ -7,6 +7,7 @@
 import { createWriteStream, rmSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 
 /** Keys and values are Latin-1 strings here, which represent any bytes. */
@@ -21,10 +22,15 @@ const MAX_BATCH_ELEMENTS = 1000;
 const MAX_COMPARISONS = 2_000_000;
 /** A replica counts this many bytes for each element, besides its contents, against the size limit of a collection. */
 const ELEMENT_BYTES = 10;
+/** A replica on a busy machine may lose its lease for a while, and then copy the data again. */
+const TRANSIENT_ERROR = /^(?:NOTSERVING|NOTMEMBER|OVERLOAD|EXPIRED|UNKNOWN)\b/;
+const RETRY_DELAY_MS = 200;
+const MAX_SCANS = 3;
 
-const [address, path] = process.argv.slice(2);
-if (address === undefined || path === undefined) {
-  console.error('Usage: export.ts HOST:PORT FILE');
+const [address, path, retrySeconds = '30'] = process.argv.slice(2);
+const retryLimitMs = 1000 * Number(retrySeconds);
+if (address === undefined || path === undefined || !(retryLimitMs >= 0)) {
+  console.error('Usage: export.ts HOST:PORT FILE [RETRY_SECONDS]');
   process.exit(2);
 }
 // The client must not reconnect, so that any failure of the replica ends the export.
@@ -44,9 +50,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.kill(process.pid, signal);
   });
 try {
-  // The file holds all data, and may replace one that only its owner can read.
-  const file = createWriteStream(temporary, { encoding: 'latin1', flush: true, mode: 0o600 });
-  await pipeline(exportPages, file);
+  await writeFile(temporary);
   await rename(temporary, path);
   console.log(`Exported ${keyCount} keys to ${path}`);
 } catch (error) {
@@ -55,6 +59,22 @@ try {
   await rm(temporary, { force: true });
 } finally {
   redis.disconnect();
+}
+
+/** Starts again if the replica has replaced its data meanwhile, which invalidates the cursor. */
+async function writeFile(name: string): Promise<void> {
+  for (let scan = 1; ; scan++) {
+    keyCount = 0;
+    // The file holds all data, and may replace one that only its owner can read.
+    const file = createWriteStream(name, { encoding: 'latin1', flush: true, mode: 0o600 });
+    try {
+      return await pipeline(exportPages, file);
+    } catch (error) {
+      if (scan === MAX_SCANS || !(error as Error).message.includes('invalid cursor')) throw error;
+      // A pending write of the old stream must not reach the new file.
+      await rm(name, { force: true });
+    }
+  }
 }
 
 async function* exportPages(): AsyncGenerator<string, void> {
@@ -173,10 +193,19 @@ function split(items: readonly string[], width: number): string[][] {
   );
 }
 
+/** All commands of the export only read, so they are safe to repeat. */
 async function call<T = string[]>(name: string, ...args: string[]): Promise<T> {
-  return decode(
-    await redis.callBuffer(name, ...args.map((arg) => Buffer.from(arg, 'latin1'))),
-  ) as T;
+  const buffers = args.map((arg) => Buffer.from(arg, 'latin1'));
+  const deadline = performance.now() + retryLimitMs;
+  for (;;) {
+    try {
+      return decode(await redis.callBuffer(name, ...buffers)) as T;
+    } catch (error) {
+      if (!TRANSIENT_ERROR.test((error as Error).message) || performance.now() > deadline)
+        throw error;
+      await sleep(RETRY_DELAY_MS);
+    }
+  }
 }
 
 function decode(reply: unknown): unknown {
