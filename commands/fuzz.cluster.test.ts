@@ -288,6 +288,12 @@ describe('a run on an existing cluster', () => {
     expect(run).toMatchObject({ code: 0, valid: true, workload: 'mine' });
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="1" failures="0" errors="0"/);
   });
+
+  test('omits a node that has left', async () => {
+    const leave = await hermes('cluster', 'leave', 'n2', ...name).ended;
+    expect(leave.code, leave.stderr).toBe(0);
+    expect(await onCluster()).toMatchObject({ code: 0, valid: true, nodes: ['n1', 'n3'] });
+  });
 });
 
 describe('signals', () => {

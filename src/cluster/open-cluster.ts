@@ -41,6 +41,7 @@ const LOGIN_GRACE_MS = 10_000;
 /** The number of start attempts when a port turns out to be in use. */
 const MAX_ATTEMPTS = 3;
 const RECOVERY_TIMEOUT_MS = 30_000;
+const STATUS_TIMEOUT_MS = 1_000;
 
 /** The settings with which a kind of cluster starts. */
 export interface StartupSettings extends Pick<
@@ -111,9 +112,10 @@ export async function attachCluster(
   run?: string,
 ): Promise<ClusterSystem> {
   const client = await requireSupervisor(name);
-  const { nodes, capabilities, layout, startupMs } = await client.call('describe', {});
+  const { nodes, left, capabilities, layout, startupMs } = await client.call('describe', {});
   await client.call('events', {});
-  const infos = clientNodes(run === undefined ? nodes : nodes.map((node) => ({ ...node, run })));
+  const all = clientNodes(run === undefined ? nodes : nodes.map((node) => ({ ...node, run })));
+  const infos = await listMembers(target, all, left);
   // In a Compose project, each run creates its own tables.
   const needsSetup = layout !== undefined && run !== undefined;
   if (needsSetup)
@@ -131,6 +133,19 @@ export async function attachCluster(
     ...timing,
     ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
   });
+}
+
+/** Omits the nodes that have left. The supervisor lists only those that it stopped, and a restarted one reports it itself. */
+async function listMembers(
+  target: Target,
+  infos: readonly NodeInfo[],
+  stopped: readonly NodeName[],
+): Promise<NodeInfo[]> {
+  const hasLeft = async (info: NodeInfo): Promise<boolean> =>
+    stopped.includes(info.name) ||
+    (await target.status?.(info, AbortSignal.timeout(STATUS_TIMEOUT_MS)))?.state === 'left';
+  const left = await Promise.all(infos.map((info) => hasLeft(info).catch(() => false)));
+  return infos.filter((_, i) => !left[i]);
 }
 
 /** One run's connection to a cluster that other runs use too. `stop` leaves the cluster and the run's data. */
