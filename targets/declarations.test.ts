@@ -21,6 +21,7 @@ const URLS = [
 test.each([
   ['postgres', 'wal_keep_size', '12.19', '13.0'],
   ['redis', 'repl-diskless-load', '5.0.14', '6.0.0'],
+  ['nats', 'catch-up.conf', '2.8.4', '2.9.0'],
   ['mongodb', 'minSnapshotHistoryWindowInSeconds', '4.4.29', '5.0.0'],
 ])('%s sets %s only in the versions that have it', async (name, setting, older, first) => {
   const target = (await loadTarget(name)).value;
@@ -54,4 +55,10 @@ describe.each([...TARGETS, ...URLS])('%s', (name) => {
       }
     }
   });
+});
+
+test("ZooKeeper's logs are limited to at least twice their preallocation", async () => {
+  const { logRotation = [] } = (await loadTarget('zookeeper')).value.knobs?.(undefined) ?? {};
+  const [limit, preallocation] = logRotation[0]?.args.map((arg) => Number(arg.split('=')[1])) ?? [];
+  expect(limit).toBeGreaterThanOrEqual(2 * (preallocation as number));
 });

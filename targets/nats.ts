@@ -45,13 +45,19 @@ function nats(mode: string): Target {
  * `--config` takes precedence.
  */
 function knobs(version: string | undefined): Knobs {
+  // A server before version 2.9 rejects `max_outstanding_catchup`, which both files set.
+  if (!hasMinorVersion(9, version)) return {};
   const files = [...(hasSyncInterval(version) ? ['compaction.conf'] : []), 'catch-up.conf'];
   return { config: files.map((file) => ({ args: [`--config=${file}`] })) };
 }
 
-function hasSyncInterval(version = ''): boolean {
+function hasSyncInterval(version: string | undefined): boolean {
+  return hasMinorVersion(10, version);
+}
+
+function hasMinorVersion(least: number, version = ''): boolean {
   const [, minor] = /\b2\.(\d+)\.\d+/.exec(version) ?? [];
-  return minor === undefined || Number(minor) >= 10;
+  return minor === undefined || Number(minor) >= least;
 }
 
 function requireSyncInterval(version: string | undefined): void {

@@ -75,7 +75,8 @@ const SMALL_LOGS = '-Dzookeeper.preAllocSize=16';
 
 const KNOBS: Knobs = {
   snapshots: [10, 200].map((count) => ({ args: [`-Dzookeeper.snapCount=${count}`, SMALL_LOGS] })),
-  logRotation: [{ args: ['-Dzookeeper.txnLogSizeLimitInKb=4', SMALL_LOGS] }],
+  // The limit must be at least twice the preallocation, or every commit starts a new log.
+  logRotation: [{ args: ['-Dzookeeper.txnLogSizeLimitInKb=32', SMALL_LOGS] }],
   // A large factor makes a follower catch up from the transaction log, and a negative one from a snapshot.
   catchUp: [1000, -1].map((factor) => ({ args: [`-Dzookeeper.snapshotSizeFactor=${factor}`] })),
   groupCommit: [{ args: ['-Dzookeeper.flushDelay=5'] }],

@@ -4,6 +4,9 @@ import { UserError } from '../../base/user-error.ts';
 import { worst } from '../../checkers/verdict.ts';
 import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
 import { repeatRecipe, type Repetition } from '../../search/replay/repeat-recipe.ts';
+import { translateKnobs } from '../../search/replay/translate-knobs.ts';
+import type { Recipe } from '../../search/diagnosis/recipe.ts';
+import type { Knobs } from '../../runner/plan/plan-knobs.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
@@ -46,7 +49,10 @@ export async function replayRecipe(
     note(
       `repeating "${report.title}"${build}: up to ${plural(tries, 'run')} of ${recipe.plan.timeLimitMs / 1000} s`,
     );
-    const repetition = await repeatRecipe(setup, recipe, {
+    const adapted = adaptRecipe(recipe, setup);
+    if (adapted !== recipe)
+      note(`  the settings on this build are: ${adapted.knobs.join(' ') || 'the defaults'}`);
+    const repetition = await repeatRecipe(setup, adapted, {
       tries,
       seed,
       store,
@@ -71,6 +77,11 @@ export async function replayRecipe(
     repetitions.length < setups.length ? [...repetitions, { valid: 'unknown' }] : repetitions,
   );
   return { valid, document: { valid, builds: documents } };
+}
+
+function adaptRecipe(recipe: Recipe, { context: { subject, build } }: TestSetup): Recipe {
+  const listKnobs = (version: string | undefined): Knobs => subject.target.knobs?.(version) ?? {};
+  return translateKnobs(recipe, listKnobs(recipe.plan.build?.version), listKnobs(build?.version));
 }
 
 function listPlans(plan: Plan, against: string | undefined): Plan[] {

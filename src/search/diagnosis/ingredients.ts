@@ -3,6 +3,7 @@ import { joinList } from '../../base/format.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
+import { removeArguments } from './knobs.ts';
 import { listRepeated, type Recipe, type Step } from './recipe.ts';
 import { nameWithMoment } from './recipe-text.ts';
 
@@ -150,12 +151,4 @@ function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
       },
     },
   };
-}
-
-/** A knob may consist of several consecutive arguments. */
-function removeArguments(args: readonly string[], knob: string): readonly string[] {
-  for (let from = 0; from < args.length; from++)
-    for (let to = from + 1; to <= args.length; to++)
-      if (args.slice(from, to).join(' ') === knob) return args.toSpliced(from, to - from);
-  return args;
 }
