@@ -14,8 +14,8 @@ const { signal } = new AbortController();
 const WRITE = { f: 'write', key: 1, value: 1 };
 const LOADING = '-LOADING the data set is being loaded';
 
-/** Starts a primary that sends these replies, by command, and OK to any other command. */
-async function server(replies: Readonly<Record<string, string>>): Promise<NodeInfo> {
+/** Starts a primary that sends these replies, by command and after the delay, and OK to any other command. */
+async function server(replies: Readonly<Record<string, string>>, delayMs = 0): Promise<NodeInfo> {
   const all: typeof replies = { ROLE: '*1\r\n$6\r\nmaster', ...replies };
   const listener = createServer((socket) => {
     const parser = new RequestParser();
@@ -23,7 +23,8 @@ async function server(replies: Readonly<Record<string, string>>): Promise<NodeIn
     socket.on('data', (chunk: Buffer) => {
       parser.push(chunk);
       const [command] = parser.next() ?? [];
-      if (command !== undefined) socket.write(`${all[utf8Text(command)] ?? '+OK'}\r\n`);
+      if (command === undefined) return;
+      setTimeout(() => socket.write(`${all[utf8Text(command)] ?? '+OK'}\r\n`), delayMs);
     });
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void listener.close());
@@ -45,6 +46,12 @@ test('reports the reply of a server that requires a password', async () => {
   const node = await server({ PING: '-NOAUTH no password.', ROLE: '-NOAUTH no password' });
   await expect(redis.ready(node, signal)).rejects.toThrow(/^NOAUTH no password$/);
   await expect(redis.connect(node, signal)).rejects.toThrow('NOAUTH no password');
+});
+
+test('waits for a distant primary as long as the login may take, and names a timeout', async () => {
+  const node = await server({}, 350);
+  await (await redis.connect(node, signal)).close();
+  await expect(redis.connect(node, AbortSignal.timeout(50))).rejects.toThrow('request timed out');
 });
 
 test('treats a loading server as not ready, and does not read its keys as empty lists', async () => {

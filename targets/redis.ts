@@ -30,7 +30,9 @@ import {
 } from './redis/operations.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
-const QUERY_TIMEOUT_MS = 300;
+/** How long a client waits for its own node before it also asks the others. */
+const OWN_NODE_MS = 300;
+const LEADER_TIMEOUT_MS = 1_500;
 /** Sentinel's `down-after-milliseconds`. */
 const DOWN_AFTER_MS = 1_000;
 
@@ -103,12 +105,17 @@ export function withSentinel(name: string, mode = 'primary'): Target {
       value: await withClient(node, signal, (client) => read(client, keyName(node, key))),
     }),
     leader: async ([node]) =>
-      findPrimary(node as NodeInfo).then(
+      findPrimary(node as NodeInfo, AbortSignal.timeout(LEADER_TIMEOUT_MS)).then(
         (node) => node.name,
         () => undefined,
       ),
     async settled(nodes, signal) {
-      const primaries = await Promise.all(nodes.map((node) => findPrimary(node, [node.name])));
+      const places = nodes[0]?.places ?? [];
+      const primaries = await Promise.all(
+        nodes.map(({ name }) =>
+          requirePrimary(places.find((each) => each.name === name) as NodePlace, places, signal),
+        ),
+      );
       const primary = primaries[0]?.name;
       const roles = await Promise.all(nodes.map((node) => sendCommand(node, ['ROLE'], signal)));
       for (const [i, { name }] of nodes.entries())
@@ -191,46 +198,60 @@ function sentinelId(name: string): string {
 }
 
 /**
- * Finds the primary by asking the node's own sentinel first, then the other sentinels or, without sentinels, the
- * servers.
+ * Finds the primary by asking the node's own sentinel or, without sentinels, its server. If that is slow or knows no
+ * primary, the others are asked concurrently, so that a paused node delays nothing and a distant one has time.
  */
 async function findPrimary(
   { name, places = [] }: NodeInfo,
-  sentinels?: readonly string[],
+  signal: AbortSignal,
 ): Promise<NodePlace> {
-  const rankSelfFirst = (node: NodePlace): number => Number(node.name === name);
-  let reason = '';
-  for (const node of places.toSorted((a, b) => rankSelfFirst(b) - rankSelfFirst(a))) {
-    if (sentinels?.includes(node.name) === false) continue;
-    try {
-      const primary = await queryPrimary(node, places);
-      if (primary !== undefined) return primary;
-    } catch (error) {
-      reason = ` (${node.name}: ${(error as Error).message})`;
-    }
-  }
-  throw new Unavailable(`no primary was found${reason}`);
+  const finished = new AbortController();
+  const ask = (node: NodePlace): Promise<NodePlace> =>
+    requirePrimary(node, places, AbortSignal.any([signal, finished.signal]));
+  const own = ask(places.find((node) => node.name === name) as NodePlace);
+  const headStart = Promise.race([own, pause(OWN_NODE_MS, undefined, { ref: false })]);
+  const early = await headStart.catch(() => undefined);
+  if (early !== undefined) return early;
+  return Promise.any([own, ...places.filter((node) => node.name !== name).map(ask)])
+    .catch(({ errors }: { errors: Error[] }) => {
+      const reasons = errors.map(({ message }) => message).join('; ');
+      throw new Unavailable(`no primary was found (${reasons})`);
+    })
+    .finally(() => finished.abort());
+}
+
+async function requirePrimary(
+  node: NodePlace,
+  places: readonly NodePlace[],
+  signal: AbortSignal,
+): Promise<NodePlace> {
+  const primary = await queryPrimary(node, places, signal).catch(({ message }: Error) => {
+    // The abort closes the connection, so the client's own error would be misleading.
+    throw new Error(`${node.name}: ${signal.aborted ? 'the request timed out' : message}`);
+  });
+  if (primary === undefined) throw new Error(`${node.name} reports none`);
+  return primary;
 }
 
 async function queryPrimary(
   node: NodePlace,
   places: readonly NodePlace[],
+  signal: AbortSignal,
 ): Promise<NodePlace | undefined> {
   const { outside: host, ports } = node;
-  const timeout = AbortSignal.timeout(QUERY_TIMEOUT_MS);
   const { client = 0, sentinel } = ports;
   // With --address, hermes knows only the servers and never contacts a sentinel.
   if (sentinel === undefined)
-    return (await sendCommand({ host, port: client }, ['ROLE'], timeout))[0] === 'master'
+    return (await sendCommand({ host, port: client }, ['ROLE'], signal))[0] === 'master'
       ? node
       : undefined;
   const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main'];
-  const [, port] = await sendCommand({ host, port: sentinel }, command, timeout);
+  const [, port] = await sendCommand({ host, port: sentinel }, command, signal);
   return places.find((each) => String(each.ports['client']) === port);
 }
 
 async function connect(node: NodeInfo, wait: boolean, signal: AbortSignal): Promise<Client> {
-  const { name, outside, ports } = await findPrimary(node);
+  const { name, outside, ports } = await findPrimary(node, signal);
   const address = { host: outside, port: ports['client'] as number };
   if ((await sendCommand(address, ['ROLE'], signal))[0] !== 'master')
     throw new Error(`${name} is not the primary yet`);

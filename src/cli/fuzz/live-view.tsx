@@ -39,6 +39,7 @@ interface ShownStep {
   readonly text: string;
   readonly beganMs: number;
   readonly endedMs: number | undefined;
+  readonly isUnconfirmed?: boolean;
 }
 
 /** The state that the live view renders. The run's observer callbacks mutate it. */
@@ -75,9 +76,9 @@ export function liveView(): View {
     exitOnCtrlC: false,
     patchConsole: false,
   });
-  const endStep = (): void => {
+  const endStep = (isUnconfirmed = false): void => {
     state.steps = state.steps.map((step) =>
-      step.endedMs === undefined ? { ...step, endedMs: performance.now() } : step,
+      step.endedMs === undefined ? { ...step, endedMs: performance.now(), isUnconfirmed } : step,
     );
   };
   return {
@@ -88,6 +89,7 @@ export function liveView(): View {
       endStep();
       state.steps = [...state.steps, { text, beganMs: performance.now(), endedMs: undefined }];
     },
+    onUnconfirmed: () => endStep(true),
     onRunning(getProgress) {
       state.wait = undefined;
       endStep();
@@ -158,10 +160,12 @@ function headerLines(plan: Plan, warnings: readonly string[]): string[] {
   return [headline(plan), ...describeUserCluster(plan), ...warnings.map(warningLine)].map(wrapText);
 }
 
-function StepLine({ step: { text, beganMs, endedMs } }: { readonly step: ShownStep }) {
+function StepLine({ step }: { readonly step: ShownStep }) {
+  const { text, beganMs, endedMs, isUnconfirmed } = step;
+  const mark = isUnconfirmed ? '?' : '✔';
   const elapsed = endedMs === undefined ? '…' : duration(endedMs - beganMs);
   const name = printable(text).padEnd(Math.min(48, columns() - 14));
-  return <Text>{`  ${endedMs === undefined ? '·' : '✔'} ${name} ${elapsed}`}</Text>;
+  return <Text>{`  ${endedMs === undefined ? '·' : mark} ${name} ${elapsed}`}</Text>;
 }
 
 function OpeningProgress(opening: NonNullable<Progress['opening']>) {

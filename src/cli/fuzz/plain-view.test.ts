@@ -61,6 +61,15 @@ test('shows the progress of the online check', () => {
   );
 });
 
+test('does not tick a step that got no response', () => {
+  const lines: string[] = [];
+  const view = plainView((line) => lines.push(line));
+  view.onPhase?.('initial check of the client');
+  view.onUnconfirmed?.();
+  view.onRunning?.(progress);
+  expect(lines).toEqual([expect.stringMatching(/^ {2}\? initial check/)]);
+});
+
 test('prints the seed, the timed set-up steps, and then periodic progress until the check', () => {
   vi.useFakeTimers();
   const lines: string[] = [];

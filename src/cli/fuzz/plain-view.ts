@@ -37,9 +37,9 @@ export function plainView(
   let plan: Plan | undefined;
   const timers: NodeJS.Timeout[] = [];
   let step: { readonly text: string; readonly beganMs: number } | undefined;
-  const endStep = (): void => {
+  const endStep = (mark = '✔'): void => {
     if (step !== undefined)
-      write(`  ✔ ${step.text.padEnd(48)} ${duration(performance.now() - step.beganMs)}`);
+      write(`  ${mark} ${step.text.padEnd(48)} ${duration(performance.now() - step.beganMs)}`);
     step = undefined;
   };
   const close = (): void => timers.forEach((timer) => clearInterval(timer));
@@ -55,6 +55,7 @@ export function plainView(
       endStep();
       step = { text, beganMs: performance.now() };
     },
+    onUnconfirmed: () => endStep('?'),
     onRunning(getProgress) {
       endStep();
       if (plan === undefined) return;

@@ -24,6 +24,8 @@ import type { OpenRun } from './run-extension.ts';
 export interface RecordingObserver {
   /** Called when a set-up step starts. */
   onPhase?(phase: string, detail?: string): void;
+  /** Called if the current set-up step could not confirm what it checks. */
+  onUnconfirmed?(): void;
   /** Called just before the first operation, with a function that returns the current progress. */
   onRunning?(look: () => Progress): void;
   /** Called when the online check finds a violation, which makes the run invalid. */
@@ -100,6 +102,7 @@ export async function recordRun(
       run.logWatcher?.begin();
       observer.onRunning?.(look);
     },
+    onUnconfirmed: () => observer.onUnconfirmed?.(),
     onAnnouncement: (lines) => observer.onAnnouncement?.(lines),
     onViolation: (seen) => observer.onViolation?.(seen),
   });

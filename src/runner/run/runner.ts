@@ -59,6 +59,8 @@ export interface RunnerOptions extends Pick<NemesisRunOptions, 'earlierSteps'> {
   /** Called for the first violation, as soon as it is found. */
   readonly onViolation?: (seen: OnlineViolation) => void;
   readonly onAnnouncement?: (lines: readonly string[]) => void;
+  /** Called if an operation of the initial check got no response. */
+  readonly onUnconfirmed?: () => void;
 }
 
 /** A phase calls `next` when it is complete. */
@@ -230,6 +232,7 @@ export class Runner {
     });
     if (this.#isStopping) return;
     this.#notes.push(...notes);
+    if (notes.length > 0) this.#options.onUnconfirmed?.();
     this.#wrongResponse = wrong;
     if (wrong !== undefined) this.#giveUp();
   }
