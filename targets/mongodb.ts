@@ -23,6 +23,7 @@ import {
   OPERATIONS,
 } from './mongodb/modes.ts';
 import { isExternal, onAnyNode, runNamespace } from './shared/run-namespace.ts';
+import { findLeader } from './shared/find-leader.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const REPLICA_SET = 'hermes';
@@ -32,7 +33,6 @@ const DATABASE = 'hermes';
 const MAX_VOTING_MEMBERS = 7;
 /** The replica set's `electionTimeoutMillis`. */
 const ELECTION_TIMEOUT_MS = 2_000;
-const QUERY_TIMEOUT_MS = 300;
 
 const KNOBS: Knobs = {
   checkpoints: [1, 5].map((seconds) => ({ args: [`--syncdelay=${seconds}`] })),
@@ -179,15 +179,12 @@ function memberName({ host, ports }: NodePlace): string {
   return `${host}:${ports['client']}`;
 }
 
-async function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
-  const signal = AbortSignal.timeout(QUERY_TIMEOUT_MS);
-  const isPrimary = async (node: NodeInfo): Promise<boolean> => {
+function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
+  return findLeader(nodes, async (node, signal) => {
     const client = await MongoClient.open(node, signal);
     client.close();
     return client.hello['isWritablePrimary'] === true;
-  };
-  const results = await Promise.all(nodes.map((node) => isPrimary(node).catch(() => false)));
-  return nodes[results.indexOf(true)]?.name;
+  });
 }
 
 async function openConnections(

@@ -117,6 +117,10 @@ export class ClusterSystem implements System {
     return this.infos[0]?.service?.existing === true;
   }
 
+  async isLeaderless(): Promise<boolean> {
+    return (await this.#options.target.isLeaderless?.(this.infos)) === true;
+  }
+
   listLeaders(): Promise<NodeName[]> {
     return listLeaders(this.#options.target, this.infos, this.#options.client);
   }

@@ -47,6 +47,8 @@ export interface System {
   rejoinEvicted?(): void;
   /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */
   leader?(): Promise<NodeName | undefined>;
+  /** Resolves with whether the target declares that the system, which must be healthy, has no leader. */
+  isLeaderless?(): Promise<boolean>;
   /** Resolves with the leader of each group of nodes that has one. A simulated system does not have it. */
   listLeaders?(): Promise<readonly NodeName[]>;
   /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */

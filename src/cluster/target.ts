@@ -77,6 +77,8 @@ export interface Target<V = Value> {
   connect(node: NodeInfo, signal: AbortSignal): Promise<Client<V>>;
   status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
   leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;
+  /** Returns whether the healthy system has several nodes that accept writes, so that a lone survivor is no leader. */
+  isLeaderless?(nodes: readonly NodeInfo[]): Promise<boolean>;
   /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
   readonly fixedLeader?: boolean;
   /**

@@ -62,6 +62,8 @@ export interface Fault extends FaultFields {
   readonly afterWrites?: WriteTrigger;
   /** If set, this companion waits until the connected nodes have taken over, or its handover ends. */
   readonly afterTakeover?: true;
+  /** If set, the fault first waits up to this long for the system to settle. */
+  readonly settleNs?: number;
   /** If set, the fault lasts until all those without this field have ended, and `forNs` is only an estimate. */
   readonly untilLast?: true;
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */

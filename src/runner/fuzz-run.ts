@@ -5,7 +5,6 @@ import { recordRun } from './run/record-run.ts';
 import { LogWatcher } from './run/log-times.ts';
 import { explainStartError } from './run/start-hints.ts';
 import { redactLogs, rejectMaskedPatterns } from './run/run-logs.ts';
-import { hasHandovers } from '../nemesis/fault.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
@@ -130,14 +129,13 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
     services = revision?.roles ?? services;
     notes.push(revision?.note);
   }
-  const dynamicQuorum =
-    hasHandovers(run.plan.faults) && (await detectDynamicQuorum(context, system));
-  if (dynamicQuorum)
-    notes.push('the quorum follows the membership, so all nodes rejoin between handovers');
+  const dynamicQuorum = await detectDynamicQuorum(context, system);
   if (services === context.services && !dynamicQuorum) return run;
   const setup = { ...run.setup, context: { ...context, services, dynamicQuorum } };
   const plan = makePlan(request, run.plan.seed, setup.context);
   await writePlan(run.directory, plan);
+  if (dynamicQuorum && plan.faults.some(({ handover, settleNs }) => handover ?? settleNs))
+    notes.push('the quorum follows the membership, so all nodes rejoin between faults');
   const changes = notes.filter((note) => note !== undefined);
   return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, setup, run.options)] };
 }

@@ -50,12 +50,27 @@ export async function findLeader(
   open: OpenWritable<Closable>,
   nodes: readonly NodeInfo[],
 ): Promise<string | undefined> {
+  const writable = await listWritable(open, nodes);
+  return writable.length === 1 && nodes.length > 1 ? writable[0]?.name : undefined;
+}
+
+/** Returns whether `findLeader` can name no leader, as opposed to one that has not responded in time. */
+export async function isLeaderless(
+  open: OpenWritable<Closable>,
+  nodes: readonly NodeInfo[],
+): Promise<boolean> {
+  return nodes.length === 1 || (await listWritable(open, nodes)).length > 1;
+}
+
+async function listWritable(
+  open: OpenWritable<Closable>,
+  nodes: readonly NodeInfo[],
+): Promise<NodeInfo[]> {
   const signal = AbortSignal.timeout(LEADER_TIMEOUT_MS);
   const results = await Promise.allSettled(
     nodes.map(async (node) => (await open(node, signal)).close()),
   );
-  const writable = nodes.filter((_, i) => results[i]?.status === 'fulfilled');
-  return writable.length === 1 && nodes.length > 1 ? writable[0]?.name : undefined;
+  return nodes.filter((_, i) => results[i]?.status === 'fulfilled');
 }
 
 /** Repeats an idempotent action while it throws `Unavailable`, as it does until a failover has finished. */

@@ -13,7 +13,7 @@ import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 import type { Tls } from '../shared/login.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { runNamespace } from '../shared/run-namespace.ts';
-import { whileUnavailable } from '../shared/writable-node.ts';
+import { isLeaderless, whileUnavailable } from '../shared/writable-node.ts';
 import type { SqlConnection, SqlSession } from './connection.ts';
 import {
   type Dialect,
@@ -41,10 +41,13 @@ export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
   readonly checkNodes?: (writable: ReadonlyMap<string, SqlSession>) => Promise<void>;
   /** Throws if writing to the run's new table would harm the deployment. */
   readonly checkTable?: (session: SqlSession, table: string) => Promise<void>;
-  /** Tells whether the quorum follows the membership, and if so, throws until the node and all others have rejoined. */
+  /**
+   * Tells whether the quorum follows the membership, and if so, throws until the node and all others have rejoined.
+   * `run` names the run that started the cluster.
+   */
   readonly membership?: {
-    isDynamic(session: SqlSession): Promise<boolean>;
-    assertComplete(session: SqlSession): Promise<void>;
+    isDynamic(session: SqlSession, run: string): Promise<boolean>;
+    assertComplete(session: SqlSession, run: string): Promise<void>;
   };
   readonly tableOptions?: string;
   readonly dialect: (level: string, readsReplicas: boolean) => Omit<Dialect, 'table' | 'run'>;
@@ -61,12 +64,12 @@ const FAILOVER_CAVEAT =
   'may lose commits, and a former primary may serve stale reads.';
 
 /** Returns the mode that runs every transaction on a writable node, at the isolation level of that name. */
-export function isolationMode(name: string, model: string): Mode {
+export function isolationMode(name: string, model: string, caveat = FAILOVER_CAVEAT): Mode {
   return {
     name,
     promises: ['linearizable', model],
     about: `${name.replace('-', ' ').toUpperCase()} transactions on a writable node`,
-    faultCaveats: underFaults(OUTAGES, FAILOVER_CAVEAT),
+    faultCaveats: underFaults(OUTAGES, caveat),
     ...(name === 'read-committed' && { workloadCaveats: { 'long-fork': LONG_FORK_CAVEAT } }),
   };
 }
@@ -164,11 +167,13 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
       if (!(await detectDynamicQuorum(system, nodes, signal))) return;
       for (const node of nodes)
         await withConnection(logIn(system, node, signal), signal, async (session) =>
-          system.membership?.assertComplete(session),
+          system.membership?.assertComplete(session, node.sharedWith ?? node.run),
         );
     },
     detectDynamicQuorum: (nodes, signal) => detectDynamicQuorum(system, nodes, signal),
     leader: (nodes) => findPrimary(system, nodes),
+    isLeaderless: (nodes) =>
+      isLeaderless((node, signal) => openWritable(system, node, signal), nodes),
     connect,
     sql: mode === 'replica' ? undefined : sql,
   };
@@ -179,9 +184,11 @@ async function detectDynamicQuorum(
   [node]: readonly NodeInfo[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (system.membership === undefined) return false;
-  const session = openPrimary(system, node as NodeInfo, signal);
-  return withConnection(session, signal, system.membership.isDynamic);
+  const { membership } = system;
+  if (membership === undefined || node === undefined) return false;
+  return withConnection(openPrimary(system, node, signal), signal, (session) =>
+    membership.isDynamic(session, node.sharedWith ?? node.run),
+  );
 }
 
 async function checkWritableNodes(

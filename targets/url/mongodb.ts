@@ -23,7 +23,12 @@ import { asLoginError, CREDENTIALS_HINT } from '../shared/login.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { runNamespace } from '../shared/run-namespace.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
-import { findLeader, openAnyWritable, whileUnavailable } from '../shared/writable-node.ts';
+import {
+  findLeader,
+  isLeaderless,
+  openAnyWritable,
+  whileUnavailable,
+} from '../shared/writable-node.ts';
 import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
 const BOOLEAN = ['true', 'false'];
@@ -146,6 +151,8 @@ function createTarget(deployment: Deployment, mode: string): Target {
       else await (await connect(nodes[0] as NodeInfo, signal)).close();
     },
     leader: (nodes) => findLeader((node, signal) => openWritable(deployment, node, signal), nodes),
+    isLeaderless: (nodes) =>
+      isLeaderless((node, signal) => openWritable(deployment, node, signal), nodes),
     connect,
   };
 }

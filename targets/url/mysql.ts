@@ -4,11 +4,18 @@ import { type Target, type UrlSettings, UserError } from '../../src/cluster/targ
 import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
 import { createMembershipCheck, isGalera } from '../mysql/galera-membership.ts';
 import { verifyDeadlocks } from '../mysql/galera-session.ts';
+import { GroupMembership } from '../mysql/group-membership.ts';
 import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import type { SqlConnection, SqlError } from '../sql/connection.ts';
-import { isolationMode, replicaMode, resolveTls, sqlUrlTarget } from '../sql/url-target.ts';
+import {
+  isolationMode,
+  replicaMode,
+  resolveTls,
+  type SqlSystem,
+  sqlUrlTarget,
+} from '../sql/url-target.ts';
 
 const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
 const DATABASE_HINT = 'Name an existing database in the URL, as in mysql://app@db1/shop.';
@@ -27,6 +34,10 @@ const FIXES: Readonly<Record<number, string>> = {
 const MULTI_PRIMARY_CAVEAT =
   'Neither Galera nor Group Replication provides serializability across writable nodes.';
 
+const FAILOVER_CAVEAT =
+  'The check treats the cluster as a single server. A primary that is cut off may serve stale reads, also in Group ' +
+  'Replication. Only with asynchronous replication, which is the default, may a failover also lose commits.';
+
 export default function mysql({ user, password, path, parameters, tls }: UrlSettings): Target {
   const given = parseParameters(parameters, { 'ssl-mode': SSL_MODES, sslMode: SSL_MODES });
   if (path === '') throw new UserError('the URL names no database.', DATABASE_HINT);
@@ -40,15 +51,15 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     name: 'mysql',
     // SERIALIZABLE is not the default, because neither Galera nor Group Replication provides it across writable nodes.
     modes: [
-      isolationMode('repeatable-read', 'read-committed'),
+      isolationMode('repeatable-read', 'read-committed', FAILOVER_CAVEAT),
       {
-        ...isolationMode('serializable', 'serializable'),
+        ...isolationMode('serializable', 'serializable', FAILOVER_CAVEAT),
         workloadCaveats: {
           'list-append': MULTI_PRIMARY_CAVEAT,
           'rw-register': MULTI_PRIMARY_CAVEAT,
         },
       },
-      isolationMode('read-committed', 'read-committed'),
+      isolationMode('read-committed', 'read-committed', FAILOVER_CAVEAT),
       replicaMode('read-committed'),
     ],
     failoverMs: 10_000, // Group Replication suspects a member after 5 s and expels it 5 s later.
@@ -58,11 +69,28 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     readOnlyQuery: 'SELECT @@read_only, @@innodb_read_only',
     isReplica,
     checkNodes: rejectPossibleReplicas,
-    membership: { isDynamic: isGalera, assertComplete: createMembershipCheck() },
+    membership: createMembership(),
     tableOptions: 'ENGINE = InnoDB', // The default engine might not support transactions.
     dialect: () => MYSQL_DIALECT,
     prepare,
   });
+}
+
+function createMembership(): NonNullable<SqlSystem['membership']> {
+  const assertSynced = createMembershipCheck();
+  // Each run may have a new cluster, whose servers have other IDs.
+  const groups = new Map<string, GroupMembership>();
+  const getGroup = (run: string): GroupMembership => {
+    if (!groups.has(run)) groups.set(run, new GroupMembership());
+    return groups.get(run) as GroupMembership;
+  };
+  return {
+    isDynamic: async (session, run) => (await isGalera(session)) || getGroup(run).detect(session),
+    async assertComplete(session, run) {
+      await assertSynced(session);
+      await getGroup(run).assertComplete(session);
+    },
+  };
 }
 
 async function prepare(

@@ -2,7 +2,6 @@
 import {
   type Client,
   closeOnFailure,
-  type Endpoint,
   type Mode,
   type NodeInfo,
   type RespClient,
@@ -25,7 +24,7 @@ import {
 } from '../redis/operations.ts';
 import { type Address, rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
-import { findLeader } from '../shared/writable-node.ts';
+import { findLeader, isLeaderless, type OpenWritable } from '../shared/writable-node.ts';
 import { Discovery, keyName } from './redis/discovery.ts';
 import { LARGE_VALUE_BYTES } from '../shared/value-limit.ts';
 
@@ -71,6 +70,8 @@ export default function redis(given: UrlSettings, mode = 'primary'): Target {
       });
     },
     leader: (nodes) => leader(nodes, settings),
+    isLeaderless: (nodes) =>
+      isLeaderless(createPrimaryOpener(new Discovery(nodes[0] as NodeInfo, settings)), nodes),
     connect: (node, signal) => connect(node, settings, mode, signal),
   };
 }
@@ -90,13 +91,16 @@ async function leader(
   const named = nodes.find(
     ({ service, listen }) => service && (service.host === host || listen.host === host),
   );
-  const openPrimary = async (node: Endpoint, signal: AbortSignal): Promise<RespClient> => {
+  return named?.name ?? findLeader(createPrimaryOpener(discovery), nodes);
+}
+
+function createPrimaryOpener(discovery: Discovery): OpenWritable<RespClient> {
+  return async (node, signal) => {
     const { client, role } = await discovery.open(node, signal);
     if (role === 'primary') return client;
     client.close();
     throw new Error(`${node.name} is not the primary`);
   };
-  return named?.name ?? findLeader(openPrimary, nodes);
 }
 
 /** The run's keys are stored on one primary, also in Redis Cluster, and on its replicas, whose limits may be lower. */

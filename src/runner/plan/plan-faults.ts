@@ -11,6 +11,9 @@ import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
 
+/** How long a fault waits for the members of a dynamic quorum to rejoin. */
+const SETTLE_NS = 30e9;
+
 export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly words: readonly string[];
@@ -27,12 +30,19 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
-  const hasUnknownLength =
-    hasPods || hasStepTriggers(drawn) || extensions.some((each) => each.endsWithFaults);
-  const untilHealed = hasUnknownLength && drawn.length > 0 && !hasLimit;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
+  // A fault that precedes the readmission of a member may take the majority away for good.
+  const awaitsMembers = context.dynamicQuorum === true && !isTimed && !hasStepTriggers(drawn);
+  const hasUnknownLength =
+    awaitsMembers ||
+    hasPods ||
+    hasStepTriggers(drawn) ||
+    extensions.some((each) => each.endsWithFaults);
+  const untilHealed = hasUnknownLength && drawn.length > 0 && !hasLimit;
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
-  const faults = untilHealed && hasPods && !isTimed ? numberFaults(separateFaults(drawn)) : drawn;
+  const isSeparate = awaitsMembers || (untilHealed && hasPods && !isTimed);
+  const spaced = isSeparate ? numberFaults(separateFaults(drawn)) : drawn;
+  const faults = awaitsMembers ? spaced.map(withSettling) : spaced;
   const isExcluded = ({ kind, origin }: OwedFault): boolean =>
     origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
   const remaining = owed.filter((each) => !isExcluded(each));
@@ -52,6 +62,11 @@ export function oweUnsupportedPartition(context: PlanContext): OwedFault[] {
     isUnmanaged(context) || services?.processes || subject.target.unable?.partition;
   if (capabilities.partition === true || isRuledOut) return [];
   return [{ kind: 'partition', origin: 'default', unsupported: capabilities.partition }];
+}
+
+/** A fault that follows an operation keeps that start condition. */
+function withSettling(fault: Fault): Fault {
+  return fault.after === undefined ? { ...fault, settleNs: SETTLE_NS } : fault;
 }
 
 function hasKind(faults: readonly Fault[], kind: string): boolean {

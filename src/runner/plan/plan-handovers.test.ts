@@ -175,6 +175,13 @@ test.each<[PlanRequest, Partial<PlanContext>]>([
   expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
 });
 
+test('the classic faults of a detected dynamic quorum wait for its members, one at a time', async () => {
+  const request = { system: 'etcd', nemesis: ['partition:one,kill:one'] };
+  const { faults } = await plan(request, { dynamicQuorum: true });
+  expect(faults.length).toBeGreaterThan(1);
+  for (const fault of faults) expect(fault).toMatchObject({ sequence: 0, settleNs: 30e9 });
+});
+
 test('a custom workload gets the handovers, but keeps its own load', async () => {
   const { faults, clients } = await plan({ workload: 'examples/new/workload.ts' });
   expect(hasHandovers(faults)).toBe(true);

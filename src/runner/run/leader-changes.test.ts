@@ -2,12 +2,12 @@ import { setImmediate as tick } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { LeaderPoll } from './leader-changes.ts';
 
-/** Polls a system that gives these responses, each after `latencyNs`. */
-async function countChanges(leaders: (string | undefined | Error)[], latencyNs = 1e6) {
+/** Polls a system that gives these responses. */
+async function countChanges(leaders: (string | undefined | Error)[], isLeaderless = false) {
   let timeNs = 0;
   const nowNs = (): number => timeNs;
   const leader = async (): Promise<string | undefined> => {
-    timeNs += latencyNs;
+    timeNs += 1e6;
     const response = leaders.shift();
     if (response instanceof Error) throw response;
     return response;
@@ -16,15 +16,18 @@ async function countChanges(leaders: (string | undefined | Error)[], latencyNs =
     if (leaders.length > 0) fn();
     return () => {};
   };
-  const poll = new LeaderPoll({ leader, nowNs, at }, { nowNs });
+  const poll = new LeaderPoll(
+    { leader, isLeaderless: async () => isLeaderless, nowNs, at },
+    { nowNs },
+  );
   poll.start();
   await tick();
   return poll.changes;
 }
 
-test('a lone survivor is not the leader of a system that had none before the faults', async () => {
-  expect(await countChanges([undefined, 'n2', 'n2', undefined])).toBeUndefined();
-  expect(await countChanges([undefined, 'n2', undefined, 'n3'])).toBeUndefined();
+test('a lone survivor is not the leader of a system that declares that it has none', async () => {
+  expect(await countChanges([undefined, 'n2', 'n2', undefined], true)).toBeUndefined();
+  expect(await countChanges([undefined, 'n2', undefined, 'n3'], true)).toBeUndefined();
 });
 
 test('counts the changes of a leader across elections', async () => {
@@ -34,5 +37,5 @@ test('counts the changes of a leader across elections', async () => {
 
 test('a first request that fails or times out does not show that there is no leader', async () => {
   expect(await countChanges([new Error('connection reset'), 'n1', 'n2'])).toBe(1);
-  expect(await countChanges([undefined, 'n1', 'n2'], 1.5e9)).toBe(1);
+  expect(await countChanges([undefined, 'n1', 'n2'])).toBe(1);
 });

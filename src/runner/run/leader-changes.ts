@@ -8,6 +8,8 @@ import type { RunClock } from './run-clock.ts';
 
 const POLL_INTERVAL_NS = 1e9;
 
+type PolledSystem = Pick<System, 'leader' | 'isLeaderless' | 'nowNs' | 'at'>;
+
 /** Returns the changes that the nodes' statuses show, or undefined if the nodes report no leader. */
 export function countReportedChanges(changes: readonly TimedChange[]): number | undefined {
   const terms = new Set(changes.flatMap((each) => (each.type === 'role' ? (each.of ?? []) : [])));
@@ -16,13 +18,13 @@ export function countReportedChanges(changes: readonly TimedChange[]): number | 
 
 /** Polls a system that reports only its current leader. A leader that lasts less than a second may be missed. */
 export class LeaderPoll {
-  readonly #system: Pick<System, 'leader' | 'nowNs' | 'at'>;
+  readonly #system: PolledSystem;
   readonly #clock: Pick<RunClock, 'nowNs'>;
   /** The leaders that were reported, each with the time of the request. */
   readonly #samples: { readonly leader: NodeName; readonly timeNs: number }[] = [];
   #stopped = false;
 
-  constructor(system: Pick<System, 'leader' | 'nowNs' | 'at'>, clock: Pick<RunClock, 'nowNs'>) {
+  constructor(system: PolledSystem, clock: Pick<RunClock, 'nowNs'>) {
     this.#system = system;
     this.#clock = clock;
   }
@@ -34,7 +36,7 @@ export class LeaderPoll {
   }
 
   /**
-   * Must be called before the first fault. A system that has no leader then is not polled again: all its nodes accept
+   * Must be called before the first fault. A system that declares that it has no leader is not polled again: all its nodes accept
    * writes, as in Galera, and a lone survivor would be mistaken for its leader.
    */
   start(): void {
@@ -47,10 +49,10 @@ export class LeaderPoll {
     const timeNs = this.#clock.nowNs();
     void system
       .leader?.()
-      .then((leader) => {
+      .then(async (leader) => {
         if (leader !== undefined) this.#samples.push({ leader, timeNs });
-        // A slow response may only mean that the request to the leader timed out.
-        else if (isFirst && this.#clock.nowNs() - timeNs < POLL_INTERVAL_NS) this.stop();
+        // Otherwise, the request to the leader may only have timed out.
+        else if (isFirst && (await system.isLeaderless?.())) this.stop();
       })
       .catch(() => {})
       .then(() => {

@@ -55,6 +55,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   panicPatterns: 'list?',
   status: 'function?',
   leader: 'function?',
+  isLeaderless: 'function?',
   fixedLeader: 'boolean?',
   leaderOnly: 'boolean?',
   dynamicQuorum: 'boolean?',

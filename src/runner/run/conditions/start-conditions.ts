@@ -31,11 +31,12 @@ export function createStartCondition(
 }
 
 function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
-  const { after, onMessage, params, handover, afterWrites } = entry.fault;
+  const { after, onMessage, params, handover, afterWrites, settleNs } = entry.fault;
   if (afterWrites !== undefined) return whenWritten(entry, run, begin);
   if (entry.fault.afterTakeover) return whenElected(entry, run, begin);
   if (handover?.settleNs !== undefined)
     return whenSettled(handover.settleNs, handover.holdNs, run, begin);
+  if (settleNs !== undefined) return whenSettled(settleNs, 0, run, begin);
   if (params['leaderLast'] === 1) return whenFollower(entry, run, begin);
   if (after === undefined && onMessage === undefined) return whenDue(run, begin);
   return whenTriggered(entry, run, begin);
