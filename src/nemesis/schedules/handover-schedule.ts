@@ -64,6 +64,8 @@ const MAX_FAILOVERS = 3;
 const HOLD_FAILOVERS = 1.5;
 /** A node may need a state transfer to rejoin, however short the failover is. */
 const MIN_SETTLE_NS = 30e9;
+/** A restarted member may have to be expelled, retry its join and copy the data, as in Group Replication. */
+const SETTLE_FAILOVERS = 6;
 /** The load that precedes the first fault. */
 const LEAD_NS = 300e6;
 /** The share of the period that has message loss but no partition. */
@@ -294,7 +296,7 @@ function describeMove(
     ...(data === 'memory' && { awaitsCopies: true }),
     minNs: leastNs,
     holdNs: toNs(HOLD_FAILOVERS),
-    ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, limitNs) }),
+    ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, SETTLE_FAILOVERS * failoverNs) }),
     ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
     ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
     // The updates let the changes commit, and then move them from the log into a snapshot.

@@ -12,7 +12,7 @@ import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-fa
 import type { OwedFault } from '../obligations/owed-faults.ts';
 
 /** How long a fault waits for the members of a dynamic quorum to rejoin. */
-const SETTLE_NS = 30e9;
+const SETTLE_NS = 60e9;
 
 export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
   /** The requested faults, in the syntax of `--nemesis`. */

@@ -179,7 +179,7 @@ test('the classic faults of a detected dynamic quorum wait for its members, one 
   const request = { system: 'etcd', nemesis: ['partition:one,kill:one'] };
   const { faults } = await plan(request, { dynamicQuorum: true });
   expect(faults.length).toBeGreaterThan(1);
-  for (const fault of faults) expect(fault).toMatchObject({ sequence: 0, settleNs: 30e9 });
+  for (const fault of faults) expect(fault).toMatchObject({ sequence: 0, settleNs: 60e9 });
 });
 
 test('a custom workload gets the handovers, but keeps its own load', async () => {
