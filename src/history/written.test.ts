@@ -5,6 +5,7 @@ import { callsByKey } from '../checkers/pair-calls.ts';
 import type { HistoryEvent } from './event.ts';
 import { textToColumns } from './columnar-text.case.ts';
 import { parseHistory } from './read.ts';
+import { describeMalformedResults } from './written.ts';
 
 const txn = (...micros: Value[]): Value => micros;
 
@@ -66,7 +67,7 @@ test('numeric strings equal numbers, unless the history has a hermes header', ()
   for (const [f, invoked, completed, as] of [
     ['write', 3, '3', 3],
     ['cas', ['1', '2'], [1, 2], ['1', '2']],
-    ['txn', micros, txn(['w', '1', '5'], ['r', '1', '5']), txn(['w', 1, 5], ['r', 1, '5'])],
+    ['txn', micros, txn(['w', 1, '5'], ['r', 1, '5']), txn(['w', 1, 5], ['r', 1, '5'])],
   ] as const) {
     const text = written(events(f, invoked, completed));
     expect(parseHistory(text).history.events[1]?.value).toEqual(as);
@@ -76,17 +77,30 @@ test('numeric strings equal numbers, unless the history has a hermes header', ()
   }
 });
 
-describe.each(OTHER)('%s %j, %j', (f, invoked, completed) => {
-  test('is rejected', () => {
+test.each(OTHER.filter((each) => describeMalformedResults(...each)))(
+  '%s %j, %j is kept as an indeterminate transaction',
+  (f, invoked, completed) => {
     const all = events(f, invoked, completed);
-    for (const each of [all, withKey(all)]) {
-      expect(() => parseHistory(written(each))).toThrow(/^history.jsonl, line 2: .* on line 1;/);
-      expect(() => callsByKey(each)).toThrow('event 1');
-      expect(textToColumns(written(each))).toBeUndefined();
-    }
-    for (const type of ['fail', 'info'] as const) {
-      const [invoke, end] = all as [HistoryEvent, HistoryEvent];
-      expect(callsByKey([invoke, { ...end, type }])).toHaveLength(1);
-    }
-  });
-});
+    expect(parseHistory(written(all)).history.events[1]?.value).toEqual(completed);
+    expect(callsByKey(all)[0]?.calls[0]?.end?.type).toBe('info');
+    expect(textToColumns(written(all))).toBeUndefined();
+  },
+);
+
+describe.each(OTHER.filter((each) => !describeMalformedResults(...each)))(
+  '%s %j, %j',
+  (f, invoked, completed) => {
+    test('is rejected', () => {
+      const all = events(f, invoked, completed);
+      for (const each of [all, withKey(all)]) {
+        expect(() => parseHistory(written(each))).toThrow(/^history.jsonl, line 2: .* on line 1;/);
+        expect(() => callsByKey(each)).toThrow('event 1');
+        expect(textToColumns(written(each))).toBeUndefined();
+      }
+      for (const type of ['fail', 'info'] as const) {
+        const [invoke, end] = all as [HistoryEvent, HistoryEvent];
+        expect(callsByKey([invoke, { ...end, type }])).toHaveLength(1);
+      }
+    });
+  },
+);
