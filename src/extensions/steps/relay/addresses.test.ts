@@ -2,7 +2,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { testDirectory } from '../../../history/directory.case.ts';
-import { omitAmbiguous, replaceEndpoints, type Variables } from './addresses.ts';
+import { listExempt, omitAmbiguous, replaceEndpoints, type Variables } from './addresses.ts';
+import { describeConnection } from './bypass.ts';
 import { predictSockets } from './listeners.ts';
 import { extendPasswords, PasswordFiles } from './password-file.ts';
 
@@ -39,6 +40,34 @@ test.each([
   ['OIDC_ISSUER_URL', 'http://localhost:3000'],
 ])('keeps %s=%s', (name, value) => {
   expect(rewrite({ [name]: value })).toEqual({});
+});
+
+test.each(['files', 'origin', 'frontend', 'public-api', 'callback', 'token'])(
+  'replaces the variable that the advice proposes for a process named %s',
+  (peer) => {
+    const endpoint = { host: '127.0.0.1', port: 3000 };
+    const { remedy } = describeConnection({ service: 'api', endpoint, peer });
+    const [, variable = '', port = ''] = /(\w+): 'localhost:\$(\w+)'/.exec(remedy) ?? [];
+    expect(rewrite({ [variable]: 'localhost:3000', [port]: '3000' })).toMatchObject({
+      [variable]: 'localhost:1',
+    });
+  },
+);
+
+test('the advice names a variable that is kept because of its name', () => {
+  const env = { ORIGIN_URL: 'http://localhost:3000', FILES_URL: 'http://localhost:3001' };
+  const exempt = listExempt({ ...env, ORIGIN_PORT: '3000' }).map(({ variable }) => variable);
+  const endpoint = { host: '127.0.0.1', port: 3000 };
+  expect(exempt).toEqual(['ORIGIN_URL']);
+  expect(describeConnection({ service: 'api', endpoint, exempt: exempt[0] }).remedy).toMatch(
+    /^ORIGIN_URL was not rewritten, because its name/,
+  );
+});
+
+test('the advice proposes no socket once the sockets are no longer relayed', () => {
+  const endpoint = { path: '/run/postgresql/.s.PGSQL.5432' };
+  const { remedy } = describeConnection({ service: 'api', endpoint, keepsSockets: true });
+  expect(remedy).toContain('name a port');
 });
 
 test('replaces the base URL of another service', () => {

@@ -36,6 +36,16 @@ export function listMentions(env: Variables, ownPorts: readonly number[]): Menti
   return mentions;
 }
 
+/** Lists the addresses that are kept only because of the name of their variable. */
+export function listExempt(env: Variables): Mention[] {
+  const replaced = new Set(listMentions(env, []).map(({ variable }) => variable));
+  return Object.entries(env)
+    .filter(([variable]) => !replaced.has(variable) && !SYSTEM_SOCKET.test(variable))
+    .flatMap(([variable, value]) =>
+      listMentions({ ADDRESS: value }, []).map(({ endpoint }) => ({ variable, endpoint })),
+    );
+}
+
 /** Omits the URLs whose port may come from `PGPORT`, because the default port could belong to another server. */
 export function omitAmbiguous(env: Variables, { PGPORT = '5432' }: Variables): Variables {
   return Object.fromEntries(
@@ -50,7 +60,7 @@ export function replaceEndpoints(
   replace: (mention: Mention) => string | undefined,
 ): Variables {
   const outbound = Object.entries(env).filter(
-    ([name]) => !IDENTITY.some((each) => each.test(name)),
+    ([name]) => namesProcess(name, env) || !IDENTITY.some((each) => each.test(name)),
   );
   const withPorts = rewriteEnv(Object.fromEntries(outbound), ownPorts, (port, host, variable) =>
     Number(replace({ variable, endpoint: { host, port } }) ?? port),
@@ -60,6 +70,13 @@ export function replaceEndpoints(
     replacePaths(variable, value, (path) => replace({ variable, endpoint: { path } })),
   ]);
   return Object.fromEntries(rewritten.filter(([name, value]) => value !== env[name]));
+}
+
+/** The advice for a bypass proposes `NAME_ADDRESS: 'localhost:$NAME_PORT'`, which must work whatever the process is called. */
+function namesProcess(variable: string, env: Variables): boolean {
+  const [, name] = /^(\w+)_ADDRESS$/.exec(variable) ?? [];
+  const port = name && env[`${name}_PORT`];
+  return port !== undefined && env[variable]?.includes(`:${port}`) === true;
 }
 
 function replacePaths(

@@ -12,6 +12,10 @@ export interface DirectConnection {
   /** A variable that names the endpoint and was not rewritten, and one that was. */
   readonly skipped?: Candidate | undefined;
   readonly rewritten?: string | undefined;
+  /** A variable that names the endpoint, and is never rewritten because of its name. */
+  readonly exempt?: string | undefined;
+  /** Whether the application has worked only with its original Unix sockets. */
+  readonly keepsSockets?: boolean;
 }
 
 const EXAMPLES: Readonly<Record<number, string>> = {
@@ -46,10 +50,15 @@ export function isLocal(endpoint: Endpoint): boolean {
   return 'path' in endpoint || ['127.0.0.1', '::1'].includes(endpoint.host);
 }
 
-function suggestRemedy({ endpoint, peer, skipped, rewritten }: DirectConnection): string {
+function suggestRemedy(connection: DirectConnection): string {
+  const { endpoint, peer, skipped, rewritten, exempt, keepsSockets } = connection;
   if (!isLocal(endpoint)) return 'run the dependency on localhost, and name it in "env"';
+  if (keepsSockets === true && 'path' in endpoint)
+    return 'this run cannot relay Unix sockets, so name a port on localhost in "env" instead';
   if (skipped !== undefined)
     return `${skipped.variable} was not rewritten, because ${skipped.objection}; set a value for testing in env: { ${formatPlaceholder(skipped)} }`;
+  if (exempt !== undefined && rewritten === undefined)
+    return `${exempt} was not rewritten, because its name suggests a secret or the application's own address; use another variable, as in env: { ${suggestVariable(endpoint, peer)} }`;
   if (rewritten === undefined)
     return `pass the address in a variable that the application reads, as in env: { ${suggestVariable(endpoint, peer)} }`;
   return `${rewritten} leads to the relay, so the application overrides it or discovers the server's own address; use a direct connection, such as MongoDB's directConnection=true, or "compose"`;

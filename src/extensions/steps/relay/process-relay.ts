@@ -14,6 +14,7 @@ import { createProgram, getMarker } from '../../test-file/processes/program.ts';
 import {
   type Endpoint,
   formatEndpoint,
+  listExempt,
   listMentions,
   type Mention,
   omitAmbiguous,
@@ -325,6 +326,8 @@ export class ProcessRelay implements Relay {
       peer: peer?.name,
       skipped: skipped && { ...skipped, objection: this.#findObjection(skipped) ?? fallback },
       rewritten: relayed.find(namesEndpoint)?.variable,
+      exempt: listExempt(mergeSources(from)).find(namesEndpoint)?.variable,
+      keepsSockets: adjustments.isWithdrawn,
     });
   }
 }
