@@ -71,6 +71,16 @@ export function isRejection(outcome: Outcome): boolean {
   return !backsOff(outcome);
 }
 
+/** Matches the errors with which Node and the common client libraries report a failed connection. */
+export const CONNECTION_ERROR =
+  /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)\b|UND_ERR_SOCKET|socket (?:hang up|closed)|connection (?:is |was )?(?:closed|lost|refused|reset|terminated)/i;
+
+/** Returns whether an application has received the call and refused it. */
+export function isRefusal({ type, error = '' }: OutcomeFields): boolean {
+  if (type !== 'fail' || !isRejection({ type, error })) return false;
+  return !CONNECTION_ERROR.test(error) && !/timeout|timed out/i.test(error);
+}
+
 /** Returns whether the error says only that the node was not reached or did not answer. */
 export function isSilence(error: string | undefined): boolean {
   return error === NOT_CONNECTED.error || error === 'timeout';

@@ -2,6 +2,7 @@
 import { describeError } from '../../base/client-error.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
 import { Definite } from '../../base/operation.ts';
+import { CONNECTION_ERROR } from '../../base/outcomes.ts';
 import { redact, redactLog, rememberCredentials } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import { findRequestLine, isHttpFailure } from './http-client.ts';
@@ -12,8 +13,6 @@ interface CallError extends Error {
   readonly code?: unknown;
 }
 
-const CONNECTION_ERROR =
-  /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)\b|UND_ERR_SOCKET|socket (?:hang up|closed)|connection (?:is |was )?(?:closed|lost|refused|reset|terminated)/i;
 const SERVER_ERROR = /\b(?:HTTP|status(?: code)?) 5\d\d\b/i;
 const MAX_BODY_LENGTH = 200;
 const MAX_PAGE_LENGTH = 100_000;

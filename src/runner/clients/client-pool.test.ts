@@ -337,3 +337,40 @@ describe('races', () => {
     expect(countRaces(events)).toBe(count);
   });
 });
+
+describe('the keys of a colliding load during a fault', () => {
+  /** Every call fails with the error, except that the first ones never return in time. Returns the calls on each key. */
+  async function countCalls(error: string, stalled: number): Promise<number[]> {
+    const system = new MapSystem({ seed: 1, nodes: 1 });
+    let calls = 0;
+    const session = system.session.bind(system);
+    system.session = (node) => ({
+      ...session(node),
+      submit: (_, done) => {
+        const isStalled = calls++ < stalled;
+        system.at(system.nowNs() + (isStalled ? 60e9 : 1e6), () => done({ type: 'fail', error }));
+      },
+    });
+    const keys = new KeyPool({ keys: 4, opsPerKey: 10, distribution: 'uniform' });
+    const options = { keys, clients: stalled + 1, colliding: true, isFaulty: () => true };
+    const { events } = await runPool(system, options);
+    return Array.from(
+      Map.groupBy(invokes(events), ({ key }) => key).values(),
+      ({ length }) => length,
+    );
+  }
+
+  test('are used up by refusals', async () => {
+    expect(Math.max(...(await countCalls('HTTP 409', 0)))).toBe(10);
+  });
+
+  test('are not used up by calls that reach no service', async () => {
+    expect(await countCalls('connect ECONNREFUSED api', 0)).toHaveLength(4);
+  });
+
+  test('wait for a stalled call, but only in half of the slots', async () => {
+    const counts = await countCalls('HTTP 409', 12);
+    expect(counts.filter((count) => count > 10).length).toBeOneOf([1, 2]);
+    expect(counts.length).toBeGreaterThan(10);
+  });
+});

@@ -3,6 +3,7 @@
  * completions. It uses only the system's clock and timers, so it works on real and simulated systems alike.
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import { isRefusal } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import { TimerSet } from '../../base/timer-set.ts';
 import type { Fault } from '../../nemesis/fault.ts';
@@ -25,6 +26,7 @@ import { type Estimate, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
+import { StalledCalls } from './stalled-calls.ts';
 import { Surge } from './surge.ts';
 import { createClassifier } from './updates.ts';
 import type { ClientSystem } from './adapter.ts';
@@ -52,7 +54,7 @@ export interface ClientPoolOptions<S = unknown> {
   readonly races?: boolean | undefined;
   /**
    * Whether the load is arranged to make operations collide with each other and with faults. The quota of a key is then
-   * strict, but does not count the failures during a fault, after which a stalled client may still return to the key.
+   * strict. During a fault, it does not count the calls that were not served, nor those that a stalled call may have blocked.
    */
   readonly colliding?: boolean | undefined;
   /** Returns whether a fault is active. */
@@ -94,6 +96,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly #races: Races<S> | undefined;
   readonly #surge: Surge;
   readonly #search: LeaderSearch | undefined;
+  readonly #stalled: StalledCalls | undefined;
 
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
@@ -102,6 +105,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.count = options.clients;
     this.#remaining = options.ops;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
+    if (options.colliding === true) this.#stalled = new StalledCalls(options.slots);
     const { nodes } = options.system;
     this.workers = Array.from({ length: options.clients }, (_, w) => {
       const node = nodes[w % nodes.length] as string;
@@ -215,6 +219,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const event = this.#options.recorder.invoke(worker.process, op, worker.node);
     this.#search?.invoked(worker.node);
     this.#races?.invoked(event);
+    this.#stalled?.invoked(event);
     this.#publish(event);
     return event;
   }
@@ -222,7 +227,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   completed(invocation: HistoryEvent, outcome: Outcome): void {
     const event = this.#options.recorder.complete(invocation, outcome);
     this.#inFlight -= 1;
-    this.#updateQuota(invocation.key as number, outcome);
+    this.#updateQuota(invocation, outcome);
     this.#search?.completed(invocation, event);
     this.#races?.completed(invocation, outcome);
     this.#publish(event, invocation);
@@ -252,12 +257,23 @@ export class ClientPool<S = unknown> implements WorkerPool {
     return { process, thread, threads: this.count, timeMs, node, key, random, seen };
   }
 
-  #updateQuota(key: number, { type }: Outcome): void {
-    const { keys, colliding, isFaulty } = this.#options;
+  #updateQuota(invocation: HistoryEvent, outcome: Outcome): void {
+    const { keys, colliding } = this.#options;
+    const { type } = outcome;
+    const key = invocation.key as number;
     // The assertions on a permanent key may describe the whole system, so they must see all operations.
     const isPermanent = colliding === true && keys.remaining(key) === Infinity;
     if (type === 'info' && !isPermanent) keys.unknown(key);
-    if (type === 'fail' && colliding === true && isFaulty?.() === true) keys.refund(key);
+    if (this.#stalled === undefined) return;
+    const isFaulty = this.#options.isFaulty?.() === true;
+    this.#stalled.completed(invocation, type, isFaulty);
+    // Any other refusal uses up the key, or a key that is sold out would stay in use for the whole fault.
+    if (
+      type === 'fail' &&
+      isFaulty &&
+      (!isRefusal(outcome) || this.#stalled.hasOvertaken(invocation))
+    )
+      keys.refund(key);
   }
 
   #publish(event: HistoryEvent, invocation?: HistoryEvent): void {
