@@ -120,7 +120,12 @@ export type SystemEvent =
       readonly log: readonly string[];
     }
   | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }
-  | { readonly type: 'note'; readonly text: string }
+  | {
+      readonly type: 'note';
+      readonly text: string;
+      /** It is set if the note reports an exit that the node's restart policy covers. */
+      readonly restart?: { readonly node: NodeName; readonly code: number };
+    }
   | ({ readonly type: 'missing' } & MissingNode)
   /** The target's `connect` threw, or its `invoke` threw a programming error. */
   | {

@@ -80,7 +80,8 @@ export class ServiceContainer extends Container {
     const mayComplete = role !== 'endpoint' && (!this.#wasKilled || this.#mayRunWorkload);
     // Some systems exit by design when they lose a dependency, and rely on their restart policy.
     if (this.#restartsAfter(code) && (!isFatal || role === 'spared')) {
-      note(`${node} exited with status ${code} and was restarted, as its restart policy requires`);
+      const text = `${node} exited with status ${code} and was restarted, as its restart policy requires`;
+      this.context.emit({ type: 'note', text, restart: { node, code } });
       this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);
     } else if (code === 0 && mayComplete) {
       this.#completed = true;

@@ -31,14 +31,15 @@ export class Services {
     return this.#test.services.restarts;
   }
 
-  /** Runs work during which an exit is no failure. Many services exit by design when they lose a connection. */
-  async disturb<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs work during which an exit is no crash. Many services exit by design when they lose a connection. */
+  async disturb<T>(work: () => Promise<T>, effect: 'close' | 'delay' = 'close'): Promise<T> {
     const { services, disturbances, recovery } = this.#test;
     await this.#measure(services.settle());
     recovery?.disturb();
-    const text = 'a fault at a step';
+    const isDelay = effect === 'delay';
+    const text = isDelay ? 'a stall at a step' : 'a fault at a step';
     const disconnected = this.#plan.services?.application ?? [];
-    const end = disturbances.begin({ text, targets: [], disconnected });
+    const end = disturbances.begin({ text, targets: [], disconnected, isDelay });
     return work().finally(end);
   }
 

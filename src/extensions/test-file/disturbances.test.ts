@@ -31,3 +31,16 @@ test('a fault delays a restart until it ends, and explains an exit for a little 
   nowMs += EXIT_GRACE_MS;
   expect(inspect()).toEqual([false, undefined]);
 });
+
+test('a closed connection explains an exit before a later delay does', () => {
+  const disturbances = new Disturbances(APPLICATION, () => 0);
+  disturbances.begin(describeDisturbance(KILL));
+  disturbances.begin(describeDisturbance({ ...KILL, kind: 'pause' }));
+  expect(disturbances.explain('api')?.text).toBe('the kill of db');
+});
+
+test('its own pause explains the exit only of a service that exits by design', () => {
+  const disturbances = new Disturbances(APPLICATION, () => 0, ['worker']);
+  disturbances.begin(describeDisturbance({ ...KILL, kind: 'pause', nodes: ['api', 'worker'] }));
+  expect(APPLICATION.filter((each) => disturbances.explain(each))).toEqual(['worker']);
+});

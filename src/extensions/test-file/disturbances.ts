@@ -8,11 +8,14 @@ export interface Disturbance {
   /** The services that it acts on, and those whose connections it disturbs. */
   readonly targets: readonly NodeName[];
   readonly disconnected: readonly NodeName[];
+  /** Whether it only delays requests, and closes no connection. */
+  readonly isDelay: boolean;
 }
 
 /** A service may exit this long after its connection was disturbed. */
 export const EXIT_GRACE_MS = 2000;
 const NETWORK_KINDS: readonly FaultKind[] = ['disconnect', 'loss', 'link', 'messages'];
+const DELAYING_KINDS: readonly FaultKind[] = ['pause', 'throttle', 'partition', 'loss', 'link'];
 
 export function describeDisturbance({
   kind,
@@ -25,17 +28,26 @@ export function describeDisturbance({
   const text = `the ${name}${kind === 'custom' || targets.length === 0 ? '' : ` of ${targets.join(', ')}`}`;
   // A service must survive the loss of a client.
   const isNetwork = NETWORK_KINDS.includes(kind) && shape !== 'clients';
-  return { text, targets, disconnected: [...links.flat(), ...(isNetwork ? targets : [])] };
+  const isDelay =
+    kind === 'disk' ? shape === 'slow' : DELAYING_KINDS.includes(kind) && shape !== 'restart';
+  return { text, targets, disconnected: [...links.flat(), ...(isNetwork ? targets : [])], isDelay };
 }
 
 export class Disturbances {
+  /** The services that exit by design after a delay, for example because they have lost a lease. */
+  readonly mayExit: readonly NodeName[];
   readonly #application: readonly NodeName[];
   readonly #nowMs: () => number;
   /** When each disturbance ended, which is infinite while it lasts. */
   readonly #endsMs = new Map<Disturbance, number>();
   readonly #connections = new Set<string>();
 
-  constructor(application: readonly NodeName[], nowMs: () => number) {
+  constructor(
+    application: readonly NodeName[],
+    nowMs: () => number,
+    mayExit: readonly NodeName[] = [],
+  ) {
+    this.mayExit = mayExit;
     this.#application = application;
     this.#nowMs = nowMs;
   }
@@ -51,10 +63,16 @@ export class Disturbances {
     return () => void this.#endsMs.set(disturbance, this.#nowMs());
   }
 
-  /** Returns the latest disturbance of one of the service's dependencies, if it may cause an exit now. */
+  /** Returns the latest disturbance that may cause an exit of the service now. One that closes connections precedes a delay. */
   explain(service: NodeName): Disturbance | undefined {
     if (!this.#application.includes(service)) return undefined;
-    return this.#list(EXIT_GRACE_MS).findLast((each) => this.#affects(each, service));
+    // A service also loses its lease while it is paused itself.
+    const outlastsLease = ({ isDelay, targets }: Disturbance): boolean =>
+      isDelay && targets.includes(service) && this.mayExit.includes(service);
+    const causes = this.#list(EXIT_GRACE_MS).filter(
+      (each) => this.#affects(each, service) || outlastsLease(each),
+    );
+    return causes.findLast(({ isDelay }) => !isDelay) ?? causes.at(-1);
   }
 
   isTarget(service: NodeName): boolean {

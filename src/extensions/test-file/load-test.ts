@@ -32,6 +32,7 @@ const MEMBERS: Members = {
   actions: 'functions',
   name: 'string?',
   processes: 'value?',
+  mayExit: 'list?',
   settle: 'string?',
   timeout: 'string?',
   connect: 'function?',

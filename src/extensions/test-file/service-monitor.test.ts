@@ -4,13 +4,14 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { Disturbances } from './disturbances.ts';
 import { type Exit, ServiceMonitor } from './service-monitor.ts';
 
+const LOG = ['Error: the lock was lost', '    at refresh (lock.js:1:1)', 'Node.js'];
 const EXIT: Exit = { type: 'exit', node: 'api', code: 1, signal: null, log: [] };
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Monitors a model of a service, which exits on its next `failedStarts` starts. */
-function monitorModel() {
+function monitorModel(mayExit: string[] = []) {
   const api = { isClosed: false, failedStarts: 0 };
   const crashes: SystemEvent[] = [];
   const faults = new Map<number, Fault>();
@@ -32,12 +33,12 @@ function monitorModel() {
         done(report(id));
       },
     },
-    disturbances: new Disturbances(['api'], () => performance.now()),
+    disturbances: new Disturbances(['api'], () => performance.now(), mayExit),
     ports: new Map([['api', async () => api.isClosed]]),
     isOwner: true,
     closedLimitMs: 10_000,
     emit: (event) => void (event.type === 'exit' && crashes.push(event)),
-    readLog: () => [],
+    readLog: () => LOG,
     isCancelled: () => false,
   });
   monitor.start();
@@ -80,4 +81,27 @@ test.each([true, false])('a restarted service must listen at the end (%s)', asyn
   setTimeout(() => (api.isClosed = !isMet), 5000);
   await Promise.all([monitor.conclude(), vi.advanceTimersByTimeAsync(15_000)]);
   expect(monitor.evidence).toMatchObject([{ isMet }]);
+});
+
+test.each<[Fault['kind'], number, string[], number]>([
+  ['pause', 1, [], 1],
+  ['partition', 1, [], 1],
+  ['pause', 0, [], 0],
+  ['pause', 1, ['api'], 0],
+  ['restart', 1, [], 0],
+])('an exit during a %s with code %i and mayExit %j', async (kind, code, mayExit, suspects) => {
+  const { crashes, monitor, injectForMinute } = monitorModel(mayExit);
+  await injectForMinute({ kind, nodes: ['db'] }, () =>
+    monitor.takeExit({ ...EXIT, code, log: LOG }),
+  );
+  expect([crashes, monitor.restarts, monitor.suspectExits.length]).toEqual([[], 1, suspects]);
+  for (const { problem } of monitor.suspectExits) expect(problem).toContain(`"${LOG[0]}"`);
+});
+
+test('a restart policy does not excuse an exit during a delay', async () => {
+  const { monitor, injectForMinute } = monitorModel();
+  await injectForMinute({ kind: 'pause', nodes: ['db'] }, () =>
+    monitor.takePolicyRestart('api', 1),
+  );
+  expect([monitor.restarts, monitor.suspectExits.length]).toEqual([0, 1]);
 });

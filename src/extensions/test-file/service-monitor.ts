@@ -1,13 +1,14 @@
 /**
  * Keeps the services of an application running as a supervisor would, and notices those that are down for no reason.
  *
- * Many services exit by design when they lose a dependency, and are then restarted. A file watcher outlives its server, so
- * a port that stays closed counts as an exit.
+ * Many services exit by design when they lose a dependency, and are then restarted. An exit during a mere delay is more likely
+ * an uncaught error, and makes a pass weak. A file watcher outlives its server, so a port that stays closed counts as an exit.
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { waitUntil } from '../../base/timers.ts';
+import { truncate } from '../../base/truncate.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
@@ -43,6 +44,7 @@ const POLL_MS = 50;
 const RESTART_MS = 30_000;
 /** A worker shows no sign of readiness, so its restart has succeeded only if it keeps running for this long. */
 const WORKER_START_MS = 3000;
+const MAX_ERROR_LENGTH = 200;
 const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
 export function oweUptime(service: NodeName): Obligation {
@@ -70,6 +72,7 @@ export class ServiceMonitor implements Injector {
   readonly #exits = new Map<NodeName, Exit>();
   readonly #down = new Set<NodeName>();
   readonly #notes = new Set<string>();
+  readonly #suspectExits = new Map<NodeName, Obligation>();
   #timer: NodeJS.Timeout | undefined;
   #lastRefusalMs = -Infinity;
   #isClosed = false;
@@ -84,6 +87,11 @@ export class ServiceMonitor implements Injector {
       name: oweUptime(service).name,
       isMet: !this.#down.has(service),
     }));
+  }
+
+  /** No evidence meets these obligations, so each makes a pass weak. */
+  get suspectExits(): Obligation[] {
+    return [...this.#suspectExits.values()];
   }
 
   start(): void {
@@ -119,14 +127,21 @@ export class ServiceMonitor implements Injector {
 
   /** Returns whether a disturbance explains the exit, in which case the service is restarted. */
   takeExit(exit: Exit): boolean {
-    const { node: service, log } = exit;
+    const { node: service } = exit;
     this.#exits.set(service, exit);
     if (this.#down.has(service)) return false;
     this.#onExit.get(service)?.();
     if (this.#restarting.has(service)) return true;
     const cause = this.#options.disturbances.explain(service);
-    if (cause !== undefined) this.#scheduleRestart(service, cause, log);
+    if (cause !== undefined) this.#scheduleRestart(exit, cause);
     return cause !== undefined;
+  }
+
+  /** Takes an exit after which the service's own restart policy applies. */
+  takePolicyRestart(node: NodeName, code: number): void {
+    const { disturbances, readLog } = this.#options;
+    const cause = disturbances.explain(node);
+    if (cause !== undefined) this.#reviewExit({ node, code, log: readLog(node) }, cause);
   }
 
   /** Resolves once the services that have exited run again. */
@@ -192,10 +207,23 @@ export class ServiceMonitor implements Injector {
     this.#faults.delete(id);
   }
 
-  #scheduleRestart(service: NodeName, cause: Disturbance, log: readonly string[]): void {
-    const error = log.findLast(
-      (line) => /error|exception|panic/i.test(line) && !/^\s|at:$/.test(line),
-    );
+  #reviewExit({ node, code, log }: Pick<Exit, 'node' | 'code' | 'log'>, cause: Disturbance): void {
+    if (!cause.isDelay || code === 0 || this.#options.disturbances.mayExit.includes(node)) return;
+    const error = findError(log) ?? log.findLast((line) => line.trim() !== '');
+    const quote = error === undefined ? '' : `: "${truncate(redact(error), MAX_ERROR_LENGTH)}"`;
+    getOrCreate(this.#suspectExits, node, () => ({
+      name: `survival of ${node}`,
+      level: 'default',
+      reason: 'not-recovered',
+      problem: `${node} exited during ${cause.text}, which only delays requests${quote}`,
+      remedy: 'fix the error, or list the service in "mayExit" if it exits by design',
+    }));
+  }
+
+  #scheduleRestart(exit: Exit, cause: Disturbance): void {
+    const { node: service } = exit;
+    const error = findError(exit.log);
+    this.#reviewExit(exit, cause);
     const text = `${service} exited during ${cause.text}, and was restarted`;
     if (!this.#notes.has(text))
       this.#options.emit({ type: 'note', text: `${text}${error ? ` (${redact(error)})` : ''}` });
@@ -263,7 +291,7 @@ export class ServiceMonitor implements Injector {
       log,
     };
     if (cause === undefined) this.#markDown(service, exit);
-    else this.#scheduleRestart(service, cause, log);
+    else this.#scheduleRestart(exit, cause);
   }
 
   /** A custom fault may close any port by its own means, such as a request that drains a server. */
@@ -277,6 +305,10 @@ export class ServiceMonitor implements Injector {
     this.#down.add(service);
     if (exit !== undefined && !isCancelled()) emit(exit);
   }
+}
+
+function findError(log: readonly string[]): string | undefined {
+  return log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s|at:$/.test(line));
 }
 
 function reportOmission(id: number): FaultReport {

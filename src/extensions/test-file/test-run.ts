@@ -7,6 +7,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
@@ -41,6 +42,7 @@ import { raceAbort } from '../../base/aborted.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
 import { logTails } from '../../runner/run/run-logs.ts';
 import { describeDisturbance, Disturbances } from './disturbances.ts';
+import { LateUpdates } from './late-updates.ts';
 import { withWriters } from './persistence.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
@@ -70,7 +72,10 @@ const PREFLIGHT_ID = 2e9;
 const PROBE_ID_OFFSET = 250_000;
 
 export async function attachTest(options: TestRunOptions): Promise<TestRun> {
-  return new TestRun(options, await describeAddress(options.flags, options.system.kind));
+  const mayExit = (options.test.mayExit ?? []).flatMap((pattern) =>
+    matchNodes('mayExit', String(pattern), options.services),
+  );
+  return new TestRun(options, await describeAddress(options.flags, options.system.kind), mayExit);
 }
 
 export class TestRun implements RunExtension {
@@ -88,6 +93,7 @@ export class TestRun implements RunExtension {
   readonly #options: TestRunOptions;
   readonly #address: Address;
   readonly #proxies: Proxies;
+  readonly #lateUpdates = new LateUpdates();
   readonly #stopCatching = catchStrayErrors((error) => this.#takeStrayError(error));
   #system!: System;
   #clients: TestClients | undefined;
@@ -102,14 +108,18 @@ export class TestRun implements RunExtension {
   #isFinished = false;
   #closed: Promise<string[]> | undefined;
 
-  constructor(options: TestRunOptions, address: Address) {
+  constructor(options: TestRunOptions, address: Address, mayExit: readonly NodeName[]) {
     this.#options = options;
     this.#address = address;
     this.clientTimeoutMs = options.plan.clients.timeoutMs;
     this.#proxies = new Proxies(options.proxies);
     const { application = [], kubernetes } = options.plan.services ?? {};
     // Kubernetes restarts its containers by itself.
-    this.disturbances = new Disturbances(kubernetes ? [] : application, () => performance.now());
+    this.disturbances = new Disturbances(
+      kubernetes ? [] : application,
+      () => performance.now(),
+      mayExit,
+    );
     // Processes and libraries may use a database that outlives the run.
     const keepsData = options.system.kind !== 'other' || isAlreadyRunning(options.flags);
     this.firstId = keepsData ? randomInt(1, 2000) * 1e6 + 1 : undefined;
@@ -156,6 +166,8 @@ export class TestRun implements RunExtension {
     system.onEvent((event) => {
       if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
         this.#exits.push(event);
+      if (this.#run !== undefined && event.type === 'note' && event.restart !== undefined)
+        this.services.takePolicyRestart(event.restart.node, event.restart.code);
     });
     const actions = listUsedActions(test, plan);
     const preflight =
@@ -210,10 +222,15 @@ export class TestRun implements RunExtension {
       inject: (fault, done) => {
         active.set(fault.id, fault);
         this.recovery?.disturb();
-        monitored.inject(fault, done);
+        monitored.inject(fault, (report) => {
+          if (report.error === undefined)
+            this.#lateUpdates.begin(fault.id, this.#run?.nowNs() ?? 0);
+          done(report);
+        });
       },
       undo: (id, done) => {
         const fault = active.get(id) as Fault;
+        this.#lateUpdates.end(fault, this.#run?.nowNs() ?? 0);
         monitored.undo(id, (report) => {
           if (fault.checksRecovery === true && report.left !== true)
             this.#awaitRecovery({ ...fault, nodes: report.nodes });
@@ -247,6 +264,7 @@ export class TestRun implements RunExtension {
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
     this.#monitor?.take(event, invocation);
     this.recovery?.take(event, invocation);
+    if (invocation !== undefined) this.#lateUpdates.take(event, invocation);
   }
 
   stopLoad(): void {
@@ -265,7 +283,8 @@ export class TestRun implements RunExtension {
   conclude(done: () => void): void {
     const { recovery } = this;
     if (recovery === undefined) return done();
-    for (const text of this.#monitor?.listFailures() ?? []) this.#run?.emit({ type: 'note', text });
+    for (const text of [...(this.#monitor?.listFailures() ?? []), ...this.#lateUpdates.listNotes()])
+      this.#run?.emit({ type: 'note', text });
     void this.services
       .settle()
       .then(() => recovery.conclude())
@@ -287,6 +306,7 @@ export class TestRun implements RunExtension {
       ALL_INSTANCES,
       ...this.clients.sharedSession.listObligations(),
       ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime),
+      ...(this.#run === undefined ? [] : this.services.suspectExits),
     ];
   }
 

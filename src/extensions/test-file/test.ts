@@ -153,6 +153,8 @@ export interface Test<
   readonly target?: string | Target;
   /** The processes of the system, by name. They start in this order, each once the previous one is ready. */
   readonly processes?: Readonly<Record<string, Process>>;
+  /** The services that exit by design after a delay, as after a lost lease. Each is a name, or a pattern such as `worker*`. */
+  readonly mayExit?: readonly string[];
   /** How long the system may take, after the last fault, to satisfy `eventually` and to recover. It is always waited out. */
   readonly settle?: Duration;
   /** How long an action or an observation may take. The default is 5 s, or more if they are slow. */

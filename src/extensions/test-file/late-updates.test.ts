@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { LateUpdates } from './late-updates.ts';
+
+const PAUSE = {
+  id: 1,
+  kind: 'pause',
+  shape: 'one',
+  nodes: ['worker'],
+  links: [],
+} as unknown as Fault;
+
+/** Each call is its action, the second of its invocation, and its error if it fails. */
+test.each<[string, [string, number, string?][], boolean]>([
+  [
+    'only refusals',
+    [
+      ['book', 1],
+      ['book', 8, 'HTTP 409'],
+    ],
+    true,
+  ],
+  [
+    'a refusal and a read',
+    [
+      ['book', 7, 'HTTP 409'],
+      ['get', 8],
+    ],
+    true,
+  ],
+  [
+    'a success',
+    [
+      ['book', 6],
+      ['book', 8, 'HTTP 409'],
+    ],
+    false,
+  ],
+  [
+    'no response',
+    [
+      ['book', 1, 'HTTP 409'],
+      ['book', 8, 'connect ECONNREFUSED api'],
+    ],
+    false,
+  ],
+])('decides on a fault with %s in its second half', (_, calls, hasNote) => {
+  const updates = new LateUpdates();
+  updates.begin(PAUSE.id, 0);
+  for (const [f, seconds, error] of calls) {
+    const invocation = { f, time: seconds * 1e9 } as HistoryEvent;
+    updates.take(
+      { ...invocation, ...(error ? { type: 'fail', error } : { type: 'ok' }) },
+      invocation,
+    );
+  }
+  updates.end(PAUSE, 10e9);
+  expect(updates.listNotes()).toEqual(
+    hasNote ? [expect.stringContaining('the pause of worker')] : [],
+  );
+});
