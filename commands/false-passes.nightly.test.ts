@@ -17,11 +17,17 @@ const load = (name: string): string =>
 
 const SERVER = `require('node:http').createServer(({ url }, response) => {
   const [, route, key] = url.split('/');
-  routes[route](key).then((result) => response.end(JSON.stringify(result ?? null)), () => response.writeHead(500).end());
+  routes[route](key).then((result) => response.end(JSON.stringify(result ?? null)), (error) => response.writeHead(error.status ?? 500).end());
 }).listen(process.env.PORT, 'localhost');`;
 
 /** Expects the bug's exit code and text, and a plain pass of the fix. */
-async function check(application: string, members: string, code: number, text: RegExp) {
+async function check(
+  application: string,
+  members: string,
+  code: number,
+  text: RegExp,
+  flags = ['--nemesis', 'steps'],
+) {
   const directory = mkdtempSync(join(root, 'project-'));
   const file = join(directory, 'app.hermes.ts');
   writeFileSync(join(directory, 'app.cjs'), application + SERVER);
@@ -32,9 +38,9 @@ async function check(application: string, members: string, code: number, text: R
       observe: ({ http, key }) => http.get('/get/' + key),
     };`,
   );
-  const args = ['fuzz', file, '--nemesis', 'steps', '--seed', '1', '--store', directory];
+  const args = ['fuzz', file, ...flags, '--seed', '1', '--store', directory];
   const buggy = await start(args).ended;
-  expect(buggy.stdout).toMatch(text);
+  expect(buggy.stdout.replaceAll(/\s+/g, ' ')).toMatch(text);
   expect(buggy.code).toBe(code);
   const fixed = await start(args, { FIXED: '1' }).ended;
   expect(fixed.stdout).not.toMatch(/^ {2}weak /m);
@@ -69,6 +75,94 @@ describe('a counter with a lifetime', { timeout: 600_000 }, () => {
     const expires = `eventually: { expires: ({ state }) => state.used === 0 || state.ttl > 0 }`;
     return check(application, `${members}, ${expires}`, 1, /invalid .*"expires"/);
   });
+});
+
+const REDIS = `const redis = new (${load('ioredis')}.Redis)(process.env.REDIS_URL).on('error', () => {});`;
+const WITH_REDIS = `settle: '1s', processes: {
+  redis: { command: 'redis-server --bind 127.0.0.1 --port $PORT --save ""' },
+  api: { command: 'exec node app.cjs', env: { REDIS_URL: 'redis://localhost:$REDIS_PORT' } },
+}`;
+
+describe('a stock of five items', { timeout: 600_000 }, () => {
+  const application = `${REDIS}
+    const take = "if tonumber(redis.call('GET', KEYS[1]) or 0) < 5 then return redis.call('INCR', KEYS[1]) end";
+    const routes = {
+      async add(key) {
+        const sold = process.env.FIXED
+          ? await redis.eval(take, 1, key)
+          : (await redis.get(key)) < 5 && (await redis.incr(key));
+        if (!sold) throw { status: 409 };
+      },
+      get: async (key) => Number(await redis.get(key)),
+    };`;
+
+  test.each([
+    ['an assertion', 'always: { stocked: ({ state }) => state <= 5 }', 1],
+    ['the comparison', 'name: "stock"', 2],
+  ])('is oversold in a race for the last one, which %s shows', (_, member, code) =>
+    check(
+      application,
+      `${WITH_REDIS}, faults: ['kill'], ${member}`,
+      code,
+      /! E is held[^]*F is ok/,
+    ),
+  );
+});
+
+test('a download ends early, from a process with any name', { timeout: 600_000 }, () => {
+  const application = `
+    const lengths = new Map();
+    const download = (key) => new Promise((resolve, reject) => {
+      require('node:http').get('http://' + process.env.ORIGIN_ADDRESS + '/text/' + key, (response) => {
+        let length = 0;
+        response.on('data', (chunk) => (length += chunk.length)).on('error', () => {});
+        response.on('close', () => (process.env.FIXED && !response.complete ? reject({}) : resolve(length)));
+      }).on('error', reject);
+    });
+    const routes = {
+      add: async (key) => void lengths.set(key, await download(key)),
+      get: async (key) => lengths.get(key) ?? 0,
+      text: async () => 'x'.repeat(98),
+    };`;
+  const members = `address: 'http://api', faults: ['disconnect'], processes: {
+    origin: { command: 'exec node app.cjs' },
+    api: { command: 'exec node app.cjs', env: { ORIGIN_ADDRESS: 'localhost:$ORIGIN_PORT' } },
+  }, always: { whole: ({ state }) => state === 0 || state === 100 }`;
+  return check(application, members, 1, /closed in the middle of that reply/);
+});
+
+test('a process exits while its dependency is slow', { timeout: 600_000 }, () => {
+  const application = `${REDIS}
+    const routes = {
+      async add(key) {
+        const timer = setTimeout(() => {
+          if (!process.env.FIXED) throw new Error('the deadline has passed');
+        }, 2000);
+        await redis.incr(key).finally(() => clearTimeout(timer));
+      },
+      get: async (key) => Number(await redis.get(key)),
+    };`;
+  const members = `${WITH_REDIS}, timeLimit: 6, faults: [{ kind: 'pause', services: 'redis' }],
+    always: { counted: ({ ok, state }) => state >= ok.length }`;
+  const text = / weak .*api exited during the pause of redis.*"Error: the deadline has passed"/;
+  return check(application, members, 0, text, []);
+});
+
+test('a sale goes wrong only late in a fault', { timeout: 600_000 }, () => {
+  const application = `${REDIS}
+    const tickets = new Map();
+    let contactMs = Date.now();
+    setInterval(() => redis.ping().then(() => (contactMs = Date.now()), () => {}), 100);
+    const routes = {
+      async add(key) {
+        if (tickets.has(key)) throw { status: 409 };
+        tickets.set(key, !process.env.FIXED && Date.now() - contactMs > 3000 ? 2 : 1);
+      },
+      get: async (key) => tickets.get(key) ?? 0,
+    };`;
+  const members = `${WITH_REDIS}, timeLimit: 9, faults: [{ kind: 'pause', services: 'redis', duration: '7s' }],
+    always: { single: ({ state }) => state <= 1 }`;
+  return check(application, members, 1, /invalid .*"single"/, []);
 });
 
 describe.runIf(PROGRAMS.postgres)(

@@ -27,9 +27,9 @@ export type Schedule = Scenario & {
   readonly point: string;
   /**
    * Whether the request or the reply is held. With `transaction`, the connection is reset after the reply, while its transaction
-   * is open. With `idle`, the connections are reset between the calls.
+   * is open. With `partial`, it is closed inside the reply. With `idle`, the connections are reset between the calls.
    */
-  readonly side: 'request' | 'reply' | 'transaction' | 'idle';
+  readonly side: 'request' | 'reply' | 'transaction' | 'partial' | 'idle';
   /** Whether calls on other keys exhaust the connection pool during the fault. */
   readonly exhaustsPool?: true;
 };

@@ -10,6 +10,7 @@ export function describeMoment(side: Schedule['side'], { link, isPushed }: Step)
 
 export function describeFault({ kind, side }: Pick<Schedule, 'kind' | 'side'>, step: Step): string {
   const { from } = step.link.route;
+  if (side === 'partial') return `the connection of ${from} is closed in the middle of that reply`;
   const fault = kind === 'kill' ? `${from} is killed` : `the connection of ${from} is reset`;
   return `${fault} ${describeMoment(side, step)}`;
 }

@@ -91,6 +91,8 @@ export class Simulation implements Clock {
       requests: new Direction(),
       replies: new Direction(),
       break: () => this.tracer.onClose(link),
+      holdForTruncation: () => link.replies.hold(),
+      truncate: () => link.break(),
     } as unknown as Link;
     this.tracer.links.add(link);
     return link;

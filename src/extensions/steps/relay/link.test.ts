@@ -105,6 +105,31 @@ test.each(['half-closes', 'aborts'])(
   },
 );
 
+test.each([
+  [
+    'a pipeline after half of its replies',
+    '*1\r\n$5\r\nMULTI\r\n*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n*1\r\n$4\r\nEXEC\r\n',
+    ['+OK\r\n+QUE', 'UED\r\n*1\r\n:1\r\n'],
+  ],
+  ['a single reply in its middle', '*2\r\n$3\r\nGET\r\n$1\r\nk\r\n', ['$8\r\nabc', 'defgh\r\n']],
+  [
+    'an HTTP response in its body',
+    'GET / HTTP/1.1\r\n\r\n',
+    [`HTTP/1.1 200 OK\r\ncontent-length: 10000\r\n\r\n${'x'.repeat(5000)}`, 'y'.repeat(5000)],
+  ],
+])('truncates %s', async (_, sent, parts) => {
+  const { link, client, server, inner, closed } = await openLink(() => link.holdForTruncation());
+  const reply = parts.join('');
+  server.socket.once('data', () => server.socket.write(reply));
+  client.socket.write(sent);
+  await vi.waitFor(() => expect(inner[1].bytesRead).toBe(reply.length), POLL);
+  link.truncate();
+  await once(client.socket, 'end');
+  expect(Buffer.concat(client.received).toString()).toBe(parts[0]);
+  for (const { socket } of [client, server]) socket.end();
+  await closed;
+});
+
 test('holds the request that is reported to the listener, and the end of the stream behind it', async () => {
   const { link, client, server, inner, closed } = await openLink(() => link.requests.hold());
   client.socket.end('incr k\r\n');

@@ -1,12 +1,13 @@
 /**
- * One relayed connection from a service to a dependency. It can only delay its bytes or reset it, as a network can, and never
+ * One relayed connection from a service to a dependency. It can only delay its bytes or end it, as a network can, and never
  * reorders or changes them.
  */
 import type { Duplex } from 'node:stream';
 import type { NodeName } from '../../../base/operation.ts';
-import { joinRequests, type Reply, type Request } from '../wire/decoder.ts';
+import { joinRequests, type Push, type Reply, type Request } from '../wire/decoder.ts';
 import { Wire } from '../wire/wire.ts';
 import { resetConnection, type Resettable } from './reset.ts';
+import { Truncation } from './truncation.ts';
 
 export interface Route {
   readonly from: NodeName;
@@ -52,6 +53,7 @@ export class Link {
   readonly #server: Duplex;
   readonly #listener: LinkListener;
   readonly #unanswered: { readonly step: Step; readonly request: Request }[] = [];
+  #truncation: Truncation | undefined;
   #hasWritten = false;
   #isBroken = false;
 
@@ -82,6 +84,24 @@ export class Link {
     this.#server.destroy();
   }
 
+  /** Holds the replies from now on, so that `truncate` can deliver a part of them. */
+  holdForTruncation(): void {
+    this.replies.hold();
+    this.#truncation = new Truncation();
+  }
+
+  /**
+   * Delivers the start of the held replies, and closes both sides as a crashed server does. A reset could discard those bytes,
+   * and clients do not mistake it for the end of a reply.
+   */
+  truncate(): void {
+    const held = Buffer.concat(this.replies.discard());
+    this.#isBroken = true;
+    this.requests.discard();
+    this.#client.end(held.subarray(0, this.#truncation?.offset ?? 0));
+    this.#server.destroy();
+  }
+
   #takeRequests(chunk: Buffer): void {
     const groups = Map.groupBy(this.#wire.request(chunk), ({ isOneWay = false }) => isOneWay);
     for (const [isOneWay, requests] of groups) {
@@ -92,7 +112,9 @@ export class Link {
   }
 
   #takeReplies(chunk: Buffer): void {
-    for (const message of this.#wire.reply(chunk)) {
+    const decode = (bytes: Buffer): (Reply | Push)[] => this.#wire.reply(bytes);
+    const truncation = this.replies.isHeld ? this.#truncation : undefined;
+    for (const message of truncation?.read(chunk, decode) ?? decode(chunk)) {
       const step =
         'pushed' in message
           ? { ...this.#createStep([message.pushed], 0), isPushed: true }
@@ -171,16 +193,18 @@ class Direction {
   }
 
   release(): void {
-    const chunks = this.#held ?? [];
-    this.discard();
+    const chunks = this.discard();
     this.#source.resume();
     for (const chunk of chunks) this.#forward(chunk);
     if (this.#state !== 'open') this.#finish(this.#state);
   }
 
-  discard(): void {
+  /** Returns the chunks that were held. */
+  discard(): Buffer[] {
+    const chunks = this.#held ?? [];
     this.#held = undefined;
     this.#heldBytes = 0;
+    return chunks;
   }
 
   #forward(chunk: Buffer): void {

@@ -29,7 +29,7 @@ import { CallTracker } from './call-tracker.ts';
 import type { SharedSession } from '../../test-file/shared-session.ts';
 import type { Baselines } from './baselines.ts';
 import { findInterleaving } from './interleaving.ts';
-import type { Performed } from './performed.ts';
+import { hasFailure, type Performed } from './performed.ts';
 import { type AttributedStep, type Call, createCall, hasResponse } from './call.ts';
 import type { Callers } from './callers.ts';
 
@@ -115,7 +115,7 @@ export class Attempt implements Performed {
     return this.calls.some((call) => (this.#getLateWork(call)?.gapMs ?? 0) > 0);
   }
 
-  async run({ before, first }: Omit<Scenario, 'second'>): Promise<this> {
+  async run({ before, first }: Omit<Scenario, 'second'>, endsAtFailure = false): Promise<this> {
     const { tracer, callers, services } = this.#context;
     const { schedule } = this;
     await services.revive();
@@ -123,11 +123,13 @@ export class Attempt implements Performed {
       !this.#isCancelled() && (await tracer.shapes.prepare(() => callers.prepare(this.key)));
     const detach = tracer.attach((message) => this.#tracker.claim(message));
     try {
-      for (const call of before) if (this.hasResponses) await this.#runAlone(call, 1);
-      if (!this.hasResponses) return this;
+      const goesOn = (): boolean => this.hasResponses && !(endsAtFailure && hasFailure(this.calls));
+      for (const call of before) if (goesOn()) await this.#runAlone(call, 1);
+      if (!goesOn()) return this;
       if (schedule === undefined) this.steps = listRelevantSteps(await this.#runAlone(first, 0));
       else if (schedule.kind === 'race') await this.#interleave(schedule);
-      else if (schedule.kind === 'stall') await services.disturb(() => this.#interleave(schedule));
+      else if (schedule.kind === 'stall')
+        await services.disturb(() => this.#interleave(schedule), 'delay');
       else await services.disturb(() => this.#injectFault(schedule));
       this.hasResponses &&= !this.#isCancelled();
       const { reached } = this.#tracker;
@@ -206,6 +208,8 @@ export class Attempt implements Performed {
     const tracker = this.#tracker;
     const [first, step] = await this.#runToStep(schedule, MAX_HOLD_MS);
     if (step === undefined) return undefined;
+    // The body of an HTTP response may arrive after its headers.
+    if (schedule.side === 'partial') await this.#context.clock.sleep(DELIVERY_MS);
     this.#noteFault(first, step, describeFault(schedule, step));
     if (schedule.side === 'transaction') await this.#resetAfterReply(step);
     else if (schedule.kind === 'reset') tracker.discard();

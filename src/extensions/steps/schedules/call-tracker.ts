@@ -55,9 +55,10 @@ export class CallTracker implements AttemptState {
     this.#held = this.#target = undefined;
   }
 
-  /** Discards what is being held, and resets its connection. */
+  /** Discards what is being held, or the rest of a partial reply, and ends its connection. */
   discard(): void {
-    this.#held?.break();
+    if (this.#target?.side === 'partial') this.#held?.truncate();
+    else this.#held?.break();
     this.#unsent.length = 0;
     this.#held = this.#target = undefined;
   }
@@ -126,7 +127,8 @@ export class CallTracker implements AttemptState {
     if (target?.call === call && target.point === point && canHold) {
       this.reached = step;
       this.#held = link;
-      link[target.side === 'request' ? 'requests' : 'replies'].hold();
+      if (target.side === 'partial') link.holdForTruncation();
+      else link[target.side === 'request' ? 'requests' : 'replies'].hold();
     }
     if (link.requests.isHeld) this.#unsent.push(step);
     else this.#trace(step);

@@ -115,6 +115,7 @@ test('a call is held at both ends of each transaction, and is killed only betwee
     'reset request SET k',
     'kill request SET k',
     'stall request SET k',
+    'reset partial SELECT 1',
   ]);
 });
 
@@ -192,7 +193,21 @@ test('the other steps, the last reply and the idle connections get optional sche
     ['race request SELECT 2', true],
     ['kill reply UPDATE b', false],
     ['reset idle db', true],
+    ['reset partial SELECT 2', true],
   ]);
+});
+
+test.each([
+  ['a pipeline', [{}, {}], 1],
+  ['an HTTP body', [{ hasBody: true }], 1],
+  ['an acknowledgement', [{}], 0],
+  ['a body that ends with its connection', [{ hasBody: true, isUndelimited: true }], 0],
+])('decides whether to truncate %s', (_, replies, expected) => {
+  const request = { kind: 'write', shape: 'A' };
+  const step = { link: { route: {} }, request, requests: [request], replies, isDurable: true };
+  const footprint = getFootprint([{ point: 'A', step }] as unknown as AttributedStep[]);
+  const tasks = listEssential(draw(['a'])[0]!, () => footprint);
+  expect(tasks.filter(({ schedule }) => schedule.side === 'partial')).toHaveLength(expected);
 });
 
 test('a poll is held at its reply, because its request belongs to no call', () => {

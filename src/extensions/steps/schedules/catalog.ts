@@ -70,10 +70,12 @@ export function listTasks(round: Round, find: FindFootprint): Task[] {
     ...listOtherRaces(round, find),
     ...listFaults(round, findAll),
     ...listOtherFaults(round, findAll),
+    ...listTruncations(round, findAll, ({ reply }) => reply === 'data'),
   ];
   return [
     ...(round.isOptional === true ? races.map(makeOptional) : races),
     ...listFaults(round, find),
+    ...listTruncations(round, find, isWorthTruncating),
     ...minor.map((task) => ({ ...makeOptional(task), isMinor: true })),
   ];
 }
@@ -186,6 +188,28 @@ function listIdleResets(scenario: Scenario, footprint: Footprint, commit: HoldPo
   // The background work of so many calls would delay the next schedules.
   if (paused === undefined || footprint.steps.some(({ isLate }) => isLate)) return [task];
   return [{ ...task, schedule: { ...task.schedule, exhaustsPool: true } }];
+}
+
+/** Closes the connection inside the reply to each selected step. */
+function listTruncations(
+  { before, faulted }: Round,
+  find: FindFootprint,
+  isSelected: (at: HoldPoint, index: number, steps: readonly HoldPoint[]) => boolean,
+): Task[] {
+  const byCall = faulted.map((call) => {
+    const footprint = find(call);
+    const scenario = { before, first: call, second: call };
+    return footprint.steps
+      .filter(isSelected)
+      .map((at) => createFault('reset', scenario, footprint, at, 'partial'));
+  });
+  return interleave(byCall);
+}
+
+/** One driver decodes all results from a dependency, so the first one stands for the others. */
+function isWorthTruncating(at: HoldPoint, _: number, steps: readonly HoldPoint[]): boolean {
+  const firstResult = steps.find(({ to, reply }) => to === at.to && reply === 'data');
+  return at.reply === 'pipeline' || at.reply === 'body' || at === firstResult;
 }
 
 /** Kills each service after its last commit, resets the idle connections, and lets the other actions meet each stall. */

@@ -5,7 +5,7 @@ import { toLetter } from '../../../checkers/serial/normalizer.ts';
 import type { PlannedCall, Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
 import { type AttemptContext, describeOutcome, formatValue, type LoadCall } from './attempt.ts';
 import { hasResponse } from './call.ts';
-import type { Performed, PerformedCall } from './performed.ts';
+import { hasFailure, type Performed, type PerformedCall } from './performed.ts';
 
 export type DirectContext = Pick<AttemptContext, 'clock' | 'callers' | 'baselines' | 'takeKey'> & {
   /** Returns the time on the history's clock. */
@@ -40,13 +40,14 @@ export class DirectAttempt implements Performed {
     return this.hasResponses;
   }
 
-  async runSerially(calls: readonly PlannedCall[]): Promise<this> {
+  async runSerially(calls: readonly PlannedCall[], endsAtFailure = false): Promise<this> {
     const { callers, clock, baselines } = this.#context;
     this.#isPrepared = await callers.prepare(this.key);
     for (const [i, call] of this.#isPrepared ? calls.entries() : []) {
       const startMs = clock.nowMs();
       await this.#call(call, i % 2);
       baselines.add({ ...call, steps: [] }, clock.nowMs() - startMs);
+      if (endsAtFailure && hasFailure(this.calls)) break;
     }
     return this;
   }

@@ -52,6 +52,7 @@ export class Executor {
   async runSerially(
     calls: readonly (PlannedCall & { readonly id?: number })[],
     isSwapped = false,
+    endsAtFailure = false,
   ): Promise<Performed> {
     const { direct, relay, isStopped, isCancelled = isStopped } = this.#options;
     const first = calls.at(-1);
@@ -60,8 +61,11 @@ export class Executor {
     direct.callers.orderIdsLike(calls.flatMap(({ id }) => id ?? []));
     return this.#take(
       relay === undefined || first === undefined
-        ? await new DirectAttempt(direct).runSerially(calls)
-        : await new Attempt(relay, isCancelled).run({ before: calls.slice(0, -1), first }),
+        ? await new DirectAttempt(direct).runSerially(calls, endsAtFailure)
+        : await new Attempt(relay, isCancelled).run(
+            { before: calls.slice(0, -1), first },
+            endsAtFailure,
+          ),
     );
   }
 

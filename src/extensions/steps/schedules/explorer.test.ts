@@ -177,6 +177,22 @@ function createRegistry(
   return { actions: { register }, observe, holds: (state) => state <= 1, kinds: ['race'] };
 }
 
+/** Sells a stock of items, of which the assertion allows no more. Unless `isAtomic`, two calls can sell the last one. */
+function createStock(sim: Simulation, stock: number, isAtomic = false, refusal = 'taken') {
+  const { counts, observe, read, add } = createStore(sim);
+  const take = (key: string) =>
+    String(observe(key) < stock && counts.set(key, observe(key) + 1).has(key));
+  const buy = async (key: string) => {
+    const link = sim.createLink('api');
+    const isLeft = isAtomic
+      ? (await sim.send(link, `TAKE ${key}`, () => take(key))) === 'true'
+      : (await read(link, key)) < stock;
+    if (!isLeft) throw new Error(refusal);
+    if (!isAtomic) await add(link, key);
+  };
+  return { actions: { buy }, observe, holds: (state: number) => state <= stock, kinds: ['race'] };
+}
+
 describe.each([
   ['assertions', assert],
   ['the comparison', compare],
@@ -195,6 +211,39 @@ describe.each([
     const sim = new Simulation();
     const application = createRegistry(sim, (link) => prepare(sim, link));
     expect((await run(sim, application)).found).toEqual(['race']);
+  });
+
+  test.each([
+    [2, 'taken'],
+    [9, 'taken'],
+    [4, 'HTTP 500'],
+    [4, 'HTTP 429'],
+  ])('a race is found at a limit of %i calls, after which they get "%s"', async (stock, error) => {
+    const sim = new Simulation();
+    const limits = { ...LIMITS, budgetMs: 1 };
+    const { found } = await run(sim, { ...createStock(sim, stock, false, error), limits });
+    expect(found).toEqual(['race']);
+  });
+
+  test('a limit that holds gets its race, and no finding', async () => {
+    const sim = new Simulation();
+    const { explorer, found } = await run(sim, createStock(sim, 5, true));
+    const { schedules, gaps } = explorer.coverage;
+    expect([found, gaps, explorer.tasks.omitted]).toEqual([[], [], []]);
+    expect(schedules.race?.covered).toBeGreaterThan(1);
+  });
+
+  test('a refusal that a second key does not get at the same count is no limit', async () => {
+    const sim = new Simulation();
+    const { observe, add } = createStore(sim);
+    let refusals = 0;
+    const buy = async (key: string) => {
+      if (observe(key) === 5 && refusals++ === 0) throw new Error('taken');
+      await add(sim.createLink('api'), key);
+    };
+    const { counts } = (await run(sim, { actions: { buy }, observe, kinds: ['race'] })).explorer
+      .tasks;
+    expect([refusals, counts.race?.total]).toEqual([2, run === assert ? 2 : 1]);
   });
 
   test('a race is found although both calls share one connection', async () => {

@@ -5,6 +5,7 @@ import type { Coverage, Schedule, ScheduleKind } from '../../../checkers/steps/s
 import type { Reach } from '../step-obligations.ts';
 import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog.ts';
 import type { Footprint } from './footprint.ts';
+import { Limits, type Probe } from './limits.ts';
 import type { Oracle } from './oracle.ts';
 import { listCalls, type Round } from './rounds.ts';
 import { NEW_STEP, TaskQueue } from './task-queue.ts';
@@ -15,6 +16,8 @@ export interface ExplorerOptions {
   readonly preflight: ReadonlyMap<string, Footprint>;
   readonly allows: Permission;
 }
+
+type Work = Task | Round | Probe;
 
 /** A restart includes a reconnection, so a reset cannot repair what a kill has left, whereas a kill can repair a reset. */
 const TURNS: readonly ScheduleKind[] = ['race', 'kill', 'reset', 'stall'];
@@ -34,6 +37,7 @@ export class Explorer {
   readonly tasks = new TaskQueue();
   readonly #options: ExplorerOptions;
   readonly #oracle: Oracle;
+  readonly #limits: Limits;
   readonly #begun: Round[] = [];
   /** For each action that has been learned, whether one of its calls has taken a step. */
   readonly #hasSteps = new Map<string, boolean>();
@@ -43,6 +47,7 @@ export class Explorer {
   constructor(options: ExplorerOptions) {
     this.#options = options;
     this.#oracle = options.oracle;
+    this.#limits = new Limits(options.oracle);
   }
 
   get activity(): string | undefined {
@@ -53,10 +58,12 @@ export class Explorer {
     const { rounds, executor, gaps } = this.#oracle;
     const { counts, dependencies, optional } = this.tasks;
     const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));
+    const unprobed = this.#limits.probes.map(({ call }) => call.action);
     const own = [
       stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
       optional > 0 && plural(optional, 'optional schedule'),
       rounds.length > 0 && `${plural(rounds.length, 'more sequence')} of calls`,
+      unprobed.length > 0 && `the search for a limit of ${joinList(unprobed)}`,
       this.#unlearned > 0 &&
         `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
       executor.unrecoveredKey !== undefined &&
@@ -93,20 +100,21 @@ export class Explorer {
   }
 
   /** The steps of a round are learned in the turn of the races, which need them first. */
-  #findNext(kind: ScheduleKind): Task | Round | undefined {
+  #findNext(kind: ScheduleKind): Work | undefined {
     const task = this.tasks.peek(kind);
     if (kind !== 'race' || task?.isOptional === false) return this.#select(task);
     this.#oracle.continueRounds?.(this.#begun);
     const [round] = this.#oracle.rounds;
+    const [probe] = this.#limits.probes;
     // Other inputs are more promising than minor steps, but other states are not.
     const hasOtherInputs = round?.before.length === 0 && task?.isMinor === true;
     return round?.isOptional !== true || hasOtherInputs
-      ? this.#select(round, task)
-      : this.#select(task, round);
+      ? this.#select(probe, round, task)
+      : this.#select(probe, task, round);
   }
 
   /** Returns the first one for which there is time. */
-  #select(...candidates: (Task | Round | undefined)[]): Task | Round | undefined {
+  #select(...candidates: (Work | undefined)[]): Work | undefined {
     return candidates.find((each) => each !== undefined && this.#hasTime(each));
   }
 
@@ -141,6 +149,7 @@ export class Explorer {
       const next = this.#findNext(kind);
       if (next === undefined) break;
       if ('pairs' in next) await this.#beginRound();
+      else if ('call' in next) await this.#probeLimit(next);
       else await this.#perform(next);
     } while (!this.#isTurnOver(kind, startMs));
     if (!oracle.isOver) await oracle.executor.confirmRecovery();
@@ -161,6 +170,14 @@ export class Explorer {
     await this.#learn(round);
     const tasks = listTasks(round, (call) => oracle.serialRuns.find([...round.before, call]));
     for (const task of tasks.filter(this.#isAllowed)) this.tasks.add(task);
+    this.#limits.plan(round);
+  }
+
+  async #probeLimit(probe: Probe): Promise<void> {
+    this.#activity = `searching for a limit of ${probe.call.action}`;
+    const round = await this.#limits.probe(() => this.#hasTime(probe));
+    this.#activity = undefined;
+    if (round !== undefined) this.#oracle.rounds.unshift(round);
   }
 
   async #learn(round: Round): Promise<void> {

@@ -1,6 +1,6 @@
 /** Summarizes the steps of a call as its transactions, and as the tables and keys that it uses. It is pure. */
 import { isPlainInsert, listTables } from '../../../checkers/steps/shapes.ts';
-import type { Route } from '../relay/link.ts';
+import type { Route, Step } from '../relay/link.ts';
 import type { AttributedStep } from './call.ts';
 import type { Request } from '../wire/decoder.ts';
 
@@ -10,6 +10,8 @@ export interface HoldPoint
   readonly isLate: boolean;
   /** Whether it gets no reply. */
   readonly isOneWay: boolean;
+  /** What its reply consists of. It is undefined if the reply cannot be truncated. */
+  readonly reply: 'pipeline' | 'body' | 'data' | 'status' | undefined;
 }
 
 /** A write outside a transaction is a transaction of its own. */
@@ -52,6 +54,7 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
       timeMs,
       isLate: isLate || workers.has(link.route.from),
       isOneWay: step.replies.length === 0 && !isPolled,
+      reply: isPolled ? undefined : classifyReply(step),
     };
     points.push(here);
     const statements = requests.filter(isUpdate).map(({ shape }) => shape);
@@ -74,6 +77,14 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
     used: new Set(shapes.filter((shape) => !isPlainInsert(shape)).flatMap(listTables)),
     read: new Set(deciding.flatMap(listRead)),
   };
+}
+
+function classifyReply({ request, replies }: Step): HoldPoint['reply'] {
+  const [first] = replies;
+  if (first === undefined || replies.some(({ isUndelimited }) => isUndelimited)) return undefined;
+  if (replies.length > 1) return 'pipeline';
+  if (first.hasBody === true) return 'body';
+  return request.kind === 'read' && first.isEmpty !== true ? 'data' : 'status';
 }
 
 /** A write names its target first, and then the tables of its subqueries. */

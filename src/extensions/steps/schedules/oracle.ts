@@ -21,6 +21,8 @@ export interface Oracle {
   readonly gaps: readonly string[];
   /** Called with the rounds so far, before the next one is chosen. */
   continueRounds?(begun: readonly Round[]): void;
+  /** Receives the calls after which an action can succeed only once more. */
+  addLimit?(before: Round['before']): void;
   /** Returns whether it can check the result of a schedule. */
   accepts(task: Task): boolean;
   /** Waits until a schedule of this kind cannot repair or damage a key that is being checked. */

@@ -8,6 +8,10 @@ export interface PerformedCall extends PlannedCall {
   outcome?: Outcome;
 }
 
+export function hasFailure(calls: readonly PerformedCall[]): boolean {
+  return calls.some(({ outcome }) => outcome?.type !== 'ok');
+}
+
 export interface Performed {
   readonly key: number;
   /** It is undefined for a serial run. */

@@ -15,6 +15,8 @@ export interface Round {
   readonly faulted: readonly PlannedCall[];
   /** Whether it runs only if there is time to spare. */
   readonly isOptional?: boolean;
+  /** Whether it repeats a stored schedule, so that no other state is explored. */
+  readonly isReplay?: boolean;
 }
 
 interface Draws {
@@ -49,10 +51,10 @@ export function listComparedRounds(options: ComparedRoundOptions): Round[] {
   });
   const rounds = schedules?.map(repeatSchedule) ?? Array.from({ length: DRAWS }, draw);
   return withoutRepetitions(
-    rounds.map(({ before, pairs, faulted }) => ({
-      before,
-      pairs: pairs.filter(isRequired),
-      faulted: faulted.filter((call) => isRequired([call])),
+    rounds.map((round) => ({
+      ...round,
+      pairs: round.pairs.filter(isRequired),
+      faulted: round.faulted.filter((call) => isRequired([call])),
     })),
   );
 }
@@ -93,7 +95,8 @@ export function continueRound(
 
 /** A fix changes the steps, so a replay tries every schedule of the same calls. */
 function repeatSchedule({ kind, before, first, second }: Schedule): Round {
-  return { before, pairs: [[first, second]], faulted: kind === 'race' ? [] : [first] };
+  const faulted = kind === 'race' ? [] : [first];
+  return { before, pairs: [[first, second]], faulted, isReplay: true };
 }
 
 function drawCalls(
@@ -116,7 +119,8 @@ function withoutRepetitions(rounds: readonly Round[]): Round[] {
   const isNew = (calls: readonly PlannedCall[], role: string): boolean =>
     seen.size < seen.add(role + nameSequence(calls)).size;
   return rounds
-    .map(({ before, pairs, faulted }) => ({
+    .map(({ before, pairs, faulted, ...rest }) => ({
+      ...rest,
       before,
       pairs: pairs.filter((pair) => isNew([...before, ...pair], 'pair')),
       faulted: faulted.filter((call) => isNew([...before, call], 'faulted')),

@@ -3,10 +3,12 @@ import { plural } from '../../../base/format.ts';
 import { given } from '../../../base/given.ts';
 import { matchOrders } from '../../../checkers/serial/match-orders.ts';
 import {
+  type CompletedCall,
   type Exemptions,
   getSubject,
   isExempt,
   isInterruption,
+  nameSequence,
 } from '../../../checkers/serial/serial-events.ts';
 import type { PlannedCall, Schedule, ScheduleKind } from '../../../checkers/steps/step-events.ts';
 import { redactObservation } from '../../../history/redact-history.ts';
@@ -14,12 +16,12 @@ import { Budget } from '../budget.ts';
 import { listLateSteps } from '../schedules/call-progress.ts';
 import type { AttributedStep } from '../schedules/call.ts';
 import type { Task } from '../schedules/catalog.ts';
+import { toCompleted } from '../schedules/completed-call.ts';
 import { Executor, type ExecutorOptions } from '../schedules/executor.ts';
 import type { Oracle } from '../schedules/oracle.ts';
 import type { Performed } from '../schedules/performed.ts';
 import type { Round } from '../schedules/rounds.ts';
 import { SerialRuns } from '../schedules/serial-runs.ts';
-import { toCompleted } from './completed-call.ts';
 import { Confirmer, type ConfirmerOptions } from './confirmer.ts';
 import { Continuations } from './continuations.ts';
 import { type SettlingOptions, SettlingQueue } from './settling-queue.ts';
@@ -64,6 +66,8 @@ export class SerialOracle implements Oracle {
   readonly #confirmer: Confirmer;
   readonly #bySuccess = new Continuations((calls) => this.#succeeds(calls));
   readonly #byEffect = new Continuations((calls) => this.#changesState(calls));
+  /** The sequences after which an action can succeed only once more. */
+  readonly #limits = new Set<string>();
   #lastKind: ScheduleKind = 'race';
   #backoffMs = MIN_BACKOFF_MS;
   #nextReviewMs = 0;
@@ -129,6 +133,10 @@ export class SerialOracle implements Oracle {
     this.rounds.unshift(...this.#bySuccess.list(begun.slice(-1)));
     if (this.rounds.length === 0 && this.#queue.isEmpty)
       this.rounds.push(...this.#byEffect.list(begun));
+  }
+
+  addLimit(before: Calls): void {
+    this.#limits.add(nameSequence(before));
   }
 
   /** Only states are compared, and a call that has nothing left to commit cannot change them. */
@@ -247,13 +255,22 @@ export class SerialOracle implements Oracle {
   async #ifComparable(performed: Performed): Promise<Performed | undefined> {
     if (this.#options.isStopped()) return undefined;
     const { calls } = this.#describe(performed);
-    if (performed.hasResponses && !calls.some(({ error = '' }) => RATE_LIMITED.test(error))) {
+    if (performed.hasResponses && !this.#isRateLimited(calls)) {
       this.#backoffMs = MIN_BACKOFF_MS;
       return performed.isCovered ? performed : undefined;
     }
     await this.#options.direct.clock.sleep(this.#backoffMs);
     this.#backoffMs = Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS);
     return undefined;
+  }
+
+  /** A limit that two fresh keys have reached at the same count is a quota of the key, which refuses one of the last two calls. */
+  #isRateLimited(calls: readonly CompletedCall[]): boolean {
+    const refused = calls.filter(({ error = '' }) => RATE_LIMITED.test(error));
+    const isAtQuota =
+      this.#limits.has(nameSequence(calls.slice(0, -2))) &&
+      calls.slice(0, -2).every(({ outcome }) => outcome === 'ok');
+    return refused.length > (isAtQuota ? 1 : 0);
   }
 
   #describe({ key, calls, isSequential }: Performed): Unobserved {

@@ -16,6 +16,10 @@ export interface Reply {
   readonly isError?: boolean;
   /** Whether it shows that nothing was returned or changed, as a null or a count of zero rows does. */
   readonly isEmpty?: boolean;
+  /** Whether a body follows the part that has been decoded. */
+  readonly hasBody?: boolean;
+  /** Whether it may end with the connection, so that a client cannot distinguish a truncated reply from a complete one. */
+  readonly isUndelimited?: boolean;
   readonly inTransaction?: boolean;
   /** It is set if the kinds of the requests do not show this, as when a commit is answered with a rollback. */
   readonly isDurable?: boolean;

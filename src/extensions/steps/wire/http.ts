@@ -43,7 +43,9 @@ export class HttpDecoder implements Decoder {
       const isInterim = status < 200;
       if (isInterim || this.#unansweredMethods.shift() === 'HEAD' || WITHOUT_BODY.includes(status))
         head.body = 0;
-      return isInterim ? [] : [{ text: String(status), isError: status >= 400 }];
+      const reply = { text: String(status), isError: status >= 400 };
+      if (head.body === 0) return isInterim ? [] : [reply];
+      return [{ ...reply, hasBody: true, isUndelimited: head.body === undefined }];
     });
   }
 }

@@ -72,6 +72,7 @@ export class Wire {
       this.#decode((decoder) => decoder.reply(bytes)) ??
       Array.from({ length: this.#unanswered }, () => ({
         text: plural(bytes.length, 'byte'),
+        isUndelimited: true,
         inTransaction: false,
       }));
     if (messages.length > 0) this.#exchanges += 1;

@@ -3,7 +3,7 @@ import { given } from '../../../base/given.ts';
 import type { Outcome } from '../../../base/operation.ts';
 import type { CompletedCall } from '../../../checkers/serial/serial-events.ts';
 import type { PlannedCall } from '../../../checkers/steps/step-events.ts';
-import type { PerformedCall } from '../schedules/performed.ts';
+import type { PerformedCall } from './performed.ts';
 import { describeErrorStatus, describeForm, suspectError } from './returned-rejection.ts';
 
 export function toCompleted({ action, input }: PlannedCall, call: PerformedCall): CompletedCall {
