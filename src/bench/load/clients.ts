@@ -4,13 +4,13 @@
  * connection counts as latency.
  */
 import { performance } from 'node:perf_hooks';
-import { DueTimes, type Connection, type Listener } from './connection.ts';
+import { NumberQueue, type Connection, type Listener } from './connection.ts';
 import { connectionFactory } from './connection-factory.ts';
 import type { LoadOrder, LoadReport } from './order.ts';
 import { type Pace, recordedPace, steadyPace } from './pace.ts';
 import { LoadStats } from './load-stats.ts';
 import type { Requests } from './requests.ts';
-import { createStamp } from './stamp.ts';
+import { createTag } from './tag.ts';
 
 /** The backoff after an error response and between connection attempts. */
 const BACKOFF_MS = 10;
@@ -22,7 +22,7 @@ export class Clients implements Listener {
   readonly #requests: Requests;
   readonly #connections: readonly Connection[];
   /** The scheduled times of the requests that are waiting for a free connection. */
-  readonly #backlog = new DueTimes(1024);
+  readonly #backlog = new NumberQueue(1024);
   readonly #pace: Pace | undefined;
   #stats = new LoadStats(0, 0);
   /** The index of the next request to send. */
@@ -74,10 +74,10 @@ export class Clients implements Listener {
     for (const connection of this.#connections) connection.close();
   }
 
-  onResponse(connection: Connection, stamp: number, error: string | undefined): void {
+  onResponse(connection: Connection, tag: number, error: string | undefined): void {
     const now = this.#time();
     if (error === undefined) {
-      this.#stats.recordResponse(stamp, now);
+      this.#stats.recordResponse(tag, now);
       this.#sendNext(connection, now);
       return;
     }
@@ -85,13 +85,13 @@ export class Clients implements Listener {
     setTimeout(() => this.#fillPipeline(connection), BACKOFF_MS);
   }
 
-  turned(connection: Connection): void {
+  onInputEnd(connection: Connection): void {
     connection.flush();
     this.#nowIsFresh = false;
   }
 
   /** Reconnects to another node, as a client library would. */
-  lost(connection: Connection, reason: string, outstanding: number): void {
+  onLost(connection: Connection, reason: string, outstanding: number): void {
     if (this.#closed) return;
     if (outstanding > 0) this.#stats.failed(reason, performance.now(), outstanding);
     const { nodes } = this.#order;
@@ -145,12 +145,12 @@ export class Clients implements Listener {
     connection.send(i, this.#takeRequest(due));
   }
 
-  /** Returns the stamp of the next request, and advances to the one after it. */
+  /** Returns the tag of the next request, and advances to the one after it. */
   #takeRequest(due: number): number {
     const { kinds } = this.#requests;
     const kind = kinds[this.#next] as number;
     if (++this.#next === kinds.length) this.#next = 0;
-    return createStamp(due, kind);
+    return createTag(due, kind);
   }
 
   /** Waits for outstanding responses. Requests that still have none are recorded with their latency so far. */
@@ -164,7 +164,7 @@ export class Clients implements Listener {
     for (const due of this.#backlog.values())
       this.#stats.recordLatency(this.#takeRequest(due), now);
     for (const connection of this.#connections)
-      for (const stamp of connection.pendingTimes()) this.#stats.recordLatency(stamp, now);
+      for (const tag of connection.pendingTags()) this.#stats.recordLatency(tag, now);
   }
 
   #time(): number {

@@ -9,12 +9,12 @@ import type { Values } from './values.ts';
 
 /** Receives the events of a connection. */
 export interface Listener {
-  /** Called for each response with the number that was passed to `send` as `due`, and the error, if any. */
-  onResponse(connection: Connection, due: number, error: string | undefined): void;
+  /** Called for each response with the tag that was passed to `send`, and the error, if any. */
+  onResponse(connection: Connection, tag: number, error: string | undefined): void;
   /** Called after all responses in a chunk of input have been reported. */
-  turned(connection: Connection): void;
+  onInputEnd(connection: Connection): void;
   /** Called when the connection is lost, with the number of requests that were in flight. */
-  lost(connection: Connection, reason: string, inFlight: number): void;
+  onLost(connection: Connection, reason: string, inFlight: number): void;
 }
 
 /** The protocol-independent options of a connection. */
@@ -47,7 +47,7 @@ export abstract class Connection {
   }
 
   /** Encodes the pregenerated request with index `i` into the output buffer, which `flush` sends. */
-  abstract send(i: number, due: number): void;
+  abstract send(i: number, tag: number): void;
   protected abstract read(bytes: Buffer, length: number): void;
 
   /** Performs the protocol's handshake and then calls `done`. */
@@ -57,15 +57,15 @@ export abstract class Connection {
 
   /** Discards the state of the requests in flight. */
   protected abstract reset(): void;
-  /** Returns the scheduled times of the requests in flight. */
-  abstract pendingTimes(): Iterable<number>;
+  /** Returns the tags of the requests in flight. */
+  abstract pendingTags(): Iterable<number>;
 
   /** Connects to a node and calls `onUp` after the handshake. */
   dial({ host, port }: Address, onUp: () => void): void {
     const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
     const callback = (length: number): boolean => {
       this.read(buffer, length);
-      this.listener.turned(this);
+      this.listener.onInputEnd(this);
       return true;
     };
     let reason = 'closed by the node';
@@ -85,7 +85,7 @@ export abstract class Connection {
       const { inFlight } = this;
       this.inFlight = this.end = 0;
       this.reset();
-      this.listener.lost(this, reason, inFlight);
+      this.listener.onLost(this, reason, inFlight);
     });
   }
 
@@ -125,26 +125,26 @@ export abstract class Connection {
   }
 }
 
-/** A queue of the scheduled times of requests in flight, for protocols that respond in order. */
-export class DueTimes {
-  #times: Float64Array;
+/** A queue of tags or scheduled times, which allocates nothing per request. */
+export class NumberQueue {
+  #values: Float64Array;
   #first = 0;
   length = 0;
 
   constructor(capacity: number) {
-    this.#times = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(2, capacity))));
+    this.#values = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(2, capacity))));
   }
 
-  push(due: number): void {
-    if (this.length === this.#times.length) this.#grow();
-    this.#times[(this.#first + this.length++) & (this.#times.length - 1)] = due;
+  push(value: number): void {
+    if (this.length === this.#values.length) this.#grow();
+    this.#values[(this.#first + this.length++) & (this.#values.length - 1)] = value;
   }
 
   shift(): number {
-    const due = this.#times[this.#first] as number;
-    this.#first = (this.#first + 1) & (this.#times.length - 1);
+    const value = this.#values[this.#first] as number;
+    this.#first = (this.#first + 1) & (this.#values.length - 1);
     this.length--;
-    return due;
+    return value;
   }
 
   clear(): void {
@@ -153,14 +153,14 @@ export class DueTimes {
 
   *values(): Generator<number> {
     for (let i = 0; i < this.length; i++)
-      yield this.#times[(this.#first + i) & (this.#times.length - 1)] as number;
+      yield this.#values[(this.#first + i) & (this.#values.length - 1)] as number;
   }
 
   #grow(): void {
-    const queuedTimes = Float64Array.from({ length: this.length }, () => this.shift());
-    this.#times = new Float64Array(2 * queuedTimes.length);
-    this.#times.set(queuedTimes);
+    const queued = Float64Array.from({ length: this.length }, () => this.shift());
+    this.#values = new Float64Array(2 * queued.length);
+    this.#values.set(queued);
     this.#first = 0;
-    this.length = queuedTimes.length;
+    this.length = queued.length;
   }
 }

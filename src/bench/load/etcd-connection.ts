@@ -33,7 +33,7 @@ export class EtcdConnection extends Connection {
   readonly #range: Buffer;
   readonly #put: Buffer;
   /** Each stream's scheduled time (NaN once it completes) and whether its response had a body. */
-  readonly #due = new Float64Array(STREAMS).fill(Number.NaN);
+  readonly #tags = new Float64Array(STREAMS).fill(Number.NaN);
   readonly #body = new Uint8Array(STREAMS);
   #stream = 1;
   readonly #head = Buffer.alloc(FRAME_HEADER_BYTES);
@@ -56,7 +56,7 @@ export class EtcdConnection extends Connection {
     done();
   }
 
-  send(i: number, due: number): void {
+  send(i: number, tag: number): void {
     const { kinds, keys, names } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;
@@ -84,7 +84,7 @@ export class EtcdConnection extends Connection {
       this.put(block, valueOffset, valueOffset + size);
       if (kind === RMW) this.#field(0x20, 1); // Set `prev_kv` to return the previous value.
     }
-    this.#due[(this.#stream >> 1) & (STREAMS - 1)] = due;
+    this.#tags[(this.#stream >> 1) & (STREAMS - 1)] = tag;
     this.#body[(this.#stream >> 1) & (STREAMS - 1)] = 0;
     this.#stream += 2;
     this.inFlight++;
@@ -157,19 +157,19 @@ export class EtcdConnection extends Connection {
   }
 
   #complete(stream: number, error: string | undefined): void {
-    const due = this.#due[stream] as number;
-    if (Number.isNaN(due)) return;
-    this.#due[stream] = Number.NaN;
+    const tag = this.#tags[stream] as number;
+    if (Number.isNaN(tag)) return;
+    this.#tags[stream] = Number.NaN;
     this.inFlight--;
-    this.listener.onResponse(this, due, error);
+    this.listener.onResponse(this, tag, error);
   }
 
-  *pendingTimes(): Generator<number> {
-    for (const due of this.#due) if (!Number.isNaN(due)) yield due;
+  *pendingTags(): Generator<number> {
+    for (const tag of this.#tags) if (!Number.isNaN(tag)) yield tag;
   }
 
   protected reset(): void {
-    this.#due.fill(Number.NaN);
+    this.#tags.fill(Number.NaN);
     this.#headerBytes = this.#remaining = this.#consumed = 0;
     this.#stream = 1;
     this.#ping = [];

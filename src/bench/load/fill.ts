@@ -39,12 +39,12 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
       connection.flush();
     };
     const listener: Listener = {
-      // Each request was sent with its index in place of a scheduled time, so `i` identifies the write to retry.
-      onResponse(connection, i, error) {
+      // The tag of a request is its index, which identifies the write to retry.
+      onResponse(connection, tag, error) {
         const now = performance.now();
         if (error !== undefined) {
           if (now - lastMs < RETRY_TIMEOUT_MS)
-            return void setTimeout(retry, BACKOFF_MS, connection, i);
+            return void setTimeout(retry, BACKOFF_MS, connection, tag);
           end();
           return reject(new Error(`Cannot load the keys: ${error}`));
         }
@@ -54,11 +54,11 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
           resolve();
         }
       },
-      turned(connection) {
+      onInputEnd(connection) {
         sendMore(connection);
         connection.flush();
       },
-      lost(_, reason) {
+      onLost(_, reason) {
         end();
         reject(new Error(`A connection was lost while loading the keys: ${reason}`));
       },
@@ -72,7 +72,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
     for (const address of order.lines) {
       const connection = createConnection();
       connections.push(connection);
-      connection.dial(address, () => listener.turned(connection));
+      connection.dial(address, () => listener.onInputEnd(connection));
     }
   });
 }

@@ -2,7 +2,7 @@
 import { Histogram } from '../../base/histogram.ts';
 import { type LoadReport, STEP_MS } from './order.ts';
 import { REQUEST_KINDS } from './requests.ts';
-import { getDueMs, getKind } from './stamp.ts';
+import { getDueMs, getKind } from './tag.ts';
 
 export class LoadStats {
   readonly #latencies = REQUEST_KINDS.map(() => new Histogram());
@@ -24,8 +24,8 @@ export class LoadStats {
    * Records a response. Throughput counts responses that arrive within the period; latency counts requests that were
    * scheduled within it, however late they complete.
    */
-  recordResponse(stamp: number, now: number): void {
-    this.recordLatency(stamp, now);
+  recordResponse(tag: number, now: number): void {
+    this.recordLatency(tag, now);
     if (!this.#isInPeriod(now)) return;
     this.#responses++;
     // Clamp the index, because rounding can place a response at the very end of the period past the last interval.
@@ -34,10 +34,10 @@ export class LoadStats {
   }
 
   /** Records a request's latency so far, which is a lower bound if it never gets a response. */
-  recordLatency(stamp: number, now: number): void {
-    const due = getDueMs(stamp);
+  recordLatency(tag: number, now: number): void {
+    const due = getDueMs(tag);
     if (!this.#isInPeriod(due)) return;
-    (this.#latencies[getKind(stamp)] as Histogram).add(Math.max(0, Math.round((now - due) * 1e6)));
+    (this.#latencies[getKind(tag)] as Histogram).add(Math.max(0, Math.round((now - due) * 1e6)));
   }
 
   failed(error: string, now: number, requests = 1): void {

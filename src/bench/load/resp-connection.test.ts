@@ -36,12 +36,12 @@ async function connectToServer(
   const { port } = server.address() as AddressInfo;
   const address = { host: '127.0.0.1', port };
   const { promise: isUp, resolve: up } = Promise.withResolvers<void>();
-  const reported: (readonly [due: number, error: string | undefined])[] = [];
+  const reported: (readonly [tag: number, error: string | undefined])[] = [];
   const lost: string[] = [];
   const listener: Listener = {
-    onResponse: (_, due, error) => void reported.push([due, error]),
-    turned: () => {},
-    lost: (_, why) => {
+    onResponse: (_, tag, error) => void reported.push([tag, error]),
+    onInputEnd: () => {},
+    onLost: (_, why) => {
       lost.push(why);
       if (primaryOnly) connection.dial(address, up);
     },

@@ -1,5 +1,5 @@
 /** A RESP connection that uses GET, SET, and SET … GET for read-modify-writes. */
-import { DueTimes, Connection, type ConnectionOptions } from './connection.ts';
+import { NumberQueue, Connection, type ConnectionOptions } from './connection.ts';
 import { READ, RMW } from './requests.ts';
 
 const LF = 10;
@@ -20,7 +20,7 @@ const IS_PRIMARY = Buffer.from('*3\r\n$4\r\nWAIT\r\n$1\r\n0\r\n$1\r\n0\r\n');
 const ORDER_OFF = Buffer.from('*3\r\n$6\r\nHERMES\r\n$5\r\nORDER\r\n$3\r\nOFF\r\n');
 
 export class RespConnection extends Connection {
-  readonly #due: DueTimes;
+  readonly #tags: NumberQueue;
   /** The remaining bytes of the current bulk string, including its CRLF. */
   #skip = 0;
   /** The parser's state for the current RESP line: its type byte, its numeric value and its sign. */
@@ -36,7 +36,7 @@ export class RespConnection extends Connection {
   constructor(parts: ConnectionOptions, { primaryOnly = false, unordered = false } = {}) {
     super(parts);
     if (primaryOnly || unordered) this.#greeting = primaryOnly ? IS_PRIMARY : ORDER_OFF;
-    this.#due = new DueTimes(parts.depth);
+    this.#tags = new NumberQueue(parts.depth);
   }
 
   protected override handshake(done: () => void): void {
@@ -46,7 +46,7 @@ export class RespConnection extends Connection {
     super.flush();
   }
 
-  send(i: number, due: number): void {
+  send(i: number, tag: number): void {
     const { kinds, keys, names, sizes } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;
@@ -67,7 +67,7 @@ export class RespConnection extends Connection {
       this.put(this.values.block, valueOffset, valueOffset + size);
       this.put(kind === RMW ? GET_WORD : END);
     }
-    this.track(due);
+    this.track(tag);
   }
 
   #putNumber(x: number): void {
@@ -120,26 +120,26 @@ export class RespConnection extends Connection {
       return error === undefined ? onHandshake() : this.drop();
     }
     this.inFlight--;
-    this.report(this.#due.shift(), error, number);
+    this.report(this.#tags.shift(), error, number);
   }
 
   /** Reports a response. `number` is its value if it is an integer reply. */
-  protected report(due: number, error: string | undefined, _number: number): void {
-    this.listener.onResponse(this, due, error);
+  protected report(tag: number, error: string | undefined, _number: number): void {
+    this.listener.onResponse(this, tag, error);
   }
 
   /** Tracks a request that has already been written to `out`. */
-  protected track(due: number): void {
-    this.#due.push(due);
+  protected track(tag: number): void {
+    this.#tags.push(tag);
     this.inFlight++;
   }
 
-  pendingTimes(): Iterable<number> {
-    return this.#due.values();
+  pendingTags(): Iterable<number> {
+    return this.#tags.values();
   }
 
   protected reset(): void {
-    this.#due.clear();
+    this.#tags.clear();
     this.#onHandshake = undefined;
     this.#skip = this.#type = this.#number = 0;
     this.#negative = false;

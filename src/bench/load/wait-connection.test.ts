@@ -36,10 +36,10 @@ test.each([
   await once(server, 'listening');
   const reported: (readonly [number, string | undefined])[] = [];
   const listener = {
-    onResponse: (_: unknown, due: number, wrong: string | undefined) =>
-      void reported.push([due, wrong]),
-    turned: () => {},
-    lost: () => {},
+    onResponse: (_: unknown, tag: number, wrong: string | undefined) =>
+      void reported.push([tag, wrong]),
+    onInputEnd: () => {},
+    onLost: () => {},
   };
   const line = new WaitConnection(
     { requests, listener, values: new Values(3, 'test'), depth: 4 },
@@ -51,7 +51,7 @@ test.each([
   line.flush();
   expect(line.inFlight).toBe(3);
   await expect.poll(() => reported).toEqual([[0, undefined]]);
-  expect([...line.pendingTimes()]).toEqual([1, 2]);
+  expect([...line.pendingTags()]).toEqual([1, 2]);
   expect(line.inFlight).toBe(2);
   confirm();
   await expect.poll(() => reported).toHaveLength(3);

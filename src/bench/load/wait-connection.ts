@@ -28,9 +28,9 @@ export class WaitConnection extends RespConnection {
   }
 
   /** Sends a request. A write's scheduled time is stored as a negative number to distinguish it from a read. */
-  override send(i: number, due: number): void {
+  override send(i: number, tag: number): void {
     const reads = this.requests.kinds[i] === READ;
-    super.send(i, reads ? due : -1 - due);
+    super.send(i, reads ? tag : -1 - tag);
     this.#written ||= !reads;
   }
 
@@ -45,13 +45,13 @@ export class WaitConnection extends RespConnection {
     super.flush();
   }
 
-  protected override report(due: number, error: string | undefined, number: number): void {
-    if (due >= 0) return super.report(due, error, number);
-    if (due < 0 && error !== undefined) return super.report(-1 - due, error, number);
+  protected override report(tag: number, error: string | undefined, number: number): void {
+    if (tag >= 0) return super.report(tag, error, number);
+    if (tag < 0 && error !== undefined) return super.report(-1 - tag, error, number);
     // This response must not reduce `inFlight`: a write stays in flight until WAIT confirms it, and a WAIT is not
     // counted as a request.
     this.inFlight++;
-    if (due < 0) return void this.#unconfirmed.push(-1 - due);
+    if (tag < 0) return void this.#unconfirmed.push(-1 - tag);
     const unconfirmed = this.#unconfirmed;
     this.#unconfirmed = [];
     this.inFlight -= unconfirmed.length;
@@ -60,9 +60,9 @@ export class WaitConnection extends RespConnection {
     for (const each of unconfirmed) super.report(each, error ?? replicationError, number);
   }
 
-  override *pendingTimes(): Generator<number> {
+  override *pendingTags(): Generator<number> {
     yield* this.#unconfirmed;
-    for (const due of super.pendingTimes()) if (!Number.isNaN(due)) yield due < 0 ? -1 - due : due;
+    for (const tag of super.pendingTags()) if (!Number.isNaN(tag)) yield tag < 0 ? -1 - tag : tag;
   }
 
   protected override reset(): void {

@@ -1,5 +1,5 @@
 /** A pipelined ZooKeeper connection that uses getData and setData. */
-import { DueTimes, Connection, type ConnectionOptions } from './connection.ts';
+import { NumberQueue, Connection, type ConnectionOptions } from './connection.ts';
 import { ADD, READ } from './requests.ts';
 
 const CREATE = 1;
@@ -25,7 +25,7 @@ const CONNECT_REQUEST = Buffer.concat([ints(45, 0, 0, 0, SESSION_MS, 0, 0, 16), 
 
 export class ZooKeeperConnection extends Connection {
   readonly #sync: boolean;
-  readonly #due: DueTimes;
+  readonly #tags: NumberQueue;
   readonly #head = Buffer.alloc(HEADER_BYTES);
   #headerBytes = 0;
   /** The number of bytes of the current response that have not been read yet. */
@@ -36,7 +36,7 @@ export class ZooKeeperConnection extends Connection {
   constructor(parts: ConnectionOptions, sync: boolean) {
     super(parts);
     this.#sync = sync;
-    this.#due = new DueTimes(2 * parts.depth);
+    this.#tags = new NumberQueue(2 * parts.depth);
   }
 
   protected override handshake(done: () => void): void {
@@ -46,14 +46,14 @@ export class ZooKeeperConnection extends Connection {
     this.flush();
   }
 
-  send(i: number, due: number): void {
+  send(i: number, tag: number): void {
     const { kinds, keys } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;
     if (kind === READ) {
       if (this.#sync) {
         this.#begin(SYNC, key, 0);
-        this.#due.push(SYNC_MARKER);
+        this.#tags.push(SYNC_MARKER);
       }
       this.#begin(GET, key, 1);
       this.out[this.end++] = 0; // Do not set a watch.
@@ -68,7 +68,7 @@ export class ZooKeeperConnection extends Connection {
       if (kind === ADD) this.put(OPEN_ACL_AND_FLAGS);
       else this.#int(-1); // Match any version.
     }
-    this.#due.push(due);
+    this.#tags.push(tag);
     this.inFlight++;
   }
 
@@ -117,20 +117,20 @@ export class ZooKeeperConnection extends Connection {
       onHandshake();
       return;
     }
-    const due = this.#due.shift();
-    if (Number.isNaN(due)) return;
+    const tag = this.#tags.shift();
+    if (Number.isNaN(tag)) return;
     this.inFlight--;
     const code = this.#head.readInt32BE(HEADER_BYTES - 4);
     const ok = code === 0 || code === NODE_EXISTS;
-    this.listener.onResponse(this, due, ok ? undefined : `ZooKeeper error ${code}`);
+    this.listener.onResponse(this, tag, ok ? undefined : `ZooKeeper error ${code}`);
   }
 
-  *pendingTimes(): Generator<number> {
-    for (const due of this.#due.values()) if (!Number.isNaN(due)) yield due;
+  *pendingTags(): Generator<number> {
+    for (const tag of this.#tags.values()) if (!Number.isNaN(tag)) yield tag;
   }
 
   protected reset(): void {
-    this.#due.clear();
+    this.#tags.clear();
     this.#headerBytes = this.#skip = 0;
   }
 }

@@ -16,7 +16,7 @@ import { Heap } from '../../base/heap.ts';
 import { IntList } from '../../base/int-list.ts';
 import { NEVER } from '../calls.ts';
 import { type SearchResult, notApplicable } from './conflict.ts';
-import { Coverage } from './coverage.ts';
+import { IntervalCounts } from './interval-counts.ts';
 import { type QueueItems, UNRETURNED } from './queue-items.ts';
 import { LinearizationPoints } from './ranks.ts';
 
@@ -86,7 +86,7 @@ function nestElements(
   points: LinearizationPoints,
 ): SearchResult | undefined {
   const { put, take, putCall, putRet, takeCall, takeRet } = items;
-  const coverage = new Coverage(items.ranks.events, stored, putRet, takeCall);
+  const counts = new IntervalCounts(items.ranks.events, stored, putRet, takeCall);
   const byReturn = sortByKey(stored, putRet);
   /** The time at which each element is popped. It is 0 until the element has been pushed. */
   const popTime = new Int32Array(put.length);
@@ -95,7 +95,7 @@ function nestElements(
   for (let first = 0, invoked = 0; pushed.length < stored.length;) {
     while (popTime[byReturn[first] as number] !== 0) first++;
     const start = putRet[byReturn[first] as number] as number;
-    const end = coverage.firstGap(start);
+    const end = counts.firstGap(start);
     while (invoked < stored.length && (putCall[stored[invoked] as number] as number) < start)
       pending.push(stored[invoked++] as number);
     let kept = 0;
@@ -104,7 +104,7 @@ function nestElements(
       if ((putRet[item] as number) > end || (takeRet[item] as number) < Math.min(end, UNRETURNED))
         pending.items[kept++] = item;
       else {
-        coverage.remove(putRet[item] as number, takeCall[item] as number);
+        counts.remove(putRet[item] as number, takeCall[item] as number);
         points.add(put[item] as number, start);
         popTime[item] = end;
         pushed.push(item);

@@ -58,7 +58,7 @@ export const GENERATORS = {
   sweep: toGenerator(inFailovers(buildSweepSchedule)),
   fitted: toGenerator(inFailovers(buildFittedSchedule)),
   classic: toGenerator(inDefaultTimeouts(buildClassicSchedule)),
-  handovers: drawHandovers,
+  handovers: drawWithHandovers,
 };
 
 export type GeneratorName = keyof typeof GENERATORS;
@@ -112,7 +112,7 @@ function inDefaultTimeouts(build: typeof buildClassicSchedule): Builder {
 }
 
 /** The first half of the run goes to the kinds and the groups of services that the handovers leave out, if there are any. */
-function drawHandovers(...[random, endpoints, spec]: Parameters<Generator>): Schedule {
+function drawWithHandovers(...[random, endpoints, spec]: Parameters<Generator>): Schedule {
   const handovers = spec.handovers as HandoverOptions;
   const { replicas, failoverNs, data } = handovers;
   const hasOtherGroups = spec.services?.aimed.some((node) => !replicas.includes(node)) === true;

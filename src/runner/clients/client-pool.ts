@@ -28,7 +28,7 @@ import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
 import { StalledCalls } from './stalled-calls.ts';
 import { Surge } from './surge.ts';
-import { createClassifier } from './updates.ts';
+import { type Classify, createClassifier } from './updates.ts';
 import type { ClientSystem } from './adapter.ts';
 
 export interface ClientPoolOptions<S = unknown> {
@@ -57,6 +57,8 @@ export interface ClientPoolOptions<S = unknown> {
    * strict. During a fault, it does not count the calls that were not served, nor those that a stalled call may have blocked.
    */
   readonly colliding?: boolean | undefined;
+  /** The classifier that also sees the completions, from which it learns the updates of a custom workload. */
+  readonly classify?: Classify;
   /** Returns whether a fault is active. */
   readonly isFaulty?: () => boolean;
   /** The fault schedule, around which bursts are planned. */
@@ -313,7 +315,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     return new HandoverLoad({
       ...this.#options,
       workers,
-      classify: createClassifier(workload),
+      classify: this.#options.classify ?? createClassifier(workload),
       search: this.#search,
       random: random.split('handovers'),
       lengthNs: Math.max(1, endNs),

@@ -85,7 +85,7 @@ export class HandoverLoad implements Pacer {
   #cutOff: readonly NodeName[] = [];
   #handover: Handover | undefined;
   #awaitsUpdate = false;
-  #hasFlooded = false;
+  #hasBlockedAllWriters = false;
   #isFinishing = false;
   #nextUpdateNs = 0;
   #nextBurstNs = 0;
@@ -136,9 +136,9 @@ export class HandoverLoad implements Pacer {
   #handOver(cutOff: readonly NodeName[], handover: Handover): void {
     const { keys, random, search } = this.#options;
     // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
-    const floods = this.#isQuiet && handover.updates === 1 && !this.#hasFlooded;
+    const blocksAllWriters = this.#isQuiet && handover.updates === 1 && !this.#hasBlockedAllWriters;
     const isBrief = handover.maxNs !== undefined;
-    this.#hasFlooded = floods;
+    this.#hasBlockedAllWriters = blocksAllWriters;
     this.#cutOff = cutOff;
     this.#handover = handover;
     this.#awaitsUpdate = true;
@@ -159,7 +159,7 @@ export class HandoverLoad implements Pacer {
       // One reader stays free for the read of the next acknowledged update.
       const senders = [...clients.writers, ...(handover.floods ? clients.readers.slice(1) : [])];
       const idle = isCutOff ? senders.filter((worker) => worker.idle) : [];
-      for (const worker of floods || handover.floods ? idle : idle.slice(0, 1))
+      for (const worker of blocksAllWriters || handover.floods ? idle : idle.slice(0, 1))
         this.#update(worker);
       // A leader may acknowledge its own client's update before any other node serves.
       const writer = clients.writers.find((worker) => worker.idle);

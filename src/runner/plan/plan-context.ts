@@ -113,7 +113,7 @@ export function findModeTarget(
 /** Returns where the data is kept in the requested or default mode. A mode that does not say inherits the target's declaration. */
 export function findDataLocation(
   requested: string | undefined,
-  context: PlanContext,
+  context: Pick<PlanContext, 'subject' | 'modes' | 'mode'>,
 ): 'memory' | 'disk' | undefined {
   const { survives } = findModeTarget(findMode(requested, context)?.name, context);
   return (survives ?? context.subject.target.survives)?.data;
@@ -127,7 +127,7 @@ export function declaresDurability(requested: string | undefined, context: PlanC
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */
 export function findMode(
   requested: string | undefined,
-  { modes, mode }: PlanContext,
+  { modes, mode }: Pick<PlanContext, 'modes' | 'mode'>,
 ): Mode | undefined {
   return modes.find(({ name }) => name === (requested ?? mode)) ?? modes[0];
 }

@@ -37,9 +37,7 @@ export function planHandovers(
 ): HandoverOptions | undefined {
   const { subject, services, capabilities } = context;
   const replicas = findReplicas(nodes, services);
-  const isClassic =
-    listClassicScheduleFlags(request, context, bugs).length > 0 ||
-    context.extensions.some((each) => each.isClassic);
+  const isClassic = requestsClassicSchedule(request, context, bugs);
   if (isClassic || replicas.length < 3 || capabilities.partition !== true) return undefined;
   const declared = findDataLocation(request.mode, context);
   const dynamicQuorum = hasDynamicQuorum(request.mode, context);
@@ -110,6 +108,17 @@ export function allowsHandovers(nemesis: PlanRequest['nemesis'] = ['partition'])
   const words = nemesis.flatMap(splitNemesis).map((word) => word.trim());
   const kinds: readonly string[] = [...FAULT_KINDS, 'packet'];
   return words.includes('partition') && words.every((word) => kinds.includes(word));
+}
+
+export function requestsClassicSchedule(
+  request: PlanRequest,
+  context: PlanContext,
+  bugs: FaultPlanning['bugs'],
+): boolean {
+  return (
+    listClassicScheduleFlags(request, context, bugs).length > 0 ||
+    context.extensions.some((each) => each.isClassic)
+  );
 }
 
 /** Returns the flags that depend on faults that have their own times. */

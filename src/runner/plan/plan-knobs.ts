@@ -3,7 +3,7 @@ import { ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanContext } from './plan-context.ts';
-import { listClassicScheduleFlags } from './plan-handovers.ts';
+import { requestsClassicSchedule } from './plan-handovers.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug, KnobSetting } from './subject.ts';
 
@@ -28,9 +28,7 @@ export function planKnobs(
     args !== undefined || options !== undefined || bugs.some((bug) => bug.options !== undefined);
   // With large values or distant nodes, a knob could make a correct system too slow to recover in time.
   const isSlow = Boolean(valueBytes) || context.regions !== undefined;
-  const isClassic =
-    listClassicScheduleFlags(request, context, bugs).length > 0 ||
-    context.extensions.some((each) => each.isClassic);
+  const isClassic = requestsClassicSchedule(request, context, bugs);
   if (!ownsNodes(context) || isConfigured || isSlow || isClassic) return [];
   const source = random(seed).split('knobs');
   const knobs = selectKnobs(request, context);

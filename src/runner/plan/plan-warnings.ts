@@ -3,7 +3,7 @@ import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { listUnplanned } from '../obligations/owed-faults.ts';
 import type { Subject } from './subject.ts';
-import { findModeTarget } from './plan-context.ts';
+import { findDataLocation } from './plan-context.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';
 import { warnOfReducedSize } from './plan-payloads.ts';
 import type { Plan } from './plan.ts';
@@ -74,8 +74,8 @@ function warnOfRestarts({ faults, services }: Plan, { target }: Subject): string
 function warnOfDataLoss({ faults, mode }: Plan, subject: Subject): string[] {
   const crash = faults.find(({ kind, shape }) => KINDS[kind].restarts && shape === 'all');
   if (crash === undefined || !isThirdParty(subject.target)) return [];
-  const { name, survives } = findModeTarget(mode?.name, { subject });
-  return survives?.data === 'memory'
+  const { name } = subject.target;
+  return findDataLocation(mode?.name, { subject, modes: subject.modes }) === 'memory'
     ? [`${name} declares that its data is in memory, so ${crash.kind}:all is expected to lose it`]
     : [];
 }

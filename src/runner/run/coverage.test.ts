@@ -8,7 +8,7 @@ import {
   type HandoverOptions,
 } from '../../nemesis/schedules/handover-schedule.ts';
 import type { Plan } from '../plan/plan.ts';
-import { Coverage } from './coverage.ts';
+import { CoverageMeter } from './coverage.ts';
 import { ElectingMap, NODES, planWithHandovers } from './handovers.case.ts';
 import { runPlan } from './map-plan.case.ts';
 import { listUnmet } from './run-obligations.ts';
@@ -114,7 +114,7 @@ test.each([
   [1000, true],
 ])('with %i of 1,000 operations, the coverage is reached: %s', (invoked, isReached) => {
   const goal = { handovers: 0, updates: 0, ops: 1000, minNs: 0, limitNs: 1e9, handoverNs: 1e9 };
-  const coverage = new Coverage(goal, [], () => 0);
+  const coverage = new CoverageMeter(goal, [], () => 0);
   for (let i = 0; i < invoked; i++) coverage.observe({ type: 'invoke' } as HistoryEvent, 'read');
   expect(coverage.isReached).toBe(isReached);
 });
@@ -139,7 +139,7 @@ test('a system that never fails over ends at the limit, with a weak pass', async
 test('the estimate converges without jumps, and the share never decreases', () => {
   const goal = { handovers: 20, updates: 0, minNs: 5e9, limitNs: 100e9, handoverNs: 1e9 };
   let nowNs = 0;
-  const coverage = new Coverage(goal, [], () => nowNs);
+  const coverage = new CoverageMeter(goal, [], () => nowNs);
   let previous = coverage.advance();
   while (!coverage.isReached) {
     nowNs += 100e6;
@@ -157,7 +157,7 @@ test('a view that polls the progress does not change the pace of the load', () =
   const goal = { handovers: 20, updates: 0, minNs: 5e9, limitNs: 100e9, handoverNs: 1e9 };
   const findShare = (isPolled: boolean) => {
     let nowNs = 1e9;
-    const coverage = new Coverage(goal, [], () => nowNs);
+    const coverage = new CoverageMeter(goal, [], () => nowNs);
     if (isPolled) coverage.measure();
     nowNs = 4e9;
     return coverage.advance().share;

@@ -25,7 +25,7 @@ export function listUntried(names: readonly string[], faults: readonly FaultReco
   return [...new Set(names)].filter((name) => !isTried(name));
 }
 
-export class Coverage {
+export class CoverageMeter {
   readonly #goal: CoverageGoal;
   readonly #nowNs: () => number;
   /** The planned start of the first handover. */

@@ -81,6 +81,7 @@ export class Load {
       ...plan.clients,
       system: this.system,
       workload,
+      classify: this.#classify,
       leaderOnly: plan.leaderOnly,
       state: this.state,
       keys: this.keys,

@@ -9,7 +9,6 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Target } from '../../cluster/target.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
@@ -17,12 +16,13 @@ import { listScheduledEvents, withRecordedTour } from '../trials/recorded-tour.t
 import type { FailedRun } from '../trials/failed-run.ts';
 
 export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'knobs'> {
-  readonly target: Pick<Target, 'survives'>;
+  /** Whether the system declares that its data is on disk. */
+  readonly isDurable: boolean;
   readonly logPatterns?: readonly string[] | undefined;
 }
 
 export function cutRun(run: RunToCut): CutRun[] {
-  const { history, target, knobs, logPatterns } = run;
+  const { history, isDurable, knobs, logPatterns } = run;
   const plan = withFixedLength(withRecordedTour(run.plan, history.nemesis), history);
   const recorded = readSteps(plan, listScheduledEvents(plan, history.nemesis));
   const schedule = hasHandovers(plan.faults) ? plan.faults : undefined;
@@ -37,7 +37,7 @@ export function cutRun(run: RunToCut): CutRun[] {
       steps: earlier,
       peers: listPeers(plan),
       // A test file kills only services that it expects to restart.
-      isVolatile: target.survives?.data !== 'disk' && plan.workload.isTest !== true,
+      isVolatile: !isDurable && plan.workload.isTest !== true,
       knobs,
       uncited: listUncited(plan, evidence),
       stopsEarly: observed.size === 1 && observed.has(symptom),

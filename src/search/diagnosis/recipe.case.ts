@@ -66,7 +66,7 @@ export function createRun(
     why: '',
     operations: [2 * second],
   };
-  return { plan, history, anomalies: [anomaly], knobs: [], target: { survives: { data: 'disk' } } };
+  return { plan, history, anomalies: [anomaly], knobs: [], isDurable: true };
 }
 
 export function createCut(...faults: readonly string[]): CutRun {

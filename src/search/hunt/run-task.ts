@@ -17,7 +17,7 @@ import {
 } from './classify-run.ts';
 import { getGroupKey } from './hunt-tally.ts';
 import type { RoundRun, RoundRunner } from './round-runner.ts';
-import { findModeTarget } from '../../runner/plan/plan-context.ts';
+import { declaresDurability } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -182,8 +182,8 @@ function cutNewFailures(
   if (plan.steps?.isAlone === true || results.comparison?.differences.length) return [];
   const isNew = (signature: string): boolean =>
     run.failures.some((failure) => failure.status === 'new' && failure.signature === signature);
-  const target = findModeTarget(plan.mode?.name, context);
-  return cutRun({ plan, history, anomalies: results.anomalies, target, knobs, logPatterns })
+  const isDurable = declaresDurability(plan.mode?.name, context);
+  return cutRun({ plan, history, anomalies: results.anomalies, isDurable, knobs, logPatterns })
     .map((cut) => ({ ...cut, signatures: cut.signatures.filter(isNew) }))
     .filter(({ signatures }) => signatures.length > 0);
 }

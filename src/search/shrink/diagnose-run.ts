@@ -9,7 +9,7 @@ import { describeCut, nameStep, summarizeRecipe } from '../diagnosis/recipe-text
 import { getSymptom } from '../trials/symptom.ts';
 import { JobLimit } from '../trials/job-limit.ts';
 import { listKnobs } from '../diagnosis/knobs.ts';
-import { findModeTarget } from '../../runner/plan/plan-context.ts';
+import { declaresDurability } from '../../runner/plan/plan-context.ts';
 import { selectKnobs } from '../../runner/plan/plan-knobs.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
@@ -58,12 +58,11 @@ export async function diagnoseRun(
     options: Object.entries(plan.options).map((entry) => entry.join('=')),
   };
   const knobs = listKnobs(settings, selectKnobs({}, setup.context));
-  const target = findModeTarget(run.plan.mode?.name, setup.context);
   for (const cut of cutRun({
     ...run,
     anomalies,
     knobs,
-    target,
+    isDurable: declaresDurability(run.plan.mode?.name, setup.context),
     logPatterns: listLogPatterns(anomalies),
   })) {
     print(`${cut.signatures[0]} first occurred ${describeCut(cut.recipe.steps.map(nameStep))}`);

@@ -4,7 +4,7 @@
  */
 import { NEVER } from '../calls.ts';
 
-export class Coverage {
+export class IntervalCounts {
   readonly #leaves: number;
   /**
    * A segment tree in heap order. Each node holds the minimum count in its range minus the minimum in its parent's
