@@ -176,7 +176,7 @@ describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, select
   const named = { request: { checkers: [checker] } };
   const requests = selection === 'inferred' ? [named, {}] : [named];
   const r = random(`${name} ${checker}`);
-  const draw = (loses: boolean) => Array.from({ length: cases(3, 3) }, () => workload(r, loses));
+  const draw = (loses: boolean) => Array.from({ length: cases(20, 3) }, () => workload(r, loses));
 
   test('is not invalid if its final reads fail, time out or never complete', async () => {
     for (const { load, finals } of draw(false))
