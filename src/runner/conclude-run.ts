@@ -215,7 +215,8 @@ async function writeRun(
     const writeFile = async (): Promise<void> => writeAtomically(directory[name], [text()]);
     if (!(await attempts.succeeds(`writing ${directory[name]}`, writeFile))) delete files[name];
   };
-  if (draw !== undefined) await write('throughput', () => draw(chartInput));
+  if (draw !== undefined)
+    await write('throughput', () => draw({ ...chartInput, anomalies: initial.anomalies }));
   if (page !== undefined) {
     const logs = await attempts.try("reading the nodes' logs", () =>
       readLogExcerpt(directory, chartInput, initial),

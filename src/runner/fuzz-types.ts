@@ -51,6 +51,7 @@ export interface ChartInput {
   readonly history: History;
   /** The lines of `events.jsonl`, except for the status samples. */
   readonly samples: readonly Readonly<Record<string, unknown>>[];
+  readonly anomalies?: readonly Anomaly[] | undefined;
 }
 
 /** The input for a run's report. */

@@ -1,54 +1,110 @@
-/** Draws faults as labelled bars below a plot and as bands behind it. */
+/** Draws faults as bars in one labelled row for each kind, and as bands behind a plot. */
 import { count, duration, formatSeconds } from '../../base/format.ts';
 import { truncate } from '../../base/truncate.ts';
 import { escapeXml } from '../../base/escape-xml.ts';
-import {
-  LANE,
-  CHAR_WIDTH,
-  RIGHT,
-  TOTAL_HEIGHT,
-  WIDTH,
-  faultClass,
-  round,
-  timeScale,
-} from './frame.ts';
-import type { Frame } from './frame.ts';
-import type { FaultSpan, RunSeries } from './run-series.ts';
+import type { Interval } from '../../base/interval-index.ts';
+import { LANE, CHAR_WIDTH, faultClass, round } from './frame.ts';
+import type { FaultSpan } from './run-series.ts';
 
-/** A fault with its position in the chart. */
-export interface Bar {
-  readonly kind: string;
-  readonly text: string;
-  /** The tooltip, which adds the fault's times and effect. */
-  readonly title: string;
-  /** Whether the fault had no effect. */
-  readonly missed: boolean;
-  readonly fromX: number;
-  readonly toX: number;
-  readonly lane: number;
+/** The period that a chart shows, and its scale. */
+export interface TimeAxis extends Interval {
+  x(ns: number): number;
 }
 
-const MAX_LABEL_LENGTH = 34;
+export interface FaultRow {
+  readonly name: string;
+  /** The faults of each lane in the order of their starts. A row has several lanes only if its faults overlap. */
+  readonly lanes: readonly (readonly Bar[])[];
+}
 
-/** Lays out the faults that began before the end, each in a lane where its label fits. */
-export function faultBars({ faults, endNs }: RunSeries): Bar[] {
-  const x = timeScale({ endNs });
+/** A range on a chart's time axis, in SVG units. */
+interface Extent {
+  readonly from: number;
+  readonly to: number;
+}
+
+interface Bar extends Extent {
+  readonly fault: FaultSpan;
+  /** The end of the healing, which includes a restart or the return of a member. */
+  readonly healed: number;
+}
+
+/** A handover starts shortly before the previous one is healed, so bars may overlap by this much in one lane. */
+const MAX_OVERLAP = 4;
+const MIN_BAR_WIDTH = 2;
+/** Labels have many digits and braces, which are wider than the mean character. */
+const LABEL_CHAR_WIDTH = 6.4;
+const LABEL_GAP = 5;
+/** Bands that cover more than this share of a chart would not set any period apart. */
+const MAX_SHADED_SHARE = 0.7;
+
+/** Lays out the faults that the axis shows, with the kinds in the order in which they first occur. */
+export function layOutFaults(faults: readonly FaultSpan[], axis: TimeAxis): FaultRow[] {
   const bars = faults
-    .filter(({ fromNs }) => fromNs < endNs)
-    .map((span) => {
-      const { kind, text, tookEffect, fromNs, toNs } = span;
-      const fromX = x(fromNs);
-      const toX = Math.max(x(toNs), fromX + 2);
-      return { kind, text, title: formatTooltip(span), missed: tookEffect === false, fromX, toX };
+    .filter(({ fromNs, healedNs }) => fromNs < axis.toNs && healedNs >= axis.fromNs)
+    .map((fault): Bar => {
+      const x = (ns: number): number => axis.x(Math.min(Math.max(ns, axis.fromNs), axis.toNs));
+      return { fault, from: x(fault.fromNs), to: x(fault.toNs), healed: x(fault.healedNs) };
     });
-  const extents = bars.map(({ text, fromX, toX }) => {
-    const width = truncateLabel(text).length * CHAR_WIDTH;
-    // A label that would overflow the right edge is shifted left.
-    const from = Math.min(fromX, WIDTH - RIGHT - width);
-    return { from, to: Math.max(toX, from + width) };
+  return [...Map.groupBy(bars, ({ fault }) => fault.name)].map(([name, same]) => {
+    const lanes = assignLanes(same, -MAX_OVERLAP);
+    return { name, lanes: [...Map.groupBy(same, (_, i) => lanes[i]).values()] };
   });
-  const lanes = assignLanes(extents, 8);
-  return bars.map((bar, i) => ({ ...bar, lane: lanes[i] as number }));
+}
+
+export function measureRows(rows: readonly FaultRow[]): number {
+  return LANE * rows.reduce((sum, { lanes }) => sum + lanes.length, 0);
+}
+
+/** Draws each row with its name on the left of the axis, and a line below it. */
+export function drawFaultRows(rows: readonly FaultRow[], axis: TimeAxis, top: number): string[] {
+  const left = axis.x(axis.fromNs);
+  const right = axis.x(axis.toNs);
+  return rows.flatMap((row, i) => {
+    const y = top + measureRows(rows.slice(0, i));
+    const bottom = y + measureRows([row]);
+    const name = escapeXml(truncate(row.name, Math.floor((left - 8) / CHAR_WIDTH)));
+    return [
+      `<text class="node" x="${left - 8}" y="${y + 15}" text-anchor="end">${name}</text>`,
+      `<line class="grid" x1="${left}" y1="${bottom}" x2="${right}" y2="${bottom}"/>`,
+      ...row.lanes.flatMap((bars, lane) =>
+        bars.map((bar, j) => drawBar(bar, y + lane * LANE, bars[j + 1]?.from ?? right)),
+      ),
+    ];
+  });
+}
+
+/** Draws a bar below the longest label that ends before `limit`. The page's script chooses again when it zooms. */
+function drawBar({ fault, from, to, healed }: Bar, y: number, limit: number): string {
+  const labels = listLabels(fault).map(
+    (text) => [text, Math.ceil(text.length * LABEL_CHAR_WIDTH) + LABEL_GAP] as const,
+  );
+  const [label = ''] = labels.find(([, needed]) => needed <= limit - from) ?? [];
+  const classes = `bar ${faultClass(fault.kind)}${fault.tookEffect === false ? ' missed' : ''}`;
+  // The gap separates faults that follow each other without a pause.
+  const width = Math.max(MIN_BAR_WIDTH, Math.min(to, limit - 1) - from);
+  const healing = round(Math.min(healed, limit - 1) - to);
+  return [
+    `<g class="fault" data-limit="${round(limit)}">`,
+    `<title>${escapeXml(formatTooltip(fault))}</title>`,
+    `<metadata>${escapeXml(JSON.stringify(labels))}</metadata>`,
+    `<text class="name" x="${round(from)}" y="${y + 11}">${escapeXml(label)}</text>`,
+    `<rect class="${classes}" x="${round(from)}" y="${y + 14}" width="${round(width)}" height="4" rx="1"/>`,
+    healing > MIN_BAR_WIDTH
+      ? `<rect class="${faultClass(fault.kind)}" x="${round(to)}" y="${y + 15.5}" width="${healing}" height="1"/>`
+      : '',
+    '</g>',
+  ].join('');
+}
+
+/** Returns the labels of a fault from the longest to the shortest, without the name that its row has. */
+function listLabels({ name, text, shape, nodes }: FaultSpan): string[] {
+  const details = text.startsWith(name) ? text.slice(name.length).trim() : text;
+  // The nodes of a partition are those that it cuts off, which a shape such as `majority` would misname.
+  const brief =
+    name === 'partition' ? details.slice(shape.length).trim() : [shape, ...nodes].join(' ');
+  const labels = [details, brief, name === 'member' ? shape : nodes.join(' ') || shape];
+  return [...new Set(labels)].filter((label) => label !== '' && label !== name);
 }
 
 /** Formats a tooltip such as `kill one {n2}, 1.20 s from 3.400 s: killed 1`. */
@@ -59,36 +115,40 @@ function formatTooltip({ text, tookEffect, counters = {}, fromNs, toNs }: FaultS
   return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${formatSeconds(fromNs)}${effect}`;
 }
 
-function truncateLabel(text: string): string {
-  return truncate(text, MAX_LABEL_LENGTH);
-}
-
-/** Draws bands behind a plot, so that a dip lines up with its cause. */
-export function faultBands(bars: readonly Bar[], top: number, height = TOTAL_HEIGHT): string[] {
-  return bars.map(
-    ({ kind, fromX, toX }) =>
-      `<rect class="band ${faultClass(kind)}" x="${round(fromX)}" y="${top}" width="${round(toX - fromX)}" height="${height}"/>`,
-  );
-}
-
-/** Draws a fault's bar below its label. */
-export function faultBar(
-  { kind, text, title, missed, fromX, toX, lane }: Bar,
-  { lanesTop }: Frame,
+/**
+ * Draws bands behind a plot, so that a dip lines up with its cause. A standing fault has none, and neither has a kind
+ * that is in force for most of the chart.
+ */
+export function drawFaultBands(
+  rows: readonly FaultRow[],
+  axis: TimeAxis,
+  top: number,
+  height: number,
 ): string[] {
-  const y = lanesTop + lane * LANE;
-  const at = Math.min(fromX, WIDTH - RIGHT - truncateLabel(text).length * CHAR_WIDTH);
-  return [
-    `<g class="fault"><title>${escapeXml(title)}</title>`,
-    `<text class="name" x="${round(at)}" y="${y + 10}">${escapeXml(truncateLabel(text))}</text>`,
-    `<rect class="bar ${faultClass(kind)}${missed ? ' missed' : ''}" x="${round(fromX)}" y="${y + 13}" width="${round(toX - fromX)}" height="4" rx="1"/></g>`,
-  ];
+  const maxWidth = MAX_SHADED_SHARE * (axis.x(axis.toNs) - axis.x(axis.fromNs));
+  const bands = rows
+    .map(({ lanes }) =>
+      lanes.flat().filter(({ fault }) => !fault.isStanding && fault.toNs >= axis.fromNs),
+    )
+    .filter((bars) => measureUnion(bars) <= maxWidth)
+    .flat()
+    .toSorted((a, b) => b.to - b.from - (a.to - a.from))
+    .map(({ fault, from, to }) => {
+      const width = round(Math.max(MIN_BAR_WIDTH, to - from));
+      return `<rect class="${faultClass(fault.kind)}" x="${round(from)}" y="${top}" width="${width}" height="${height}"/>`;
+    });
+  // The opacity applies to the group, so a shorter band covers a longer one instead of mixing their colours.
+  return bands.length === 0 ? [] : ['<g class="band">', ...bands, '</g>'];
 }
 
-/** A range on a chart's time axis, in SVG units. */
-interface Extent {
-  readonly from: number;
-  readonly to: number;
+function measureUnion(extents: readonly Extent[]): number {
+  let width = 0;
+  let end = -Infinity;
+  for (const { from, to } of extents.toSorted((a, b) => a.from - b.from)) {
+    width += Math.max(0, to - Math.max(from, end));
+    end = Math.max(end, to);
+  }
+  return width;
 }
 
 /** Assigns each item to the first free lane, numbered from 0. The items must be sorted by `from`. */

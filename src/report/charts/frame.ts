@@ -19,8 +19,7 @@ export interface Frame {
   readonly series: RunSeries;
   x(ns: number): number;
   readonly top: number;
-  /** The y coordinates below the main plot of the fault lanes, the node rows and the time axis. */
-  readonly lanesTop: number;
+  /** The y coordinates below the main plot of the node rows and the time axis. */
   readonly rowsTop: number;
   readonly bottom: number;
 }

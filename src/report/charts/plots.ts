@@ -1,10 +1,10 @@
 /** Draws the plots of a run over time: total and per-node throughput, view changes and the time axis. */
 import { escapeXml } from '../../base/escape-xml.ts';
+import { formatSeconds } from '../../base/format.ts';
 import { roundUp, formatCompact, ticks } from './axis.ts';
-import { faultBands, faultBar, faultBars } from './fault-bars.ts';
+import { drawFaultBands, drawFaultRows, layOutFaults, measureRows } from './fault-bars.ts';
 import {
   type Frame,
-  LANE,
   LEFT,
   CHAR_WIDTH,
   PLOT_WIDTH,
@@ -24,31 +24,58 @@ export interface Inset {
   draw(frame: Frame, top: number): string[];
 }
 
+/** The outline of an anomaly has this margin, so that it also shows an instant. */
+const ANOMALY_MARGIN = 3;
+
 /** Lays out and draws the time chart that `throughput.svg` and the HTML report share, starting at `top`. */
 export function timeChart(
   series: RunSeries,
   top: number,
   inset?: Inset,
 ): { readonly frame: Frame; readonly height: number; readonly elements: readonly string[] } {
-  const bars = faultBars(series);
-  const lanes = Math.max(0, ...bars.map(({ lane }) => lane + 1));
-  const lanesTop = top + TOTAL_HEIGHT + 14;
-  const insetTop = lanesTop + lanes * LANE + 30;
+  const axis = { x: timeScale(series), fromNs: 0, toNs: series.endNs };
+  const faults = layOutFaults(series.faults, axis);
+  const faultsTop = top + TOTAL_HEIGHT + 10;
+  const insetTop = faultsTop + measureRows(faults) + 34;
   const rowsTop =
     insetTop + (inset === undefined ? 0 : inset.height + (series.nodes.length > 0 ? 34 : 0));
   const bottom = rowsTop + series.nodes.length * ROW;
-  const frame: Frame = { series, x: timeScale(series), top, lanesTop, rowsTop, bottom };
+  const frame: Frame = { series, x: axis.x, top, rowsTop, bottom };
   const elements = [
     ...timeGrid(frame),
-    ...faultBands(bars, top),
-    ...(inset === undefined ? [] : faultBands(bars, insetTop, inset.height)),
+    ...drawFaultBands(faults, axis, top, TOTAL_HEIGHT),
+    ...(inset === undefined ? [] : drawFaultBands(faults, axis, insetTop, inset.height)),
     ...viewMarks(frame),
     ...totalPlot(frame),
-    ...bars.flatMap((bar) => faultBar(bar, frame)),
+    ...drawFaultRows(faults, axis, faultsTop),
     ...(inset?.draw(frame, insetTop) ?? []),
     ...nodeRows(frame),
+    ...markLoadEnd(frame),
+    ...markAnomaly(frame),
   ];
   return { frame, height: bottom + 44, elements };
+}
+
+function markLoadEnd({ series: { loadEndNs, endNs }, x, top, bottom }: Frame): string[] {
+  if (loadEndNs === endNs) return [];
+  const at = round(x(loadEndNs));
+  return [
+    `<line class="axis" x1="${at}" y1="${top}" x2="${at}" y2="${bottom + 4}"/>`,
+    `<text class="epoch" x="${at - 4}" y="${top + 11}" text-anchor="end">end of the load</text>`,
+  ];
+}
+
+/** Outlines the anomaly's interval across all plots. A fill would look like a fault, and would mix with the bands. */
+function markAnomaly({ series: { anomaly }, x, top, bottom }: Frame): string[] {
+  if (anomaly === undefined) return [];
+  const { fromNs, toNs } = anomaly;
+  const width = x(toNs) - x(fromNs) + 2 * ANOMALY_MARGIN;
+  const middle = (x(fromNs) + x(toNs)) / 2;
+  const times = [...new Set([fromNs, toNs].map((ns) => formatSeconds(ns)))].join(' to ');
+  return [
+    `<rect class="anomaly" x="${round(middle - width / 2)}" y="${top - 22}" width="${round(width)}" height="${bottom - top + 24}"><title>anomaly, ${times}</title></rect>`,
+    `<text class="anomaly-name" x="${round(Math.min(middle, WIDTH - RIGHT - 8))}" y="${top - 27}" text-anchor="middle">anomaly</text>`,
+  ];
 }
 
 /** Draws the time axis as vertical grid lines through all plots, with labels below. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { figureInput } from './run.case.ts';
+import { figureInput, withFaults } from './run.case.ts';
 import { runSeries } from './run-series.ts';
 
 const { history, samples } = figureInput();
@@ -20,7 +20,7 @@ test('ends faults at their stop request, counts each view once and tracks outage
   const { faults, views, outages } = runSeries(history, samples);
   const times = { fromNs: 1e9, toNs: 1.8e9 };
   const did = { counters: { killed: 1 }, tookEffect: undefined };
-  expect(faults).toEqual([{ id: 1, kind: 'kill', text: 'kill one {n2}', ...times, ...did }]);
+  expect(faults).toMatchObject([{ id: 1, kind: 'kill', text: 'kill one {n2}', ...times, ...did }]);
   expect(views).toEqual([
     { atNs: 0, epoch: 1 },
     { atNs: 1.2e9, epoch: 2 },
@@ -52,4 +52,36 @@ test('builds the series from a history alone', () => {
   expect(series.endNs).toBe(3.2e9);
   expect([series.views, series.outages, series.faults]).toEqual([[], [], []]);
   expect(runSeries({ ...bare, events: [] }, []).total).toEqual([0]);
+});
+
+test('includes the final phases if they have faults', () => {
+  const toured = withFaults(['kill', 1000, 2000], ['partition', 3100, 3900]).history;
+  expect(runSeries(toured, samples)).toMatchObject({ loadEndNs: 3e9, endNs: 3.9e9 });
+});
+
+test('finds the period of cited operations, a crash and an outage, also after the load', () => {
+  const events = [0.5, 0.6, 3.3, 3.4].map((s, index) => ({
+    ...history.events[0]!,
+    index,
+    type: index % 2 === 0 ? ('invoke' as const) : ('ok' as const),
+    time: s * 1e9,
+  }));
+  const exits = [1, 2].map((id) => ({ time: id * 1e9, type: 'exit', node: `n${id}` }));
+  const find = (type: string, operations: number[], detail = {}) =>
+    runSeries(
+      { ...history, events },
+      [...exits, ...samples],
+      [
+        { type: 'panic', operations: [], why: '' },
+        { type, operations, why: '', detail },
+      ],
+    );
+  expect(find('lost', [0, 2])).toMatchObject({
+    anomaly: { fromNs: 0.5e9, toNs: 3.4e9 },
+    endNs: 3.4e9,
+  });
+  expect(find('crash', [], { node: 'n1' }).anomaly).toEqual({ fromNs: 1e9, toNs: 1e9 });
+  const outage = find('outage', [], { fromNs: 1e9, outageMs: 500 });
+  expect(outage.anomaly).toEqual({ fromNs: 1e9, toNs: 1.5e9 });
+  expect(find('diverged', []).anomaly).toBeUndefined();
 });

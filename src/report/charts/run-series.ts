@@ -7,6 +7,10 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { History, NemesisEvent } from '../../history/event.ts';
+import type { Interval } from '../../base/interval-index.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { findStandingFaults } from '../../nemesis/standing-faults.ts';
+import { findAnomalySpan } from './anomaly-span.ts';
 import { roundDown } from './axis.ts';
 
 /** A line of `events.jsonl`. */
@@ -14,7 +18,9 @@ export type Sample = Readonly<Record<string, unknown>>;
 
 export interface RunSeries {
   readonly nodes: readonly NodeName[];
-  /** The end of the chart, when the workload had finished and all faults were healed. */
+  /** The time at which the workload had finished and its faults were healed. */
+  readonly loadEndNs: number;
+  /** The end of the chart. It includes the final phases only if they have faults or the anomaly. */
   readonly endNs: number;
   /** The length of each interval over which throughput is averaged. */
   readonly stepNs: number;
@@ -24,15 +30,23 @@ export interface RunSeries {
   readonly faults: readonly FaultSpan[];
   readonly views: readonly ViewChange[];
   readonly outages: readonly Outage[];
+  readonly anomaly: Interval | undefined;
 }
 
 export interface FaultSpan {
   readonly id: number;
   readonly kind: string;
+  /** The kind, or the name of a custom fault. */
+  readonly name: string;
+  readonly shape: string;
+  readonly nodes: readonly NodeName[];
+  readonly isStanding: boolean;
   /** A description such as `kill one {n3}`. */
   readonly text: string;
   readonly fromNs: number;
   readonly toNs: number;
+  /** The time at which the healing, which starts at `toNs`, was complete. */
+  readonly healedNs: number;
   /** The counters of the fault's effects, or undefined if it never ended. */
   readonly counters: Readonly<Record<string, number>> | undefined;
   /** Whether the fault took effect, or undefined if the history does not record that. */
@@ -62,9 +76,14 @@ const MIN_STEPS = 30;
 export function runSeries(
   history: Pick<History, 'header' | 'events' | 'nemesis'>,
   samples: readonly Sample[],
+  anomalies: readonly Anomaly[] = [],
 ): RunSeries {
   const nodes = listNodes(history);
-  const endNs = findEnd(history, samples);
+  const anomaly = findAnomalySpan(anomalies, history.events, samples);
+  const loadEndNs = findLoadEnd(history, samples);
+  const lastStart = history.nemesis.findLast(({ f }) => f.startsWith('start '));
+  const tourEndNs = (lastStart?.time ?? 0) > loadEndNs ? history.nemesis.at(-1)?.time : 0;
+  const endNs = Math.max(loadEndNs, tourEndNs ?? 0, anomaly?.toNs ?? 0);
   const responses = history.events.filter(
     ({ type, observed, time }) =>
       time < endNs && (type === 'ok' || (type === 'fail' && observed !== undefined)),
@@ -81,6 +100,7 @@ export function runSeries(
   };
   return {
     nodes,
+    loadEndNs,
     endNs,
     stepNs,
     total: rate(),
@@ -88,6 +108,7 @@ export function runSeries(
     faults: faultSpans(history.nemesis, nodes, endNs),
     views: viewChanges(samples, endNs),
     outages: nodes.flatMap((node) => findOutages(node, samples, endNs)),
+    anomaly,
   };
 }
 
@@ -107,7 +128,7 @@ function listNodes({ header, events }: Pick<History, 'header' | 'events'>): read
   return [...new Set(events.flatMap(({ node }) => node ?? []))].toSorted();
 }
 
-function findEnd({ events }: Pick<History, 'events'>, samples: readonly Sample[]): number {
+function findLoadEnd({ events }: Pick<History, 'events'>, samples: readonly Sample[]): number {
   const rejoinSample = samples.find(({ type, phase }) => type === 'phase' && phase === 'rejoining');
   return Math.max(sampleTime(rejoinSample) ?? events.at(-1)?.time ?? 0, 1);
 }
@@ -122,15 +143,25 @@ function faultSpans(
   nodes: readonly NodeName[],
   endNs: number,
 ): FaultSpan[] {
-  return listFaultIntervals(nemesis).map(({ kind, value, fromNs, toNs }) => ({
+  const spans = listFaultIntervals(nemesis).map(({ kind, value, fromNs, toNs, healedNs }) => ({
     id: value.id,
     kind,
+    name: kind === 'custom' ? readShape(value) : kind,
+    shape: readShape(value),
+    nodes: value.nodes,
     text: describeFault(kind, value, nodes),
     fromNs,
     toNs: toNs ?? endNs,
+    healedNs: healedNs ?? endNs,
     counters: value.counters,
     tookEffect: typeof value['bitten'] === 'boolean' ? value['bitten'] : undefined,
   }));
+  const standing = findStandingFaults(spans);
+  return spans.map((span) => ({ ...span, isStanding: standing.has(span) }));
+}
+
+function readShape({ shape }: NemesisEvent['value']): string {
+  return typeof shape === 'string' ? shape : '';
 }
 
 function describeFault(
@@ -138,12 +169,12 @@ function describeFault(
   value: NemesisEvent['value'],
   nodes: readonly NodeName[],
 ): string {
-  const { shape, params } = value as { shape?: unknown; params?: Record<string, number> };
+  const { params } = value as { params?: Record<string, number> };
   return formatFault(
     {
       ...value,
       kind: kind as Parameters<typeof formatFault>[0]['kind'],
-      shape: typeof shape === 'string' ? shape : '',
+      shape: readShape(value),
       nodes: value.nodes,
       links: value.links as readonly Link[],
       params: params ?? {},

@@ -60,3 +60,16 @@ export function figureInput(): FigureInput {
     subtitle: 'hermes <5 nodes> & "more" · seed 7',
   };
 }
+
+/** Returns the run with other faults, each given by its kind, its start and end in milliseconds, and its details. */
+export function withFaults(
+  ...faults: [kind: string, fromMs: number, toMs: number, more?: Record<string, unknown>][]
+): FigureInput {
+  const input = figureInput();
+  const events = faults.flatMap(([kind, fromMs, toMs, more], id) => [
+    nemesis(`start ${kind}`, fromMs, { id, ...more }),
+    nemesis(`stop ${kind}`, toMs, { id, ...more }),
+  ]);
+  events.sort((a, b) => a.time - b.time);
+  return { ...input, history: { ...input.history, nemesis: events } };
+}

@@ -65,6 +65,7 @@ export const STYLE = [
   '.area{fill:var(--area);opacity:.75}.line{fill:none;stroke:var(--line);stroke-width:1.4}.thin{stroke-width:1}',
   '.out{fill:var(--out)}.view{stroke:var(--view);stroke-width:1;stroke-dasharray:3 3}',
   '.band{opacity:.12}.missed{opacity:.4}',
+  '.anomaly{fill:none;stroke:var(--partition);stroke-width:1.6}.anomaly-name{fill:var(--partition);font-weight:600}',
   // These rules style transactions and their edges, which are labelled as well as coloured.
   '.lane{fill:var(--out);opacity:.28}.txn rect{fill:var(--page);stroke:var(--line);stroke-width:1.4}.txn.fail rect{stroke:var(--partition);stroke-dasharray:2 3}.txn.info rect{stroke-dasharray:6 3}',
   '.who{font-weight:600;font-size:12.5px}.when{fill:var(--soft);font-size:11px}.micro{font-family:ui-monospace,"DejaVu Sans Mono",Consolas,monospace}',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { figureInput } from './run.case.ts';
+import { figureInput, withFaults } from './run.case.ts';
 import { throughputFigure } from './throughput-figure.ts';
 
 const chart = throughputFigure(figureInput());
@@ -39,7 +39,7 @@ test("shows the labelled fault, the numbered views and the node's outage", () =>
   const plot = 960 - 68 - 20;
   expect(Number(x)).toBeCloseTo(68 + plot / 3, 0);
   expect(Number(width)).toBeCloseTo((0.8 * plot) / 3, 0);
-  expect(chart).toContain('>kill one {n2}</text>');
+  expect(chart).toMatch(/>kill<\/text>[^]*>one \{n2\}<\/text>/);
   expect([...chart.matchAll(/class="epoch"[^>]*>(\w+)</g)].map(([, text]) => text)).toEqual([
     'view',
     '2',
@@ -48,25 +48,50 @@ test("shows the labelled fault, the numbered views and the node's outage", () =>
   expect(chart).toContain('<title>n2 silent</title>');
 });
 
-test('keeps the labels of frequent faults from overlapping', () => {
-  const input = figureInput();
-  const { nemesis } = input.history;
-  const many = Array.from({ length: 20 }, (_, i) =>
-    nemesis.map((event) => ({
-      ...event,
-      time: event.time + i * 40e6,
-      value: { ...event.value, id: i, endedNs: event.time + i * 40e6 },
-    })),
-  ).flat();
-  const drawn = throughputFigure({ ...input, history: { ...input.history, nemesis: many } });
-  const names = [...drawn.matchAll(/class="name" x="([\d.]+)" y="(\d+)"/g)].map(([, x, y]) => ({
-    x: Number(x),
-    y: Number(y),
-  }));
-  expect(names).toHaveLength(20);
-  for (const a of names)
-    for (const b of names)
-      if (a !== b && a.y === b.y) expect(Math.abs(a.x - b.x)).toBeGreaterThan(13 * 5.9);
+function listTexts(svg: string, name: string): string[] {
+  return [...svg.matchAll(new RegExp(`class="${name}"[^>]*>([^<]*)<`, 'g'))].map(([, t = '']) => t);
+}
+
+test('gives each kind one row, and shortens the labels that would overlap', () => {
+  const drawn = throughputFigure(
+    withFaults(
+      ['kill', 100, 110],
+      ['kill', 120, 130],
+      ['pause', 150, 900],
+      ['kill', 200, 210],
+      ['custom', 400, 500, { shape: 'flush <all>' }],
+    ),
+  );
+  expect(listTexts(drawn, 'node')).toEqual(['kill', 'pause', 'flush &lt;al…', 'n1', 'n2']);
+  expect(listTexts(drawn, 'name')).toEqual(['', 'n2', 'one {n2}', 'one {n2}', '{n2}']);
+  const kills = [...drawn.matchAll(/class="bar kill" x="[\d.]+" y="(\d+)"/g)].map(([, y]) => y);
+  expect(kills).toEqual(Array(3).fill(kills[0]));
+});
+
+test('shades neither a standing fault nor a kind that is nearly always in force', () => {
+  const listBands = (...faults: Parameters<typeof withFaults>) => {
+    const [group = ''] =
+      /<g class="band">[^]*?<\/g>/.exec(throughputFigure(withFaults(...faults))) ?? [];
+    return [...group.matchAll(/<rect class="(\w+)"/g)].map(([, kind]) => kind);
+  };
+  const stops: Parameters<typeof withFaults> = [
+    ['kill', 200, 300],
+    ['pause', 250, 900],
+  ];
+  expect(listBands(['link', 0, 1000], ...stops)).toEqual(['pause', 'kill']);
+  expect(listBands(['link', 0, 260], ...stops)).toEqual(['pause', 'link', 'kill']);
+  const handovers = listBands(['partition', 0, 1500], ['partition', 1490, 2900], ...stops);
+  expect(handovers).toEqual(['pause', 'kill']);
+});
+
+test('outlines the anomaly across all plots', () => {
+  const anomalies = [
+    { type: 'outage', why: '', operations: [], detail: { fromNs: 1.5e9, outageMs: 1500 } },
+  ];
+  const drawn = throughputFigure({ ...figureInput(), anomalies });
+  elements(drawn);
+  expect(drawn).toMatch(/<rect class="anomaly" x="501" [^>]*width="442"[^>]*><title>anomaly, 1.5/);
+  expect(chart).not.toContain('class="anomaly"');
 });
 
 test('draws a run without operations', () => {

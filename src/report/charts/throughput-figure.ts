@@ -15,14 +15,15 @@ export interface FigureInput {
   readonly history: Pick<History, 'header' | 'events' | 'nemesis'>;
   /** The lines of `events.jsonl`. */
   readonly samples: readonly Sample[];
+  readonly anomalies?: ChartInput['anomalies'];
   /** A one-line description of the run, such as `hermes, 5 nodes, netns · seed 7`. */
   readonly subtitle: string;
 }
 
-const TOP = 74;
+const TOP = 88;
 
 /** Returns the contents of a run's `throughput.svg`. */
-export function runFigure({ plan, history, samples }: ChartInput): string {
+export function runFigure({ plan, history, samples, anomalies }: ChartInput): string {
   const { system, bugs, nodes, runtime, workload, clients, ops, seed } = plan;
   const subtitle = [
     bugs.length > 0 ? `${system} with ${bugs.join(', ')}` : system,
@@ -31,12 +32,12 @@ export function runFigure({ plan, history, samples }: ChartInput): string {
     `${plural(clients.count, 'client')}, ${plan.minOps === undefined ? '' : 'up to '}${count(ops)} operations`,
     `seed ${seed}`,
   ].join(' · ');
-  return throughputFigure({ history, samples, subtitle });
+  return throughputFigure({ history, samples, anomalies, subtitle });
 }
 
 /** Returns a standalone SVG file. The same run always produces the same bytes. */
 export function throughputFigure(input: FigureInput): string {
-  const series = runSeries(input.history, input.samples);
+  const series = runSeries(input.history, input.samples, input.anomalies);
   const { height, elements } = timeChart(series, TOP);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="title summary">`,

@@ -26,7 +26,8 @@ export interface AxisFigure {
   readonly latencies: Latencies;
 }
 
-const TOP = 26;
+const TOP = 40;
+const MARK_HEIGHT = 30;
 const LATENCY_HEIGHT = 150;
 /** The size of a grid cell in the latency plot, in SVG units. Each occupied cell is drawn as one dot of that size. */
 const CELL_SIZE = 2;
@@ -58,15 +59,15 @@ export function axisFigure(
   return { svg: trusted(lines.join('\n')), latencies };
 }
 
-/** Marks an anomalous operation with a full-height line, because the operation itself may be too short to see. */
-function anomalyMark(operation: Operation, { x, top, bottom }: Frame): string[] {
+/** Marks an anomalous response. The line is short, because dozens of them would otherwise hide the plots. */
+function anomalyMark(operation: Operation, { x, top }: Frame): string[] {
   const atNs = (operation.end ?? operation.invoke).time;
   const markX = round(x(atNs));
   const text = escapeXml(
     `${formatInvocation(operation)} → ${formatResult(operation)}: anomalous, at ${formatSeconds(atNs)}`,
   );
   return [
-    `<line class="wrong" x1="${markX}" y1="${top - 4}" x2="${markX}" y2="${bottom}"><title>${text}</title></line>`,
+    `<line class="wrong" x1="${markX}" y1="${top - 4}" x2="${markX}" y2="${top + MARK_HEIGHT}"><title>${text}</title></line>`,
     `<text class="epoch bad" x="${markX}" y="${top + 12}" text-anchor="middle">✘<title>${text}</title></text>`,
   ];
 }

@@ -2,9 +2,12 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
-import { figureInput } from '../charts/run.case.ts';
+import type { FaultResult } from '../../runner/run/results.ts';
+import { runSeries } from '../charts/run-series.ts';
+import { figureInput, withFaults } from '../charts/run.case.ts';
 import type { ReportInput } from './report-input.ts';
 import { runPage } from './run-page.ts';
+import { faultsTable } from './tables.ts';
 
 const VALID: VerdictDocument = {
   valid: true,
@@ -329,11 +332,23 @@ test('shows the system, seed and date in the header', () => {
   expect(runPage(input(VALID, { ...run, name: 'mine.jsonl' }))).toContain('seed 7 · mine.jsonl');
 });
 
-test('marks an anomalous response with a full-height line', () => {
+test('marks an anomalous response, and outlines its anomaly', () => {
   const { history } = input(VALID);
   const wrong = history.events.find(({ type }) => type === 'invoke')!;
   const anomaly = { type: 'nonlinearizable', key: wrong.key, operations: [wrong.index], why: '' };
   const verdict = { ...VALID, valid: false, anomalies: [anomaly] } as VerdictDocument;
   expect(runPage(input(verdict))).toMatch(/<line class="wrong" [^>]*><title>[^<]*anomalous, at/);
+  expect(runPage(input(verdict))).toContain('<rect class="anomaly"');
   expect(runPage(input(VALID))).not.toContain('<line class="wrong"');
+});
+
+test('the table attributes no outage to a standing fault, even in the results of an older run', () => {
+  const { history } = withFaults(['link', 0, 2000], ['kill', 100, 200], ['kill', 300, 400]);
+  const measured = { startMs: 0, stopMs: 1, counters: {}, gapMs: 3790, recoveryMs: 2080 };
+  const results = ['delay', 'crash'].map((text, id) => ({ id, text, ...measured }) as FaultResult);
+  const table = faultsTable(results, runSeries(history, []).faults)?.text ?? '';
+  const [, , delay, crash] = table.split('<tr>');
+  expect(delay).toContain('standing');
+  expect(delay).not.toMatch(/3\.79|2\.08/);
+  expect(crash).toMatch(/3\.79 s[^]*2\.08 s/);
 });

@@ -34,7 +34,7 @@ export function runPage(input: ReportInput): string {
   const isComplete = input.evidenceOnly !== true;
   const timed = isToScale(input.history.events);
   const history = timed ? input.history : withIndexTimes(input.history);
-  const series = runSeries(history, samples);
+  const series = runSeries(history, samples, verdict.anomalies);
   const operations = pairOperations(history);
   const { faults } = series;
   const anomalies = verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC);
@@ -46,8 +46,8 @@ export function runPage(input: ReportInput): string {
       ${serialSection(input)} ${propertiesTable(verdict.properties)}
       ${isComplete && timed && axisSection(series, operations, input)}
       ${input.logs !== undefined && logsSection(input.logs, input, series, operations)}
-      ${faultsTable(results?.faults ?? [])} ${isComplete && operationsTable(operations, timed)}
-      ${isComplete && errorsTable(operations)}
+      ${faultsTable(results?.faults ?? [], faults)}
+      ${isComplete && operationsTable(operations, timed)} ${isComplete && errorsTable(operations)}
       ${isComplete && timed && !results?.isTest && nodesTable(series, samples)}
       <footer>
         <p class="soft">
@@ -139,13 +139,18 @@ const ANOMALY_LEGEND: LegendEntry = [
   'anomalous response',
 ];
 
+const FAULT_LEGEND: LegendEntry = [
+  '<rect class="other" y="4" width="14" height="4"/><rect class="other" y="5.5" width="26" height="1"/>',
+  'a fault and its healing',
+];
+
 const legendMark = (outcome: OutcomeName, mark: string): string =>
   `<path class="dots ${outcome}" style="opacity:1" d="M6 8${mark}M13 8${mark}M20 8${mark}"/>`;
 
 /** Returns the legend entries for the symbols that occur in the chart. */
 function legendEntries(
   { cells }: Latencies,
-  { outages, views }: RunSeries,
+  { outages, views, faults }: RunSeries,
   samples: readonly Sample[],
 ): LegendEntry[] {
   const hasLeases = samples.some(({ type, held }) => type === 'lease' && held === true);
@@ -153,6 +158,7 @@ function legendEntries(
     ...OUTCOME_MARKS.filter(([outcome]) => cells.has(outcome)).map(
       ([outcome, mark, text]): LegendEntry => [legendMark(outcome, mark), text],
     ),
+    faults.length > 0 && FAULT_LEGEND,
     outages.length > 0 && ['<rect class="out" width="26" height="12"/>', 'the node is not serving'],
     hasLeases && ['<rect class="lease" y="5" width="26" height="2.5"/>', 'the node holds a lease'],
     samples.some(({ of }) => of !== undefined) && [

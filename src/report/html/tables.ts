@@ -3,7 +3,7 @@ import { count, duration, plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
 import type { FaultResult } from '../../runner/run/results.ts';
-import type { RunSeries, Sample } from '../charts/run-series.ts';
+import type { FaultSpan, RunSeries, Sample } from '../charts/run-series.ts';
 import { formatMetrics, splitCamelCase } from '../property-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';
@@ -72,11 +72,15 @@ export function propertiesTable(properties: readonly PropertyResult[] = []): Htm
 }
 
 /** Renders the faults with their effects and recovery times. */
-export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
+export function faultsTable(
+  faults: readonly FaultResult[],
+  spans: readonly FaultSpan[],
+): Html | undefined {
   if (faults.length === 0) return undefined;
+  const standing = new Set(spans.filter(({ isStanding }) => isStanding).map(({ id }) => id));
   const seconds = (ms: number | null): string => (ms === null ? '' : (ms / 1000).toFixed(3));
   const rows = faults.map((fault) => {
-    const { id, text, startMs, stopMs, bitten, counters, gapMs, recoveryMs, error } = fault;
+    const { id, text, startMs, stopMs, bitten, counters, error } = fault;
     const effects = Object.entries(counters).map(
       ([name, n]) => `${splitCamelCase(name)} ${count(n)}`,
     );
@@ -87,8 +91,7 @@ export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
       startMs === null || stopMs === null ? '' : duration(stopMs - startMs),
       startMs === null ? 'never started' : bitten ? 'yes' : 'no',
       [effects.join(', '), ...(fault.details ?? [])].join('; '),
-      gapMs === null ? '' : duration(gapMs),
-      recoveryMs === null ? 'not observed' : recoveryMs === 0 ? 'immediate' : duration(recoveryMs),
+      ...(standing.has(id) ? ['standing', ''] : formatAvailability(fault)),
     ];
   });
   return html`<section>
@@ -98,8 +101,16 @@ export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
       The outage is the longest time in which clients of running nodes got no response, during or
       because of the fault. Overlapping faults share their outages. Recovery is the time until all
       nodes served requests again.
+      ${standing.size > 0 && 'A standing fault lasts through several others, to which the outages are attributed.'}
     </p>
   </section>`;
+}
+
+/** A fault of the final tour has no outage, because the tour measures none. */
+function formatAvailability({ gapMs, recoveryMs }: FaultResult): [string, string] {
+  if (gapMs === null) return ['', ''];
+  if (recoveryMs === null) return [duration(gapMs), 'not observed'];
+  return [duration(gapMs), recoveryMs === 0 ? 'immediate' : duration(recoveryMs)];
 }
 
 /** Renders the operation counts by type and outcome, with latencies if the history has timestamps. */

@@ -5,7 +5,8 @@
 import { duration, formatSeconds } from '../../base/format.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { formatCompact, ticks } from '../charts/axis.ts';
-import { faultClass, round, WIDTH } from '../charts/frame.ts';
+import { drawFaultBands, drawFaultRows, layOutFaults, measureRows } from '../charts/fault-bars.ts';
+import { round, WIDTH } from '../charts/frame.ts';
 import { verticalGridLine } from '../charts/plots.ts';
 import type { FaultSpan } from '../charts/run-series.ts';
 import { truncate } from '../../base/truncate.ts';
@@ -56,15 +57,17 @@ export function windowFigure(
   const { operations, fromNs, toNs } = window;
   const evidence = operations.filter(({ role }) => role !== 'near');
   const processes = [...new Set([...listProcesses(evidence), ...listProcesses(operations)])];
-  const activeFaults = faults.filter((fault) => fault.fromNs <= toNs && fault.toNs >= fromNs);
-  const rowsTop = 12 + activeFaults.length * 18;
+  const axis = { x: windowScale(window), fromNs, toNs };
+  const faultRows = layOutFaults(faults, axis);
+  const rowsTop = 12 + measureRows(faultRows);
   const bottom = rowsTop + processes.length * ROW_HEIGHT;
-  const view: View = { window, x: windowScale(window), remark, timed, rowsTop, bottom };
+  const view: View = { window, x: axis.x, remark, timed, rowsTop, bottom };
   const height = bottom + 42;
   const lines = [
     `<svg class="window" viewBox="0 0 ${WIDTH} ${height}" role="group" aria-label="The operations around the anomaly, a row per process">`,
     ...drawTimeAxis(view),
-    ...activeFaults.flatMap((fault, i) => faultRow(fault, i, view)),
+    ...drawFaultBands(faultRows, axis, rowsTop, bottom - rowsTop),
+    ...drawFaultRows(faultRows, axis, 6),
     ...operations.flatMap((o) => (o.marked ? highlightColumn(o, view) : [])),
     ...processes.flatMap((process, row) => processRow(process, row, view)),
     `<line class="now" x1="0" x2="0" y1="6" y2="${bottom}" visibility="hidden"/>`,
@@ -129,20 +132,6 @@ function drawTimeAxis({ window: { fromNs, toNs }, timed, x, bottom }: View): str
       ),
     ),
     `<text class="label" x="${LEFT_MARGIN + PLOT_WIDTH / 2}" y="${bottom + 33}" text-anchor="middle">${label}</text>`,
-  ];
-}
-
-function faultRow({ kind, text, fromNs, toNs }: FaultSpan, row: number, view: View): string[] {
-  const { window, x, bottom } = view;
-  const y = 8 + row * 18;
-  const from = x(Math.max(fromNs, window.fromNs));
-  const to = x(Math.min(toNs, window.toNs));
-  const width = round(Math.max(1, to - from));
-  const labelX = Math.min(from, WIDTH - RIGHT_MARGIN - truncate(text, 60).length * CHAR_WIDTH);
-  return [
-    `<rect class="band ${faultClass(kind)}" x="${round(from)}" y="${y + 13}" width="${width}" height="${bottom - y - 13}"/>`,
-    `<rect class="${faultClass(kind)}" x="${round(from)}" y="${y + 12}" width="${width}" height="3"/>`,
-    `<text class="name" x="${round(labelX + 2)}" y="${y + 9}">${escapeXml(truncate(text, 60))}</text>`,
   ];
 }
 

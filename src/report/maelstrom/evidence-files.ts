@@ -39,9 +39,11 @@ export function linearFigure(
 ): string | undefined {
   const window = selectWindow(anomaly, pairOperations({ events }));
   if (window === undefined) return undefined;
-  const spans = faults.map(({ kind, name, from, to }, id) => {
+  const spans = faults.map(({ kind, nodes, from, to }, id) => {
+    const names = { kind, name: kind, shape: '', nodes, text: [kind, ...nodes].join(' ') };
+    const times = { fromNs: from * 1000, toNs: to * 1000, healedNs: to * 1000 };
     const unknownEffect = { counters: undefined, tookEffect: undefined };
-    return { id, kind, text: name, fromNs: from * 1000, toNs: to * 1000, ...unknownEffect };
+    return { id, ...names, ...times, ...unknownEffect, isStanding: false };
   });
   const drawing = windowFigure(window, { faults: spans, timed: true }).text;
   const [, width, height] = (/viewBox="0 0 (\d+) (\d+)"/.exec(drawing) ?? []).map(Number);

@@ -160,3 +160,25 @@ describe('service', () => {
     expect(recoveryOf(fault(1, 'kill', 50, 200, ['n3']))).toBe(60);
   });
 });
+
+test('a standing fault has only the outages that no other fault explains', () => {
+  const outages = [
+    [20, 50],
+    [110, 400],
+    [800, 1300],
+  ] as const;
+  const events = outages.flatMap(([from, to]) => [
+    event(from, 'invoke', 'n1'),
+    event(to, 'ok', 'n1'),
+  ]);
+  const partitions = [fault(2, 'partition', 100, 300, []), fault(3, 'partition', 700, 1000, [])];
+  const measure = (kind: FaultKind) =>
+    measureAvailability(events, [fault(1, kind, 0, 1000, []), ...partitions], []).faults;
+  expect(measure('link')).toEqual({
+    1: { gapMs: 30, recoveryMs: 0 },
+    2: { gapMs: 290, recoveryMs: 100 },
+    3: { gapMs: 500, recoveryMs: 300 },
+  });
+  // A long partition may well be the cause itself.
+  expect(measure('partition')[1]).toEqual({ gapMs: 500, recoveryMs: 300 });
+});

@@ -9,6 +9,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import { nameKind } from '../../nemesis/fault.ts';
 import { KINDS, getShapeSpec } from '../../nemesis/kinds.ts';
+import { findStandingFaults } from '../../nemesis/standing-faults.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { FaultRecord } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
@@ -21,7 +22,7 @@ export interface Availability {
   readonly faults: Readonly<Record<number, FaultAvailability>>;
 }
 
-/** The availability during one fault. Overlapping faults share their measurements. */
+/** The availability during one fault. Overlapping faults share their measurements, except with a standing fault. */
 export interface FaultAvailability {
   /** The longest time during the fault for which the clients of a running node got no response. */
   readonly gapMs: number;
@@ -87,22 +88,36 @@ export function measureAvailability(
     changes.filter(({ type }) => type === 'state'),
     ({ node }) => node,
   );
-  const timeline: Timeline = {
-    closedGaps: new IntervalIndex(gaps.filter(({ open }) => !open)),
-    openGaps: gaps.filter(({ open }) => open),
-    liveGaps: new IntervalIndex(liveGaps),
+  const createTimeline = (counts: (gap: Gap) => boolean): Timeline => ({
+    closedGaps: new IntervalIndex(gaps.filter((gap) => !gap.open && counts(gap))),
+    openGaps: gaps.filter((gap) => gap.open && counts(gap)),
+    liveGaps: new IntervalIndex(liveGaps.filter(counts)),
     states: new Map([...states].filter(([, own]) => own.some(isServing))),
-  };
+  });
+  const spans = faults.flatMap(toSpan);
+  const standing = findStandingFaults(spans);
+  const others = new IntervalIndex(spans.filter((span) => !standing.has(span)));
+  const timeline = createTimeline(() => true);
+  // A standing fault overlaps every outage, so it gets only those that no other fault explains.
+  const unexplained = createTimeline(
+    (gap) => standing.size > 0 && others.findOverlapping(gap).length === 0,
+  );
   const longest = longestOf(liveGaps);
   return {
     longestGapMs: lengthMs(longest),
     longestGapNode: longest?.node,
     faults: Object.fromEntries(
-      faults.flatMap((fault) =>
-        fault.startNs === undefined ? [] : [[fault.fault.id, measureFault(fault, timeline)]],
-      ),
+      spans.map((span) => [
+        span.record.fault.id,
+        measureFault(span.record, standing.has(span) ? unexplained : timeline),
+      ]),
     ),
   };
+}
+
+function toSpan(record: FaultRecord): (Interval & { kind: string; record: FaultRecord })[] {
+  const { fault, startNs, stopNs = Infinity } = record;
+  return startNs === undefined ? [] : [{ kind: fault.kind, fromNs: startNs, toNs: stopNs, record }];
 }
 
 /** Aggregates the availability measurements by kind of fault, in the order in which the kinds first started. */

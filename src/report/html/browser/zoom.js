@@ -115,7 +115,12 @@ function enableZoom(svg) {
     for (const g of svg.querySelectorAll('g.fault')) {
       const bar = g.querySelector('rect');
       const name = g.querySelector('text');
-      if (bar && name) setVisible(name, bar.getAttribute('visibility') !== 'hidden');
+      if (!bar || !name) continue;
+      setVisible(name, bar.getAttribute('visibility') !== 'hidden');
+      const space = Math.min(right, at(readNumber(g, 'data-limit'))) - readNumber(name, 'x');
+      /** @type {[label: string, width: number][]} */
+      const labels = JSON.parse(g.querySelector('metadata')?.textContent ?? '[]');
+      name.textContent = labels.find(([, needed]) => needed <= space)?.[0] ?? '';
     }
     axis.replaceChildren();
     if (!whole) drawAxis(at, start, span);
