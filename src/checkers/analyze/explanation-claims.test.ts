@@ -125,10 +125,8 @@ type Claim = (h: Facts, ops: [Call, Call, Call, Call], texts: [string, string]) 
 
 /** In a pattern, `#` captures an operation and `$v` a value. */
 const MARK_CLAIMS: Readonly<Record<string, Claim>> = {
-  '^#(?! and #| completed|,|.* form a cycle| returned position|.* at position| observed)': (
-    h,
-    [x],
-  ) => x === h.marked,
+  '^#(?! and #| completed| cannot be ordered|,|.* form a cycle| returned position|.* at position| observed)':
+    (h, [x]) => x === h.marked,
   '^#.*(?:no order|Whatever)': (h, [x]) => x === h.marked,
   '^# and # both': (h, [x, y]) => x === h.marked || y === h.marked,
 };
@@ -182,6 +180,19 @@ const CLAIMS: Readonly<Record<string, Claim>> = {
     same(h, found(x), h.initial) && heldOnce(h, h.initial),
   '^#.*, and # completed before .*so the older value should': (h, [x, y]) =>
     heldOnce(h, found(x)) && (same(h, found(x), stored(y)) || leadsTo(h, y, x)),
+  '^#.* cannot be ordered relative to #.* changed the value from $v to $v': (h, [, y], [from]) =>
+    show(found(y)) === from && heldOnce(h, found(y)),
+  '^#.* relative to #.* because # completed before it began': (h, [x, y, early]) =>
+    early.ret < x.call &&
+    same(h, found(y), early.end?.type === 'fail' ? found(early) : (stored(early) ?? found(early))),
+  '^#.* relative to #.* which it had held from the start': (h, [, y]) =>
+    same(h, found(y), h.initial),
+  '^#.* relative to #.* no longer held $v, but # found that value': (h, [x, y, late], [to]) =>
+    x.ret < late.call && show(found(late)) === to && leadsTo(h, y, late),
+  '^#.* However, #, which found the newer value $v': (h, [x, y], [v]) =>
+    show(found(y)) === v && leadsTo(h, x, y),
+  '^#.* However, #, which (?:inserted|observed) the missing element $v': (_, [x, y], [v]) =>
+    ![found(x)].flat().map(show).includes(v) && [y.end?.value].flat().map(show).includes(v),
   '^#.*the older value should': (_, [x]) => found(x) !== undefined,
   'linearizable until that operation completes': (h) =>
     holdsUntil(h, h.marked.ret - 1) && !holdsUntil(h, h.marked.ret),
@@ -234,7 +245,10 @@ function verifyClaims(
   facts: Omit<Facts, 'cited'>,
 ): [pattern: string, isTrue: boolean][] {
   // The first event has no timestamp either, but is formatted as a time.
-  const text = why.replaceAll(MENTION, '#$1#').replaceAll('0.000 ms', 'event 0');
+  const text = why
+    .replace(/^The acknowledged .*? was lost\. /, '')
+    .replaceAll(MENTION, '#$1#')
+    .replaceAll('0.000 ms', 'event 0');
   const h = {
     ...facts,
     cited: facts.calls.filter(({ invoke }) => text.includes(`#${invoke.index}#`)),

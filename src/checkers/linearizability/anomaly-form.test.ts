@@ -12,6 +12,9 @@ test.each([
   ['write 1; write 2; read 1; read 1; read 2', 'stale read'],
   ['write 1; write 2; read 1; write 3; read 3', 'stale read'],
   ['write 1; write 2; read 1; read 1', 'lost write'],
+  ['cas [null,1]; cas [1,2]; read 1; read 1; read 1', 'lost write'],
+  ['cas [null,1]; cas [1,2]; read 2; read 1; read 1', 'lost write'],
+  ['append 1; append 2; read [1]; read [1]', 'lost write'],
   ['write 1; write 2; read 1; cas [1,3]; read 3', 'lost write'],
   ['append 1; append 2; read [1]; read [1,2]', 'stale read'],
   ['append 1; append 2; read [1]; append 3; read [1,3]', 'lost write'],
@@ -24,6 +27,41 @@ test.each([
     .flatMap((op, i) => [`${i} invoke ${op.replace(/^read.*/, 'read')}`, `${i} ok ${op}`]);
   const verdict = checkHistory(parseTestHistory(lines.join('\n'), { initial: null }));
   expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([form]);
+});
+
+test.each([
+  [[1, 1, 1], 'lost write'],
+  [[2, 1, 1], 'stale read'],
+  [[1, 2, 1], 'stale read'],
+  [[1, 1, 2], 'stale read'],
+])('final reads that return %j on three nodes show a %s', (values, form) => {
+  const lines = [
+    '0 invoke write 1\n0 ok write 1\n0 invoke getset 2\n0 ok getset 2 result=1',
+    ...values.map((_, i) => `${i + 1} invoke read`),
+    ...values.map((value, i) => `${i + 1} ok read ${value}`),
+  ];
+  const history = parseTestHistory(lines.join('\n'));
+  const events = history.events.map((event) => ({ ...event, node: `n${event.process}` }));
+  const verdict = checkHistory({ ...history, events });
+  const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
+  expect(anomaly?.form).toBe(form);
+  expect(anomaly?.why.startsWith('The acknowledged getset 2 was lost.')).toBe(
+    form === 'lost write',
+  );
+});
+
+test.each([
+  [[0, 1, 2], 'lost write'],
+  [[1, 2], 'stale read'],
+])('a write that the nodes %j lack until it is overwritten is a %s', (nodes, form) => {
+  const operations = ['0 write 1', ...nodes.map((node) => `${node} read null`), '2 write 2'];
+  const lines = [...operations, '0 read 2', '1 read 2'].flatMap((op) => [
+    op.replace(' ', ' invoke ').replace(/read.*/, 'read'),
+    op.replace(' ', ' ok '),
+  ]);
+  const history = parseTestHistory(lines.join('\n'), { initial: null });
+  const events = history.events.map((event) => ({ ...event, node: `n${event.process}` }));
+  expect(checkHistory({ ...history, events })).toMatchObject({ anomalies: [{ form }] });
 });
 
 test('a read of a write that overlaps all other updates is not stale', () => {

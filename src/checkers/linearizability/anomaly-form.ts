@@ -3,53 +3,99 @@
  * already been verified, so it never affects a verdict.
  */
 import type { Value } from '../../base/operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { KeyTask } from './check-key.ts';
 import { type Conflict, isObservation } from './conflict.ts';
 import type { Evidence } from './evidence-parts.ts';
 
+export interface Classification {
+  readonly form: string;
+  /** The write that was lost, if the form is `lost write`. */
+  readonly lost?: Call;
+  /** The time at which that write was last observed or, if it never was, acknowledged. */
+  readonly lastSeenNs?: number;
+}
+
+const LOST_UPDATE: Classification = { form: 'lost update' };
+
 /** Returns undefined if the evidence is unconfirmed or has none of the common forms. */
-export function findForm(
+export function classifyConflict(
   task: KeyTask,
   conflict: Conflict,
   evidence: Evidence,
-): string | undefined {
+): Classification | undefined {
   const { calls, kind } = task;
   if (!evidence.confirmed || !['register', 'list', 'set'].includes(kind ?? '')) return undefined;
-  if (conflict.kind === 'consumed-twice' || conflict.kind === 'same-answer') return 'lost update';
-  if (conflict.kind === 'forked') return 'divergent reads';
+  if (conflict.kind === 'consumed-twice' || conflict.kind === 'same-answer') return LOST_UPDATE;
+  if (conflict.kind === 'forked') return { form: 'divergent reads' };
   const cited = evidence.strong.map((row) => calls[row] as Call);
   const culprit = cited.pop();
   const seen = culprit && stateBefore(culprit);
   if (culprit === undefined || seen === undefined) return undefined;
   const replacesSeen = (call: Call): boolean =>
     !isObservation(call) && equal(stateBefore(call), seen);
-  if (replacesSeen(culprit) && cited.some(replacesSeen)) return 'lost update';
+  if (replacesSeen(culprit) && cited.some(replacesSeen)) return LOST_UPDATE;
   const missed = cited.findLast((call) => call.ret < culprit.call && precedes(task, seen, call));
   if (missed === undefined) return undefined;
-  if (!isObservation(culprit)) return 'lost update';
-  return !isObservation(missed) && isLost(task, missed, culprit) ? 'lost write' : 'stale read';
+  if (!isObservation(culprit)) return LOST_UPDATE;
+  // One read cannot tell a lagging replica from lost data.
+  const isLost =
+    !isObservation(missed) &&
+    [isSuperseded, isFinallyMissing, isMissingEverywhere].some((rule) =>
+      rule(task, missed, culprit),
+    );
+  if (!isLost) return { form: 'stale read' };
+  return { form: 'lost write', lost: missed, lastSeenNs: findLastSeenNs(task, missed, culprit) };
 }
 
-/**
- * One read cannot tell a lagging replica from lost data. A write is lost only if a later update was applied to a state
- * without it, or if it stays invisible until the end, and not only on the node of that read.
- */
-function isLost(task: KeyTask, write: Call, read: Call): boolean {
-  const { calls, kind } = task;
+function findLastSeenNs(task: KeyTask, write: Call, read: Call): number {
+  const last = task.calls.findLast((call) => {
+    const state = call.call > write.ret && call.ret < read.call ? stateBefore(call) : undefined;
+    return state !== undefined && !equal(stateBefore(read), state) && !precedes(task, state, write);
+  });
+  return ((last ?? write).end as HistoryEvent).time;
+}
+
+/** Returns whether a later update was applied to the state that `read` found, which lacks the write. */
+function isSuperseded({ calls, kind }: KeyTask, write: Call, read: Call): boolean {
   const seen = stateBefore(read) as Value;
-  const later = calls.filter((call) => call.call > read.ret && stateBefore(call) !== undefined);
-  const elsewhere = later.findLast((call) => origin(call) !== origin(read));
   if (kind === 'register') {
-    const next = later.find((call) => !isObservation(call) || !equal(stateBefore(call), seen));
-    return next === undefined ? elsewhere !== undefined : equal(stateBefore(next), seen);
+    const next = calls
+      .filter((call) => call.call > read.ret && stateBefore(call) !== undefined)
+      .find((call) => !isObservation(call) || !equal(stateBefore(call), seen));
+    return next !== undefined && equal(stateBefore(next), seen);
   }
   const tail = toElements(seen).at(-1);
-  const extendsSeen = ({ call, invoke }: Call): boolean =>
-    call > write.ret && invoke.f === 'append' && equal(tail, invoke.value);
-  const misses = (call: Call | undefined): boolean =>
-    call !== undefined && precedes(task, stateBefore(call) as Value, write);
-  return calls.some(extendsSeen) || (misses(elsewhere) && misses(later.at(-1)));
+  return calls.some(
+    ({ call, invoke }) => call > write.ret && invoke.f === 'append' && equal(tail, invoke.value),
+  );
+}
+
+/** Returns whether the last observations of all nodes, of which there must be several, lack the write. */
+function isFinallyMissing(task: KeyTask, write: Call, read: Call): boolean {
+  const later = task.calls.filter(
+    (call) => call.call > write.ret && stateBefore(call) !== undefined,
+  );
+  const lastByOrigin = new Map(later.map((call) => [origin(call), call]));
+  const last = [...lastByOrigin.values()].toSorted((x, y) => x.call - y.call);
+  // Unlike a node, a process may have ended long before the write was lost.
+  const final = read.invoke.node === undefined ? last.slice(-2) : last;
+  return (
+    final.length > 1 && final.every((call) => precedes(task, stateBefore(call) as Value, write))
+  );
+}
+
+/** Returns whether every node served the older value before another write, which hides the loss from the final reads. */
+function isMissingEverywhere({ calls, kind }: KeyTask, write: Call, read: Call): boolean {
+  if (kind !== 'register') return false;
+  const finds = (call: Call, state: Value | undefined): boolean =>
+    equal(stateBefore(call), state as Value);
+  const lastSeen = calls.findLast((call) => finds(call, stateAfter(write)));
+  const since = Math.max(write.ret, lastSeen?.call ?? 0);
+  const stale = calls.filter((call) => call.call > since && finds(call, stateBefore(read)));
+  const nodes = new Set(stale.map(({ invoke }) => invoke.node));
+  return nodes.size > 1 && calls.every(({ invoke }) => nodes.has(invoke.node));
 }
 
 /** Returns whether `state` is older than the state that `call` wrote or observed. */

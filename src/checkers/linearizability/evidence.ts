@@ -8,7 +8,7 @@ import type { RegisterOp } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { suspectRows } from '../suspect-rows.ts';
 import type { Anomaly } from '../verdict.ts';
-import { findForm } from './anomaly-form.ts';
+import { classifyConflict } from './anomaly-form.ts';
 import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid, confirmLockCounts } from './confirm.ts';
 import { type Conflict, blamedRows, findCulprit, conflictRows } from './conflict.ts';
@@ -28,7 +28,7 @@ import {
   type PartFailure,
   checkKey,
 } from './check-key.ts';
-import { explainConflict } from './explain-conflict.ts';
+import { describeOperation, explainConflict } from './explain-conflict.ts';
 import { rowsWhere } from './mutation.ts';
 import { asRegisterCall, selectCalls } from './split.ts';
 import { tightenConflict } from './tighten.ts';
@@ -45,12 +45,13 @@ export function buildAnomaly(
   const evidence =
     task.verdictOnly === true ? candidateEvidence : withCulprit(task, candidateEvidence);
   const invocationIndex = (row: number): number => (calls[row] as Call).invoke.index;
-  const form = findForm(task, conflict, evidence);
+  const { form, lost, lastSeenNs } = classifyConflict(task, conflict, evidence) ?? {};
+  const loss = lost === undefined ? '' : `The acknowledged ${describeOperation(lost)} was lost. `;
   return {
     type: 'nonlinearizable',
     ...(form !== undefined && { form }),
     ...(key !== undefined && { key }),
-    why: explainMarked(calls, evidence),
+    why: `${loss}${explainMarked(calls, evidence)}`,
     operations: evidence.strong.map(invocationIndex),
     optional: evidence.optional.map(invocationIndex),
     detail: {
@@ -58,6 +59,7 @@ export function buildAnomaly(
       conflict: conflict.kind,
       confirmed: evidence.confirmed,
       of: calls.length,
+      ...(lastSeenNs !== undefined && { lastSeenNs }),
       ...(keyResult.states !== undefined && { states: keyResult.states }),
     },
   };

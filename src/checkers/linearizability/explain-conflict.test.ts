@@ -106,6 +106,35 @@ describe('registers', () => {
     ]);
   });
 
+  test('names the updates that link an overwritten value to a later observation', () => {
+    const text = `
+      0 invoke write 1
+      0 ok write 1
+      0 invoke cas [1,2]
+      1 invoke write 7
+      0 ok cas [1,2]
+      1 ok write 7
+      2 invoke cas [2,3]
+      2 ok cas [2,3]`;
+    expect(reason(text)[1]).toBe(
+      'write 7 by process 1 cannot be ordered relative to cas 1 → 2 by process 0, which changed the value from 1 to 2. If it came first, the key no longer held 1, because write 1 by process 0 completed before it began. If it came last, the key no longer held 2, but cas 2 → 3 by process 2 found that value, and began 0.001 ms after it had completed.',
+    );
+  });
+
+  test('names the updates that make a value newer than the one that was read', () => {
+    const text = `
+      0 invoke write 7
+      0 ok write 7
+      0 invoke cas [7,1]
+      1 invoke cas [1,2]
+      1 ok cas [1,2]
+      2 invoke read
+      2 ok read 7`;
+    expect(reason(text)[1]).toContain(
+      'cas 1 → 2 by process 1, which found the newer value 1 (via cas 7 → 1 by process 0), completed',
+    );
+  });
+
   test('explains two values that must each precede the other', () => {
     const text = `
       0 invoke write 1
@@ -223,7 +252,13 @@ describe('lists', () => {
       0 ok append "a"
       1 invoke read
       1 ok read []`;
-    expect(reason(unseen)[0]).toBe('inverted');
+    expect(reason(unseen)).toEqual([
+      'inverted',
+      'read by process 1 returned []. However, append "a" by process 0, which inserted the missing element "a", completed 0.001 ms before it began.',
+    ]);
+    const seenBefore =
+      '0 invoke append "a"\n1 invoke read\n1 ok read ["a"]\n1 invoke read\n1 ok read []';
+    expect(reason(seenBefore)[1]).toContain('which observed the missing element "a", completed');
     const twice = `
       0 invoke append "a"
       0 ok append "a" result=1

@@ -133,14 +133,16 @@ export function observedValue(call: Call): Value {
   return (values === undefined ? end?.value : values[0]) ?? null;
 }
 
+/** Returns the value that the key held right after the operation. */
+function valueAfter(call: Call): Value {
+  if (isObservation(call)) return observedValue(call);
+  const [, stored = call.invoke.value] = replacedValues(call) ?? [];
+  return stored;
+}
+
 function explainInverted(before: Call, after: Call, links: readonly Call[]): string {
-  if (actsAsRead(before)) {
-    const laterClause =
-      !actsAsRead(after) && valueId(replacedValues(after)?.[0]) === valueId(observedValue(before))
-        ? 'which replaced that value'
-        : `which ${describeOutcome(after)} and must therefore come later`;
-    return `${describeCall(before)} ${describeOutcome(before)}. However, ${describeCall(after)}, ${laterClause}, completed ${formatGap(after, before)}before it began.`;
-  }
+  if (actsAsRead(before))
+    return `${describeCall(before)} ${describeOutcome(before)}. However, ${describeCall(after)}, ${explainLater(before, after, links)}, completed ${formatGap(after, before)}before it began.`;
   const timingClause = `did not begin until ${formatMoment(before.invoke)}, after the ${after.invoke.f} had completed at ${formatMoment(after.end as HistoryEvent)}`;
   const chain =
     links.length === 0
@@ -152,6 +154,78 @@ function explainInverted(before: Call, after: Call, links: readonly Call[]): str
   if (!isZeroKept && writes(before, observedValue(after)))
     return `${describeCall(after)} ${describeOutcome(after)}. However, ${describeCall(before)}, the only operation that produces that value, ${timingClause}.`;
   return `${describeCall(after)} ${describeOutcome(after)}. The values imply that ${describeCall(before)}${chain} came first, but that operation ${timingClause}.`;
+}
+
+/** Returns a relative clause that says why the values place `later` after `read`. */
+function explainLater(read: Call, later: Call, links: readonly Call[]): string {
+  const seen = observedValue(read);
+  if (!actsAsRead(later) && valueId(replacedValues(later)?.[0]) === valueId(seen))
+    return 'which replaced that value';
+  const isInsertion = ['add', 'append'].includes(later.invoke.f);
+  if (Array.isArray(seen) && (isInsertion || later.invoke.f === 'read')) {
+    const present = ValueIndex.of(seen);
+    const elements = isInsertion ? [later.invoke.value] : returnedList(later);
+    const missing = elements.find((element) => !present.has(element));
+    if (missing !== undefined)
+      return `which ${isInsertion ? 'inserted' : 'observed'} the missing element ${formatValue(missing)}`;
+  }
+  const chain = findChain(seen, observedValue(later), links);
+  if (chain.length > 0)
+    return `which found the newer value ${formatValue(observedValue(later))} (via ${listUpdates(chain)})`;
+  return describeOutcome(later) === ACKNOWLEDGED
+    ? 'whose effect that result lacks'
+    : `which ${describeOutcome(later)} and must therefore come later`;
+}
+
+/**
+ * Returns the read-modify-writes among `updates` that lead from one value to the other, or none if they do not. Without
+ * `from`, the chain is as long as possible.
+ */
+function findChain(from: Value | undefined, to: Value, updates: readonly Call[]): Call[] {
+  const writers = new Map(
+    updates
+      .filter((call) => !actsAsRead(call))
+      .map((call) => [valueId(replacedValues(call)?.[1]), call]),
+  );
+  const chain: Call[] = [];
+  for (let value = to; valueId(value) !== valueId(from);) {
+    const writer = writers.get(valueId(value));
+    if (writer === undefined) return from === undefined ? chain.toReversed() : [];
+    writers.delete(valueId(value));
+    chain.push(writer);
+    value = observedValue(writer);
+  }
+  return chain.toReversed();
+}
+
+const MAX_LISTED_UPDATES = 3;
+
+function listUpdates(updates: readonly Call[]): string {
+  const names = updates.slice(0, MAX_LISTED_UPDATES).map(describeCall);
+  const omitted = updates.length - names.length;
+  return joinList(omitted > 0 ? [...names, `${omitted} more`] : names);
+}
+
+/**
+ * Explains why `intervening` has no place in a chain of updates that `early` precedes and `late` follows. The error is
+ * already in these updates, although `late` may reveal it much later.
+ */
+function explainChain(
+  intervening: Call,
+  chain: readonly Call[],
+  early: Call | undefined,
+  late: Call,
+): string {
+  const from = formatValue(observedValue(chain[0] as Call));
+  const to = formatValue(observedValue(late));
+  const subject = isObservation(intervening)
+    ? `${describeCall(intervening)}, which ${describeOutcome(intervening)},`
+    : describeCall(intervening);
+  const reason =
+    early === undefined
+      ? 'which it had held from the start'
+      : `because ${describeCall(early)} completed before it began`;
+  return `${subject} cannot be ordered relative to ${listUpdates(chain)}, which changed the value from ${from} to ${to}. If it came first, the key no longer held ${from}, ${reason}. If it came last, the key no longer held ${to}, but ${describeCall(late)} found that value, and began ${formatGap(intervening, late)}after it had completed.`;
 }
 
 function explainInterleaved(
@@ -166,6 +240,10 @@ function explainInterleaved(
     if (fresh.early === undefined || fresh.early !== fresh.late) continue;
     const staleRead = op(stale.late);
     const interveningCall = op(fresh.late);
+    const early = stale.early === undefined ? undefined : op(stale.early);
+    const from = early && valueAfter(early);
+    const chain = findChain(from, observedValue(staleRead), conflict.links.map(op));
+    if (chain.length > 0) return explainChain(interveningCall, chain, early, staleRead);
     const isRead = interveningCall.invoke.f === 'read';
     const interveningText = isRead
       ? `${describeCall(interveningCall)}, which ${describeOutcome(interveningCall)},`
@@ -189,7 +267,10 @@ function explainInterleaved(
   const { first, second } = conflict;
   const describeWriter = (row: number | undefined): string =>
     row === undefined ? 'the initial write' : describeCall(op(row));
-  return `${describeWriter(second.early)} completed before ${describeCall(op(first.late))} began, and ${describeWriter(first.early)} completed before ${describeCall(op(second.late))} began: each of the two values would have to be overwritten before the other was written.`;
+  const links = conflict.links.map(op).filter((call) => replacedValues(call) !== undefined);
+  const linksSentence =
+    links.length === 0 ? '' : ` These values are linked by ${listUpdates(links)}.`;
+  return `${describeWriter(second.early)} completed before ${describeCall(op(first.late))} began, and ${describeWriter(first.early)} completed before ${describeCall(op(second.late))} began: each of the two values would have to be overwritten before the other was written.${linksSentence}`;
 }
 
 function explainForked(x: Call, y: Call): string {
@@ -255,6 +336,8 @@ export function describeOperation({ invoke: { f, value } }: Call): string {
   return `${f} ${formatValue(value)}`;
 }
 
+const ACKNOWLEDGED = 'was acknowledged';
+
 /** Describes an operation's outcome, such as `returned 4` or `found 7 instead`. */
 export function describeOutcome(call: Call): string {
   const { invoke, end } = call;
@@ -267,7 +350,7 @@ export function describeOutcome(call: Call): string {
   if (['read', 'get', 'dequeue', 'pop', 'txn'].includes(invoke.f))
     return `returned ${formatValue(end?.value ?? null)}`;
   if (end?.result !== undefined) return `returned ${formatValue(end.result)}`;
-  return 'was acknowledged';
+  return ACKNOWLEDGED;
 }
 
 const MAX_OBJECT_LENGTH = 120;

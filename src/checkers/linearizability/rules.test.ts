@@ -77,7 +77,11 @@ test.each([
     '0 invoke add 1\n1 invoke add 2\n2 invoke read\n2 ok read [1]\n2 invoke read\n2 ok read [2]',
     'observed 1 but not 2',
   ],
-  ['set', '0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read []', 'must therefore come later'],
+  [
+    'set',
+    '0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read []',
+    'inserted the missing element 1',
+  ],
   ['set', '1 invoke read\n1 ok read [7]', 'was never written'],
   [
     'mutex',
