@@ -76,7 +76,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     args: ['--target', 'zookeeper'],
     budget: '20m',
     bugs: [/^(?:diverge|nonlinearizable)/],
-    others: /^crash: exited with code 1$/,
+    others: /^crash: exited with code 1\b/,
     endsEarly: true,
   },
 };

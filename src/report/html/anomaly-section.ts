@@ -6,6 +6,7 @@ import { count, plural } from '../../base/format.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
 import type { RefutationCase } from '../../checkers/elle/explain-refutation.ts';
+import { interleaveSignatures } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checkers/walk-anomaly.ts';
 import { cycleFigure } from '../charts/cycle-figure.ts';
@@ -42,8 +43,9 @@ export function anomaliesSection(
   context: AnomalyContext,
 ): Html | undefined {
   if (anomalies.length === 0) return undefined;
-  const rest = anomalies.slice(MAX_DETAILED);
-  const detailed = anomalies.slice(0, MAX_DETAILED);
+  const ordered = interleaveSignatures(anomalies);
+  const rest = ordered.slice(MAX_DETAILED);
+  const detailed = ordered.slice(0, MAX_DETAILED);
   return html`${detailed.some(isCycle) && HOW_TO_READ_CYCLES}
   ${detailed.map((anomaly) => renderAnomaly(anomaly, context, anomalies.length === 1))}
   ${

@@ -20,7 +20,7 @@ test.each([
   'log.c:3:9: runtime error: signed integer overflow',
   '2026-01-01 00:00:00.000 UTC [7] LOG:  server process (PID 9) was terminated by signal 11: Segmentation fault',
 ])('%s is a panic', async (line) => {
-  expect(await find(`started\n${line}\nnext`)).toEqual({
+  expect(await find(`started\n${line}\nnext`)).toMatchObject({
     node: 'n1',
     line: 2,
     excerpt: [line, 'next'],
@@ -35,6 +35,38 @@ test.each([
   'LOG:  server process (PID 9) was terminated by signal 9: Killed',
 ])('%s is not a panic', async (line) => {
   expect(await find(line)).toBeUndefined();
+});
+
+const REDIS_BANNER = '=== REDIS BUG REPORT START: Cut & paste starting from here ===';
+
+test.each([
+  [
+    `${REDIS_BANNER}\n${'7:M # client->argv[0] = "x"\n'.repeat(9)}7:M # ==> db.c:53 'a == b' is not true\nserver(check+0x1f)[0x5a]`,
+    "db.c 'a == b' is not true",
+  ],
+  [
+    `${REDIS_BANNER}\n7:M # crashed by signal: 6\nlibc.so.6(+0x3c)[0x7f]\nlibc.so.6(abort+0xd3)[0x7f]\nserver(apply+0x2a)[0x5a]`,
+    'apply',
+  ],
+  [
+    'panic: runtime error: index out of range\n\ngoroutine 1 [running]:\npanic({0x4a, 0x5b})\n\t/go/panic.go:8 +0x2\nmain.(*Log).term(0xc0, {0x1, 0x2})',
+    'main.(*Log).term',
+  ],
+  ['WARNING: DATA RACE\nWrite at 0x00c0 by goroutine 7:\n  main.apply()', 'main.apply'],
+  ["thread 'main' panicked at src/main.rs:2:5:\nthe term went back", 'the term went back'],
+  [
+    '# A fatal error has been detected by the Java Runtime Environment:\n#\n# Problematic frame:\n# C  [libdb.so+0x12]  flush+0x3',
+    '[libdb.so]  flush',
+  ],
+  ['java.lang.AssertionError\n\tat store.Log.append(Log.java:3)', 'store.Log.append'],
+  ["terminate called after throwing an instance of 'E'\n  what():  no entry", 'no entry'],
+  [
+    '==7==ERROR: AddressSanitizer: heap-use-after-free\n    #0 0x4f in __asan_memcpy\n    #1 0x5a in append log.c:3',
+    'append',
+  ],
+  ['panic: the term went back\n\ngoroutine 1 [running]:\nmain.fail()', undefined],
+])('finds the message or the first frame (%#)', async (log, detail) => {
+  expect((await find(log))?.detail).toBe(detail);
 });
 
 test('an injected disk error explains only the panic that names it', async () => {

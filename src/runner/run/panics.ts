@@ -1,5 +1,7 @@
 /** Finds panics, failed assertions and sanitizer reports in the log of a node. */
+import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { findPanicDetail } from './panic-detail.ts';
 
 export interface Panic {
   /** Whether the line only explains a crash, whose signature remains its exit status. */
@@ -9,6 +11,8 @@ export interface Panic {
   readonly line: number;
   /** The matching log line and the next few, which hold the message or the top of the stack trace. */
   readonly excerpt: readonly string[];
+  /** The message or the first frame, if the matching line is the same for different bugs. */
+  readonly detail?: string;
 }
 
 /**
@@ -54,6 +58,8 @@ export const FATAL_PATTERNS: readonly RegExp[] = [
 ];
 
 const EXCERPT_LINES = 5;
+/** Redis lists the arguments of the current command before a failed assertion. */
+const REPORT_LINES = 100;
 /** A server may log a disk error this many lines before it panics because of it. */
 const CAUSE_LINES = 20;
 const MAX_LINE_LENGTH = 400;
@@ -70,23 +76,25 @@ export async function findPanic(
   hadDiskError: boolean,
 ): Promise<Panic | undefined> {
   let diskErrorLine = -Infinity;
-  const isUnexpected = (panic: Panic | undefined): boolean =>
-    panic !== undefined && diskErrorLine < panic.line - CAUSE_LINES;
-  let currentPanic: (Panic & { readonly excerpt: string[] }) | undefined;
+  let start = 0;
+  let report: string[] = [];
   let line = 0;
+  const isExpected = (): boolean => diskErrorLine >= start - CAUSE_LINES;
   for await (const text of lines) {
     line += 1;
-    if (hadDiskError && DISK_ERROR.test(text)) diskErrorLine = line;
-    if (currentPanic === undefined && patterns.some((pattern) => text.search(pattern) >= 0))
-      currentPanic = { node, line, excerpt: [] };
-    if (
-      currentPanic === undefined ||
-      currentPanic.excerpt.push(text.slice(0, MAX_LINE_LENGTH)) < EXCERPT_LINES
-    )
-      continue;
-    if (isUnexpected(currentPanic)) return currentPanic;
-    currentPanic = undefined;
-    diskErrorLine = -Infinity;
+    if (hadDiskError && report.length < EXCERPT_LINES && DISK_ERROR.test(text))
+      diskErrorLine = line;
+    if (report.length === 0) {
+      if (!patterns.some((pattern) => text.search(pattern) >= 0)) continue;
+      start = line;
+    }
+    if (report.push(text.slice(0, MAX_LINE_LENGTH)) === REPORT_LINES) break;
+    if (report.length === EXCERPT_LINES && isExpected()) {
+      report = [];
+      diskErrorLine = -Infinity;
+    }
   }
-  return isUnexpected(currentPanic) ? currentPanic : undefined;
+  if (report.length === 0 || isExpected()) return undefined;
+  const excerpt = report.slice(0, EXCERPT_LINES);
+  return { node, line: start, excerpt, ...given({ detail: findPanicDetail(report) }) };
 }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { getSignature, matchesSignature } from '../../checkers/signature.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import type { Crash, OnlineViolation } from './run-record.ts';
@@ -240,5 +241,27 @@ test('a rolling upgrade is unknown unless every step completed, even if missing 
   expect(decide({ ...done, nodes: ['n2'], error: 'n2 is not responding' })).toMatchObject({
     valid: 'unknown',
     why: expect.stringContaining('stopped at n2: n2 is not responding'),
+  });
+});
+
+test('crashes with the same banner get different signatures, which the banner still covers', () => {
+  const banner = '=== REDIS BUG REPORT START: Cut & paste starting from here ===';
+  const signatures = ["db.c 'a == b' is not true", 'apply'].map((detail) => {
+    const panics = [{ node: 'n2', line: 1, excerpt: [banner], detail }];
+    const verdict = decideRunVerdict(VALID, { ...quiet, crashes: [CRASH] }, { ...strict, panics });
+    return verdict.valid === false ? verdict.anomalies.map(getSignature).join() : '';
+  });
+  expect(signatures).toEqual(["crash: REDIS @ db.c 'a == b' is not true", 'crash: REDIS @ apply']);
+  const covers = (known: string): boolean[] =>
+    signatures.map((signature) => matchesSignature(known, signature));
+  expect(covers(`crash: ${banner}`)).toEqual([true, true]);
+  expect(covers('crash: REDIS @ apply')).toEqual([false, true]);
+});
+
+test('the signature of an uncaught Java exception names its root cause', () => {
+  const log = ['java.lang.RuntimeException: no start', 'Caused by: a.BadEpoch: 5 is old', '\tat a'];
+  const verdict = decideRunVerdict(VALID, { ...quiet, crashes: [{ ...CRASH, log }] }, strict);
+  expect(verdict).toMatchObject({
+    anomalies: [{ form: 'exited with code 1 @ a.BadEpoch: N is old' }],
   });
 });

@@ -5,7 +5,7 @@
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
 import { capitalize, duration, formatSeconds } from '../../base/format.ts';
-import { maskNumbers } from '../../checkers/signature.ts';
+import { formatCrash, maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Span } from '../plan/sim-conditions.ts';
@@ -166,20 +166,30 @@ function crashAnomaly(
   return {
     type: 'crash',
     form:
-      panic === undefined || panic.isFatalLine === true
-        ? form
-        : maskNumbers(panic.excerpt[0] ?? ''),
+      panic === undefined
+        ? formatCrash(form, signal === null ? findRootCause(log) : undefined)
+        : formatPanicForm(panic, panic.isFatalLine ? form : undefined),
     why: `${node} ${event}${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
   };
 }
 
+/** A Java server exits with the same code after any uncaught exception, which only the root cause tells apart. */
+function findRootCause(log: readonly string[]): string | undefined {
+  const [, cause] = /^Caused by: (.+)/.exec(findException(log) ?? '') ?? [];
+  return cause && maskNumbers(cause);
+}
+
 /** A stack trace follows the line that names an uncaught exception. */
-function quoteLog(log: readonly string[]): string {
-  const exception = log.findLast((line) =>
-    /^(?:Exception in thread |[\w.]*(?:Error|Exception|error)\b.*:)/.test(line),
+function findException(log: readonly string[]): string | undefined {
+  return log.findLast((line) =>
+    /^(?:Exception in thread |Caused by: |[\w.]*(?:Error|Exception|error)\b.*:)/.test(line),
   );
+}
+
+function quoteLog(log: readonly string[]): string {
+  const exception = findException(log);
   const last = log.at(-1) ?? '';
   if (exception !== undefined && exception !== last) return ` Its last error: ${exception}`;
   return last && ` The last line of its log: ${last}`;
@@ -189,15 +199,22 @@ function panicAnomaly(panic: Panic): Anomaly {
   const { node, line, excerpt } = panic;
   return {
     type: 'panic',
-    form: maskNumbers(excerpt[0] ?? ''),
+    form: formatPanicForm(panic),
     why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
     operations: [],
     detail: { node, line, log: excerpt },
   };
 }
 
-function panicText({ node, line, excerpt }: Panic): string {
-  return `Line ${line} of nodes/${node}.log reports a panic: ${excerpt[0]}`;
+function formatPanicForm(
+  { excerpt, detail }: Panic,
+  header: string = maskNumbers(excerpt[0] ?? ''),
+): string {
+  return formatCrash(header, detail && maskNumbers(detail));
+}
+
+function panicText({ node, line, excerpt, detail }: Panic): string {
+  return `Line ${line} of nodes/${node}.log reports a panic: ${formatCrash(excerpt[0] ?? '', detail)}`;
 }
 
 function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation): Anomaly {

@@ -1,5 +1,5 @@
 /** Decides which anomalies count as the same failure when a run is reduced. */
-import { getSignature, selectBySignature } from '../../checkers/signature.ts';
+import { getSignature, matchesSignature, selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 
 const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern)(?::|$)/;
@@ -28,7 +28,9 @@ export function selectAnomalies(
   anomalies: readonly Anomaly[],
   { symptom, signature }: SoughtFailure,
 ): Anomaly[] {
-  return selectBySignature(anomalies, signature).filter((each) => getSymptom(each) === symptom);
+  return selectBySignature(anomalies, signature).filter((each) =>
+    matchesSignature(symptom, getSymptom(each)),
+  );
 }
 
 /** Returns whether a type of anomaly, or a symptom, occurs without any client observing it. */
