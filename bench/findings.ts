@@ -17,7 +17,7 @@ import { gzipSync } from 'node:zlib';
 import { checkHistory } from '../src/checkers/check.ts';
 import { parseHistory } from '../src/history/read.ts';
 import { isProgram } from '../src/base/modules/is-program.ts';
-import type { Finding } from '../src/kv/bugs/finding.ts';
+import type { Finding } from '../src/search/findings/finding.ts';
 import { getFinding, FINDINGS, isReproduced } from '../src/kv/bugs/findings.ts';
 import type { Results } from '../src/runner/run/results.ts';
 

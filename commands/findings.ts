@@ -2,7 +2,7 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { shellQuote } from '../src/base/shell-quote.ts';
 import type { ReplayedScene } from '../src/kv/replay/replay-scene.ts';
-import type { FindingVerdict } from '../src/kv/bugs/finding.ts';
+import type { FindingVerdict } from '../src/search/findings/finding.ts';
 import type { NamedTrace } from '../src/kv/replay/named-trace.ts';
 import ExploreCommand from './explore.ts';
 import FuzzCommand from './fuzz.ts';

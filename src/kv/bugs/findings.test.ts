@@ -7,9 +7,9 @@ import { checkHistory } from '../../checkers/check.ts';
 import { parseHistory } from '../../history/read.ts';
 import { loadNemesis } from '../../runner/setup/user-modules.ts';
 import { findingArguments } from './finding-arguments.ts';
-import { getFinding, FINDINGS } from './findings.ts';
-import { PROTOCOL_FINDINGS } from './protocol-findings.ts';
-import logGap from './zookeeper-log-gap.ts';
+import { getFinding } from './findings.ts';
+import { SYSTEM_FINDINGS } from '../../search/findings/system-findings.ts';
+import logGap from '../../search/findings/zookeeper-log-gap.ts';
 
 const ANOMALIES: Readonly<Record<string, string>> = {
   'postgres-write-skew': 'G2-item',
@@ -17,8 +17,6 @@ const ANOMALIES: Readonly<Record<string, string>> = {
   'mariadb-lost-update': 'G-single-item',
   'galera-read-skew': 'G-single-item',
 };
-
-const SYSTEM_FINDINGS = FINDINGS.filter((finding) => !PROTOCOL_FINDINGS.includes(finding));
 
 test.each(SYSTEM_FINDINGS)('$name', ({ name, anomaly }) => {
   expect(anomalyTypes(`findings/${name}`)).toContain(

@@ -2,7 +2,7 @@
  * Published bugs in protocols and their implementations. They need no installation, because the built-in protocols
  * reproduce each one when a single rule is disabled.
  */
-import type { Finding } from './finding.ts';
+import type { Finding } from '../../search/findings/finding.ts';
 
 /** Builds a finding from a named trace: `run` follows the published rule and `holds` follows the corrected one. */
 const traceFinding = (trace: string): Pick<Finding, 'by' | 'run' | 'holds'> => ({

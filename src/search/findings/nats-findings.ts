@@ -2,7 +2,7 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../base/shell-quote.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, LOSSES, POWER_LOSSES } from './finding.ts';
 
 /** Debian 12's version lacks `sync_interval`. docs/reference/targets.md explains how to unpack 2.10.27 at this path. */
 const LOG_FLAGS = '--target nats --bin /opt/nats-2.10/usr/sbin/nats-server --workload log';
@@ -28,6 +28,7 @@ export const NATS_FINDINGS: readonly Finding[] = [
     seen: 'two compare-and-sets from the same value both succeed in a replicated bucket, without any fault',
     status: 'bug',
     anomaly: 'nonlinearizable-updates',
+    scope: { systems: ['nats'], anomalies: ['nonlinearizable-updates'], fixedIn: ['2.9.21'] },
     source: 'https://github.com/nats-io/nats-server/issues/4320',
     run: CAS_FLAGS,
     holds: `${CAS_FLAGS} --nodes 1`,
@@ -41,6 +42,12 @@ export const NATS_FINDINGS: readonly Finding[] = [
     seen: 'acknowledged messages are lost when all nodes lose power; with sync_interval: always none is',
     status: 'documented trade-off',
     anomaly: 'lost',
+    scope: {
+      systems: ['nats'],
+      anomalies: LOSSES,
+      modes: ['leader', 'direct'],
+      faults: POWER_LOSSES,
+    },
     source: 'https://github.com/nats-io/nats-server/issues/7564',
     run: `${LOG_FLAGS} ${POWER_FLAGS}`,
     holds: `${LOG_FLAGS} --mode sync ${POWER_FLAGS}`,
@@ -53,6 +60,7 @@ export const NATS_FINDINGS: readonly Finding[] = [
     seen: 'after bit flips in the message blocks of one node, that node serves the stream without dozens of acknowledged messages; a kill alone loses none',
     status: 'bug',
     anomaly: 'lost',
+    scope: { systems: ['nats'], anomalies: LOSSES, faults: ['corrupt'] },
     source: 'https://github.com/nats-io/nats-server/issues/7549',
     run: `${LOG_FLAGS} ${DAMAGE_FLAGS} --nemesis ${shellQuote(DAMAGE_NEMESIS)}`,
     holds: `${LOG_FLAGS} ${DAMAGE_FLAGS} --nemesis kill:one`,

@@ -1,0 +1,61 @@
+/** A published anomaly and the runs that reproduce it. */
+export interface Finding {
+  readonly name: string;
+  /** The system and version that were tested. */
+  readonly system: string;
+  /** The guarantee that the system gives, or that users may assume it gives. */
+  readonly promise: string;
+  readonly seen: string;
+  /** Whether the behaviour breaks the vendor's promise. It is omitted where the vendor's position is unclear. */
+  readonly status?: 'bug' | 'documented trade-off';
+  /** The anomaly type that confirms the finding. By default, any type does. */
+  readonly anomaly?: string;
+  /** The failures that resemble this one. The findings of protocols have no scope. */
+  readonly scope?: FindingScope;
+  readonly source: string;
+  /**
+   * The hermes subcommand that reproduces the finding, with `run` or `holds` as its arguments. The default is `fuzz`.
+   */
+  readonly by?: 'replay' | 'explore';
+  readonly run: string;
+  readonly holds: string;
+  /** How often the finding was reproduced with seeds 1, 2, … on three nodes and two cores, if that was measured. */
+  readonly found?: string;
+}
+
+/** The conditions under which a run can show a finding. An omitted condition holds for every run. */
+export interface FindingScope {
+  /** The names of the targets. */
+  readonly systems: readonly string[];
+  /** The types of the anomalies. */
+  readonly anomalies: readonly string[];
+  /** The first release with the fix in each branch, in ascending order. Later branches have it too. */
+  readonly fixedIn?: readonly string[];
+  /** The modes. A plan does not name a default mode that promises linearizability, so that one is called `default`. */
+  readonly modes?: readonly string[];
+  readonly workloads?: readonly string[];
+  /** The kinds of faults, of which the run must have one. */
+  readonly faults?: readonly string[];
+  /** A part of the server's arguments, in which hyphens stand for underscores too. */
+  readonly setting?: string;
+}
+
+/** The anomalies as which the workloads observe the loss of an acknowledged write. */
+export const LOSSES: readonly string[] = [
+  'nonlinearizable',
+  'nonlinearizable-updates',
+  'lost',
+  'divergent',
+];
+
+/** The kinds of faults that usually cause a failover. */
+export const OUTAGES: readonly string[] = ['partition', 'pause', 'kill', 'restart', 'power'];
+
+/** The kinds of faults that discard data that a node has not synced. */
+export const POWER_LOSSES: readonly string[] = ['power', 'disk'];
+
+/** The part of a verdict that `fuzz`, `replay` and `explore` have in common. */
+export interface FindingVerdict {
+  readonly valid: boolean | 'unknown';
+  readonly anomalies?: readonly { readonly type: string }[];
+}

@@ -1,0 +1,43 @@
+/** Selects the findings that a failure resembles. A resemblance is only a hint, so it never affects a verdict. */
+import type { Anomaly } from '../../checkers/verdict.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { Finding, FindingScope } from './finding.ts';
+import { SYSTEM_FINDINGS } from './system-findings.ts';
+
+export function listResemblingFindings(
+  plan: Plan,
+  anomalies: readonly Pick<Anomaly, 'type'>[],
+): Finding[] {
+  return SYSTEM_FINDINGS.filter(
+    ({ scope }) =>
+      scope !== undefined &&
+      isInScope(plan, scope) &&
+      anomalies.some(({ type }) => scope.anomalies.includes(type)),
+  );
+}
+
+export function hasFindings({ system }: Plan): boolean {
+  return SYSTEM_FINDINGS.some(({ scope }) => scope?.systems.includes(system));
+}
+
+/** Returns the nearest release that has the fix, or undefined if `version` already has it. */
+export function findFix(fixedIn: readonly string[], version = ''): string | undefined {
+  const toBranch = (release: string): string => release.split('.').slice(0, 2).join('.');
+  const own = fixedIn.filter((release) => toBranch(release) === toBranch(version));
+  return (own.length > 0 ? own : fixedIn).find(
+    (release) => version.localeCompare(release, 'en', { numeric: true }) < 0,
+  );
+}
+
+function isInScope(plan: Plan, scope: FindingScope): boolean {
+  const { system, build, mode, workload, args = [] } = plan;
+  const { systems, fixedIn, modes, workloads, faults, setting = '' } = scope;
+  return (
+    systems.includes(system) &&
+    (fixedIn === undefined || findFix(fixedIn, build?.version) !== undefined) &&
+    (modes === undefined || modes.includes(mode?.name ?? 'default')) &&
+    (workloads === undefined || workloads.includes(workload.name)) &&
+    (faults === undefined || plan.faults.some(({ kind }) => faults.includes(kind))) &&
+    args.join(' ').replaceAll('_', '-').includes(setting)
+  );
+}
