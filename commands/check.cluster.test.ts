@@ -1,6 +1,6 @@
 /** Runs `hermes check` as a process to test its exit codes and output streams. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -65,6 +65,22 @@ test.each([
   expect([whole?.code, alone?.code]).toEqual([ofRun, ofHistory]);
   expect(whole?.stdout.includes('results.json')).toBe(ofRun !== ofHistory);
   expect(alone?.stdout.includes('the run was')).toBe(ofRun !== ofHistory);
+});
+
+test("prints a run's caveat and the finding that it resembles below the verdict", async () => {
+  const run = mkdtempSync(join(dir, 'run-'));
+  copyFileSync(INVALID, join(run, 'history.jsonl'));
+  const flags = ['--target', 'redis', '--nemesis', 'kill', '--bin', process.execPath];
+  const planned = await start(['fuzz', ...flags, '--print-plan', '--json']).ended;
+  writeFileSync(join(run, 'plan.json'), planned.stdout);
+  const { code, stdout } = await check(run);
+  expect(code).toBe(1);
+  expect(stdout.split('\n').slice(0, 10).join(' ').replaceAll(/ +/g, ' ')).toMatch(
+    /^✘ invalid .* caveat This is probably not a bug: .* --mode no-failover, .* resembles redis-lost-writes/,
+  );
+  expect(readFileSync(join(run, 'history.check.html'), 'utf8')).toMatch(
+    /<\/h1>\s*<dl>\s*<dt>caveat[^]*<a href="https:\/\/aphyr\.com/,
+  );
 });
 
 test('exits with 254 for a user error, and prints the cause and the fix', async () => {

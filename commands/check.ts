@@ -184,7 +184,7 @@ export default class CheckCommand extends HermesCommand {
     const { parseMemoryMb } = await import('../src/report/memory-flag.ts');
     const { checkArguments, isFileReport, displayPath } =
       await import('../src/checkers/analyze/check-argument.ts');
-    const { combineDocuments, reportText, countVerdicts } =
+    const { combineDocuments, readFailureContext, reportText, countVerdicts } =
       await import('../src/report/check-report.ts');
     const { checkProgress } = await import('../src/report/check-progress.ts');
     const { isUnreadFileOnStdin } = await import('../src/history/spool.ts');
@@ -240,7 +240,12 @@ export default class CheckCommand extends HermesCommand {
       this.log(
         flags['verdict-only'] || isBrief
           ? labeledLine
-          : reportText(report, color, this.verbosity === 'verbose'),
+          : reportText(
+              report,
+              color,
+              this.verbosity === 'verbose',
+              await readFailureContext(report),
+            ),
       );
       if (histories.length > 1 && !flags['verdict-only'] && !isBrief) this.log('');
     }

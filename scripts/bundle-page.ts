@@ -23,6 +23,7 @@ const SUBSTITUTES: Readonly<Record<string, string>> = {
   [`${root}src/history/maelstrom-run.ts`]: substitutePath('maelstrom-run'),
   [`${root}src/history/import/tools/etcd-report.ts`]: substitutePath('etcd-report'),
   [`${root}src/report/columns.ts`]: substitutePath('columns'),
+  [`${root}src/report/failure-context.ts`]: substitutePath('failure-context'),
   [`${root}src/checkers/analyze/node-logs.ts`]: substitutePath('node-logs'),
   [`${root}src/checkers/analyze/user-modules.ts`]: substitutePath('user-modules'),
 };

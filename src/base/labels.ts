@@ -19,7 +19,7 @@ const HEADLINE = {
 const VERDICT = {
   'also refuted': 'The stronger consistency models that the anomalies violate as well.',
   always: 'The result of an assertion that must hold for every observation.',
-  and: 'The number of further anomalies, which only --json lists.',
+  and: 'The number of further anomalies, which only --json lists, and of each signature that is not shown.',
   anomaly: 'The form of a nonlinearizable history, such as a stale read or a lost write.',
   assertions: "How many of a suite's assertions held, were violated or were not reached.",
   caveat:
@@ -29,7 +29,7 @@ const VERDICT = {
   decided: 'How many keys the checker decided before it reached a limit.',
   eventually: 'The result of an assertion that must hold for the last observation of each key.',
   'faults near':
-    'Up to three faults that were active at about the time of the anomaly. They need not be its cause.',
+    'Up to three faults near the update that was lost or missed, or near the wrong response. They need not be its cause.',
   'not proved':
     'A requested consistency model that was neither violated nor proved, with the reason.',
   'not reached': 'The assertions and commands of a suite that were never executed.',
@@ -37,6 +37,8 @@ const VERDICT = {
     'The requested consistency models, or the strongest ones, that no anomaly violates.',
   property: 'The result and the metrics of a property checker, such as set or bank.',
   refuted: 'The requested consistency models that the anomalies violate.',
+  resembles:
+    'The entries of hermes findings for this system, version and type of anomaly, with their sources. The cause may still be another.',
   'self-check':
     'How many violations that hermes injected into copies of the history the checker detected.',
   sometimes: 'The result of an assertion that must hold for at least one observation.',
@@ -130,7 +132,7 @@ const NEXT = {
   // oxlint-disable-next-line unicorn/no-thenable -- Only a function would make the object a thenable.
   then: 'The commands that inject faults into the new cluster and stop it.',
   try: 'A command or a flag to try next, for example a higher limit if the check reached one.',
-  'try next': 'A command that a new user could run next.',
+  'try next': 'A command or a step to try next.',
 };
 
 /** The labels of `hermes check`. */

@@ -8,6 +8,7 @@ import {
   type FileFailure,
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
+import type { Plan } from '../runner/plan/plan.ts';
 import type { Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
@@ -59,10 +60,21 @@ export function countVerdicts(reports: readonly (FileReport | FileFailure)[]): s
   return `${plural(reports.length, 'history', 'histories')}: ${parts.join(', ')}`;
 }
 
+/** Returns the caveat and the resembling findings of an invalid run. Other checks do not load the findings. */
+export async function readFailureContext({ located, checked }: FileReport): Promise<Line[]> {
+  const { verdict } = checked;
+  if (located.run === undefined || verdict.valid !== false) return [];
+  const { readDocument } = await import('../runner/run/read-run.ts');
+  const { describeFailureContext } = await import('./failure-context.ts');
+  const plan = await readDocument<Plan>(located.run.plan);
+  return plan?.format === 'hermes-plan/1' ? describeFailureContext(plan, verdict.anomalies) : [];
+}
+
 export function reportText(
   { located, checked, document, tryLine, page, drawings }: FileReport,
   color: boolean,
   verbose = false,
+  context: readonly Line[] = [],
 ): string {
   const { verdict, shown, outcomes } = checked;
   const extraLines: Line[] = document.notes.map((note): Line => ['note', note]);
@@ -81,5 +93,5 @@ export function reportText(
   extraLines.push(['file', located.pipe ?? displayPath(located.history)]);
   if (page !== undefined) extraLines.push(['report', displayPath(page)]);
   if (drawings !== undefined) extraLines.push(['charts', `${displayPath(drawings)}/`]);
-  return verdictText({ verdict, history: shown, more: extraLines, color, verbose });
+  return verdictText({ verdict, history: shown, context, more: extraLines, color, verbose });
 }

@@ -1,10 +1,14 @@
 /** Finds the faults that were active around an anomaly. */
+import type { Interval } from '../base/interval-index.ts';
+import { type Call, isOk } from '../checkers/calls.ts';
+import { isRead } from '../checkers/linearizable-updates.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { type FaultInterval, listFaultIntervals } from '../history/fault-intervals.ts';
 import { asFaults } from '../history/jepsen-faults.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
+import { findStandingFaults } from '../nemesis/standing-faults.ts';
 
 /** A fault is reported with an anomaly if it was active during its evidence, or within this many nanoseconds of it. */
 const NEAR_NS = 500e6;
@@ -12,16 +16,42 @@ const NEAR_NS = 500e6;
 const SAME_NODE_FACTOR = 20;
 const MAX_FAULTS = 3;
 
+/** The period in which an anomaly probably arose. */
+interface Onset extends Interval {
+  /** Whether data was lost. Any later response then reveals it, so the time of that response means nothing. */
+  readonly isLoss: boolean;
+}
+
+/** Describes the faults near an anomaly. `evidence` holds the operations that it cites, in invocation order. */
+export function faultsNearAnomaly(
+  history: History,
+  anomaly: Anomaly,
+  evidence: readonly Call[],
+): string[] {
+  if (anomaly.type === 'divergent') {
+    // The replicas differ in the value of the last update.
+    const update = history.events.findLast(
+      (event) => event.key === anomaly.key && event.type === 'ok' && !isRead(event),
+    );
+    return update === undefined ? [] : faultsNear(history, [update.time], update);
+  }
+  const times = evidence.flatMap(({ invoke, end = invoke }) => [invoke.time, end.time]);
+  const culprit = evidence.find(({ invoke }) => invoke.index === anomaly.operations.at(-1));
+  if (culprit === undefined) return faultsNear(history, times);
+  const response = { ...culprit.invoke, ...culprit.end };
+  return faultsNear(history, times, response, findOnset(history, anomaly, evidence, culprit));
+}
+
 /**
- * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). They are ranked by their
- * distance from the wrong `response`, and those that started after it come last. If an element was lost, they are ranked
- * by their distance from `lastSeenNs` instead, and those that were healed before it come last.
+ * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). The wrong `response` may come long
+ * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. Standing
+ * faults are near everything, and come last.
  */
 export function faultsNear(
   history: History,
   times: readonly number[],
   response?: Pick<HistoryEvent, 'time' | 'node'>,
-  lastSeenNs?: number,
+  onset?: Onset,
 ): string[] {
   // Without timestamps, the distance between a fault and an operation is unknown.
   if (times.every((time) => time === 0)) return [];
@@ -33,43 +63,78 @@ export function faultsNear(
   const isNear = (span: FaultInterval): boolean =>
     span.fromNs <= lastNs + NEAR_NS &&
     (span.healedNs ?? Infinity) >= firstNs - NEAR_NS * factor(span);
-  const distance = (span: FaultInterval): number =>
-    span.fromNs > time
-      ? Number.MAX_VALUE
-      : (NEAR_NS + Math.max(0, time - (span.healedNs ?? time))) / factor(span);
-  const distanceFromLoss = ({ fromNs, healedNs }: FaultInterval, seenNs: number): number =>
-    (healedNs ?? Infinity) < seenNs - NEAR_NS ? Number.MAX_VALUE : Math.max(0, fromNs - seenNs);
-  const rank = (span: FaultInterval): number =>
-    lastSeenNs === undefined ? distance(span) : distanceFromLoss(span, lastSeenNs);
   const nemesis = asFaults(history.nemesis);
+  const spans = listFaultIntervals(nemesis);
+  const standing = findStanding(spans);
+  const near = spans.filter(isNear);
+  const candidates = near.filter((span) => span.fromNs <= time && !standing.has(span));
+  const byResponse = sortBy(
+    candidates,
+    (span) => (NEAR_NS + measureGap(span, { fromNs: time, toNs: time })) / factor(span),
+  );
+  const byOnset = onset ? sortByOnset(candidates, onset) : byResponse;
+  const alternating = byOnset.flatMap((span, i) => [span, byResponse[i] as FaultInterval]);
+  const later = near.filter((span) => !standing.has(span));
+  const ranked = new Set([...(onset?.isLoss ? byOnset : alternating), ...later, ...near]);
   const nodes = listNodes({ ...history, nemesis });
-  return listFaultIntervals(nemesis)
-    .filter(isNear)
-    .toSorted((x, y) => rank(x) - rank(y))
-    .slice(0, MAX_FAULTS)
-    .map((span) => describeSpan(span, nodes));
+  return [...ranked].slice(0, MAX_FAULTS).map((span) => describeSpan(span, nodes));
 }
 
-/**
- * Returns the time at which a lost element was last known to exist: its last read on the node that lacks it, or else its
- * acknowledgment. The response that proves the loss may be a final read, which comes long after the cause.
- */
-export function findLastSeenNs(
+function findStanding(spans: readonly FaultInterval[]): Set<FaultInterval> {
+  const closed = spans.map((span) => ({ ...span, toNs: span.toNs ?? Infinity, span }));
+  return new Set(Array.from(findStandingFaults(closed), ({ span }) => span));
+}
+
+/** A fault that was healed well before the data was last seen is unlikely to have caused its loss. */
+function sortByOnset(spans: readonly FaultInterval[], onset: Onset): FaultInterval[] {
+  const isTooEarly = ({ healedNs }: FaultInterval): boolean =>
+    onset.isLoss && (healedNs ?? Infinity) < onset.fromNs - NEAR_NS;
+  const byGap = sortBy(spans, (span) => measureGap(span, onset));
+  return sortBy(byGap, (span) => Number(isTooEarly(span)));
+}
+
+function sortBy<T>(items: readonly T[], rank: (item: T) => number): T[] {
+  return items.toSorted((x, y) => rank(x) - rank(y));
+}
+
+/** Returns the time between a fault and a period, or 0 if they overlap. */
+function measureGap({ fromNs, healedNs }: FaultInterval, period: Interval): number {
+  return Math.max(0, fromNs - period.toNs, period.fromNs - (healedNs ?? Infinity));
+}
+
+/** Returns the time at which lost data was last seen, or else the period of the last operation that the culprit missed. */
+function findOnset(
+  history: History,
+  anomaly: Anomaly,
+  evidence: readonly Call[],
+  culprit: Call,
+): Onset | undefined {
+  const seenNs =
+    anomaly.type === 'lost'
+      ? findLastSeenNs(history, anomaly, evidence[0] as Call, culprit)
+      : anomaly.detail?.['lastSeenNs'];
+  if (typeof seenNs === 'number') return { fromNs: seenNs, toNs: seenNs, isLoss: true };
+  const earlier = evidence.filter((call) => isOk(call) && call.ret < culprit.call);
+  const missed = sortBy(earlier, ({ ret }) => ret).at(-1);
+  return missed?.end && { fromNs: missed.invoke.time, toNs: missed.end.time, isLoss: false };
+}
+
+/** Returns the time of a lost element's last read on the node that lacks it, or else that of its acknowledgment. */
+function findLastSeenNs(
   { events }: History,
-  { type, key, detail }: Anomaly,
-  known: HistoryEvent | undefined,
-  response: HistoryEvent | undefined,
+  { key, detail }: Anomaly,
+  known: Call,
+  culprit: Call,
 ): number | undefined {
-  if (type !== 'lost' || known === undefined || response === undefined) return undefined;
   const lastRead = events.findLast(
     (event) =>
       event.type === 'ok' &&
       event.key === key &&
-      event.node === response.node &&
+      event.node === culprit.invoke.node &&
       Array.isArray(event.value) &&
       event.value.includes(detail?.['element']),
   );
-  return Math.max(known.time, lastRead?.time ?? 0);
+  return known.end && Math.max(known.end.time, lastRead?.time ?? 0);
 }
 
 function listNodes({ header, nemesis }: History): readonly NodeName[] {

@@ -10,6 +10,7 @@ import { describePlacement } from '../cluster/regions/regions.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
 import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
+import { describeFailureContext } from './failure-context.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, labelled, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
@@ -32,12 +33,13 @@ export function formatRunLine({ verdict, results }: FuzzResult): string {
 }
 
 export function formatRun(
-  { verdict, history, results }: Pick<FuzzResult, 'verdict' | 'history' | 'results'>,
+  { plan, verdict, history, results }: Omit<FuzzResult, 'directory'>,
   options: SummaryOptions = {},
 ): string {
   return verdictText({
     verdict,
     history,
+    context: verdict.valid === false ? describeFailureContext(plan, verdict.anomalies) : [],
     more: runLines(results, options),
     color: wantsColor(process.stdout, process.env),
     verbose: options.verbose === true,
@@ -57,7 +59,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     (each) => verbose || !results.isTest || !DATABASE_FAULTS.includes(each),
   );
   return withText([
-    ['caveat', results.caveat],
+    ['caveat', results.valid === false ? undefined : results.caveat],
     ...logRows(results),
     ['tested', describeTest(results)],
     ['settings', describeKnobs(results)],

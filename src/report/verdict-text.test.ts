@@ -162,7 +162,8 @@ describe('a failure', () => {
           a
           b
 
-        and          1 more anomaly (--json lists them all)
+        and          1 more anomaly (--json lists them all), including:
+                     1 × G1a
         help         hermes help divergent · hermes help crash · hermes help G1a"
     `);
     expect(verdictLine(verdict)).toBe(
@@ -224,6 +225,23 @@ test('no line is wider than 80 columns, and colour does not change the text', ()
   for (const line of plain.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
 });
 
+test('shows a crash before further anomalies, and counts the signatures that it does not show', () => {
+  const anomaly = (type: string, form: string) => ({ type, form, why: form, operations: [] });
+  const [stale, lost] = ['stale read', 'lost write'].map((form) =>
+    anomaly('nonlinearizable', form),
+  );
+  const anomalies = [stale, stale, lost, lost, anomaly('crash', 'exited with code 1')];
+  const verdict = { valid: false, anomalies, checker: '', operations: 9, keys: 4 } as Verdict;
+  const text = verdictText({ verdict, history: parseTestHistory('') });
+  expect(text.match(/^ {2}(?:stale|lost|exited).*/gm)).toEqual([
+    '  stale read',
+    '  exited with code 1',
+  ]);
+  expect(text).toMatch(
+    /3 more anomalies .*including:\n +2 × nonlinearizable: lost write\n {2}help/,
+  );
+});
+
 test('lists faults that overlap or nearly overlap an anomaly, nearest first', () => {
   const history = {
     ...parseTestHistory(''),
@@ -257,7 +275,7 @@ test('ranks a recent fault of the responding node before nearer faults of other 
 
 test.each([
   ['its acknowledgment', [], [2, 20, 30]],
-  ['its last read', [7], [30, 40, 2]],
+  ['its last read', [7], [30, 40, 20]],
 ])('ranks the faults of a lost element from %s on', (_, read, expected) => {
   const recorded = parseTestHistory(`
     0 invoke append 7
@@ -278,6 +296,32 @@ test.each([
     ),
   };
   const starts = textOf(history).matchAll(/kill one \{n1\} from (\d+)000\./g);
+  expect(Array.from(starts, ([, start]) => Number(start))).toEqual(expected);
+});
+
+test.each([
+  ['a lost write, from its acknowledgment', [1, 1, 1], [2, 20, 30]],
+  ['a lost write, from its last read', [2, 1, 1], [30, 40, 20]],
+  ['a stale read, from the write and the read in turn', [2, 1, 2], [2, 40, 20]],
+])('ranks the faults of %s, with standing faults last', (_, reads, expected) => {
+  const recorded = parseTestHistory(`
+    0 invoke write 1
+    0 ok write 1
+    0 invoke getset 2
+    0 ok getset 2 result=1
+    ${reads.map((value, i) => `${i + 1} invoke read\n${i + 1} ok read ${value}`).join('\n')}`);
+  const seconds = [1, 1.1, 2.1, 2.2, 25, 25.1, 50, 50.1, 50.2, 50.3];
+  const span = (kind: string, from: number, to: number): NemesisEvent[] =>
+    [nemesis(`start ${kind}`, from * 1e9), nemesis(`stop ${kind}`, to * 1e9)].map((event) => ({
+      ...event,
+      value: { ...event.value, id: from },
+    }));
+  const history = {
+    ...recorded,
+    events: recorded.events.map((event, i) => ({ ...event, time: (seconds[i] as number) * 1e9 })),
+    nemesis: [span('clock', 1, 51), ...[2, 20, 30, 40].map((s) => span('kill', s, s + 1))].flat(),
+  };
+  const starts = textOf(history).matchAll(/ from (\d+)000\./g);
   expect(Array.from(starts, ([, start]) => Number(start))).toEqual(expected);
 });
 

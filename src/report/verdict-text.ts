@@ -4,6 +4,7 @@ import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
 import { callsByKey } from '../checkers/pair-calls.ts';
+import { getSignature, interleaveSignatures } from '../checkers/signature.ts';
 import type {
   Anomaly,
   Invalid,
@@ -14,10 +15,10 @@ import type {
 } from '../checkers/verdict.ts';
 import { explainWeakness } from '../checkers/weak.ts';
 import type { History } from '../history/event.ts';
-import { faultsNear, findLastSeenNs } from './faults-near.ts';
+import { faultsNearAnomaly } from './faults-near.ts';
 import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
-import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
+import { COLUMNS, type Line, labelled, labelRows, painter, withText } from './text.ts';
 import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
 import { stepsSection } from './steps-text.ts';
@@ -31,6 +32,8 @@ export interface VerdictTextInput {
   readonly verdict: Verdict;
   /** The checked history, which supplies the timeline and the faults near an anomaly. */
   readonly history: History;
+  /** Lines that follow the first line of an invalid verdict, and say whether the failure is known. */
+  readonly context?: readonly Line[];
   /** Lines to append, such as the files and the repeat command. */
   readonly more?: readonly Line[];
   readonly color?: boolean;
@@ -44,12 +47,12 @@ const VERDICT_LABEL = /^(?:✔ valid(?: \(.*?\))?|✘ invalid|\? unknown)/gm;
 /** Returns several lines without a trailing line break. */
 export function verdictText(input: VerdictTextInput): string {
   const paint = painter(input.color === true);
-  const { verdict, history, more = [], verbose = false } = input;
+  const { verdict, history, context = [], more = [], verbose = false } = input;
   const lines =
     verdict.valid === true
       ? validLines(verdict)
       : verdict.valid === false
-        ? invalidLines(verdict, history)
+        ? invalidLines(verdict, history).toSpliced(1, 0, ...context.flatMap(labelled))
         : unknownLines(verdict);
   const internals = verbose ? listInternals(verdict) : [];
   const compared = comparisonLines(verdict.comparison, verdict.valid === true);
@@ -137,10 +140,13 @@ function unknownLines({ why, detail, keys, properties, comparison }: Unknown): s
 
 /** The number of anomalies that are shown in full. The rest are only counted. */
 const MAX_SHOWN_ANOMALIES = 2;
+const MAX_COUNTED_SIGNATURES = 5;
 
 function invalidLines(verdict: Invalid, history: History): string[] {
   const { consistency, properties, comparison } = verdict;
-  const anomalies = verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC);
+  const anomalies = interleaveSignatures(
+    verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC),
+  );
   const shown = anomalies
     .slice(0, MAX_SHOWN_ANOMALIES)
     .flatMap((anomaly, i) =>
@@ -160,15 +166,28 @@ function invalidLines(verdict: Invalid, history: History): string[] {
       ...formatFindings(comparison),
     );
   }
-  const hidden = anomalies.length - MAX_SHOWN_ANOMALIES;
-  const lines: Line[] = [];
-  if (hidden > 0)
-    lines.push([
-      'and',
-      `${plural(hidden, 'more anomaly', 'more anomalies')} (--json lists them all)`,
-    ]);
-  lines.push(...modelLines(consistency), ...propertyLines(properties));
+  const lines = [
+    ...labelRows('and', countHidden(anomalies)),
+    ...modelLines(consistency),
+    ...propertyLines(properties),
+  ];
   return [...shown, ...lines.flatMap(labelled)];
+}
+
+/** Counts the anomalies that are not shown, and those of each signature that is not shown at all. */
+function countHidden(anomalies: readonly Anomaly[]): string[] {
+  const hidden = anomalies.slice(MAX_SHOWN_ANOMALIES);
+  if (hidden.length === 0) return [];
+  const shown = anomalies.slice(0, MAX_SHOWN_ANOMALIES).map(getSignature);
+  const others = [...Map.groupBy(hidden, getSignature)]
+    .filter(([signature]) => !shown.includes(signature))
+    .map(([signature, { length }]) => `${count(length)} × ${signature}`);
+  const omitted = others.length - MAX_COUNTED_SIGNATURES;
+  return [
+    `${plural(hidden.length, 'more anomaly', 'more anomalies')} (--json lists them all)${others.length === 0 ? '' : ', including:'}`,
+    ...others.slice(0, MAX_COUNTED_SIGNATURES),
+    ...(omitted > 0 ? [plural(omitted, 'more signature')] : []),
+  ];
 }
 
 function isSameEvidence(anomaly: Anomaly, other: Anomaly | undefined): boolean {
@@ -245,17 +264,11 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
     );
   const of = anomaly.detail?.['of'];
   if (typeof of === 'number') lines.push(...indented(describeEvidenceSize(anomaly, of)));
-  const times = operations.flatMap(({ call }) => [
-    call.invoke.time,
-    call.end?.time ?? call.invoke.time,
-  ]);
   if (isNonlinearizable(anomaly) && anomaly.form !== undefined)
     lines.push(...labelled(['anomaly', anomaly.form]));
-  const culprit = operations.find(({ marked }) => marked)?.call;
-  const response = culprit && { ...culprit.invoke, ...culprit.end };
-  const lastSeenNs = findLastSeenNs(history, anomaly, operations[0]?.call.end, response);
-  const near = faultsNear(history, times, response, lastSeenNs);
-  lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'faults near' : '', text])));
+  const evidence = operations.map(({ call }) => call);
+  const near = faultsNearAnomaly(history, anomaly, evidence);
+  lines.push(...labelRows('faults near', near).flatMap(labelled));
   return [...lines, ...stepsSection(anomaly), ''];
 }
 

@@ -7,7 +7,7 @@ const faultCaveats = {
   // Sentinel's timeout may be as short as a second, so a slow node or a reset connection can cause a failover too.
   ...underFaults(
     [...OUTAGES, 'link', 'throttle', 'disk', 'disconnect'],
-    'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.',
+    'This is probably not a bug: the Sentinel manual documents that a failover may lose acknowledged writes, even with WAIT.',
   ),
   ...onlyAcknowledgedWrites('Redis'),
 };

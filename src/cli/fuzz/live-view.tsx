@@ -219,7 +219,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
       {onlineCheck !== undefined && <Text wrap="truncate">{`  online      ${onlineCheck}`}</Text>}
       {progress.violation !== undefined && (
         <Box marginTop={1}>
-          <Text color="red">{wrapText(violationText(progress.violation))}</Text>
+          <Text color="red">{wrapText(violationText(progress.violation, plan))}</Text>
         </Box>
       )}
       {phase !== 'working' && <Text>{`  ${PHASES[phase]}`}</Text>}

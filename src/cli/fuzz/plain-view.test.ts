@@ -44,6 +44,11 @@ test('reports a violation immediately, and shows the run as invalid from then on
   expect(progressLine(PLAN, { ...progress(), violation: SEEN })).toContain('  invalid since 1.2 s');
 });
 
+test('prints the caveat directly below a violation', () => {
+  const lines = violationText(SEEN, { ...PLAN, caveat: 'Failovers lose writes.' }).split('\n');
+  expect(lines[1]).toBe('    caveat       Failovers lose writes.');
+});
+
 test("caps the remaining time at the plan's limit, and allows faults to outlast the operations", () => {
   const looked = progress();
   expect(runLeftMs(PLAN, looked)).toBe(3500);

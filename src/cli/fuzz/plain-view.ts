@@ -5,6 +5,9 @@
 import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
+import { LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
+import { describeKnownCauses } from '../../report/failure-context.ts';
+import { labelled } from '../../report/text.ts';
 import { type CoverageGoal, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { CoverageProgress } from '../../runner/run/coverage.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
@@ -71,7 +74,7 @@ export function plainView(
       if (pollChanges !== undefined)
         timers.push(setInterval(() => pollChanges(getProgress()).forEach(write), CHANGE_POLL_MS));
     },
-    onViolation: (seen) => write(violationText(seen)),
+    onViolation: (seen) => write(violationText(seen, plan)),
     onAnnouncement: (lines) => lines.forEach((line) => write(`  ${line}`)),
     onChecking: close,
     close,
@@ -165,14 +168,11 @@ export function runLeftMs(
   return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
 
-/** Describes a violation in a running test and what happens next. */
-export function violationText({
-  invoke,
-  key,
-  timeNs,
-  stopped,
-  isAssertion,
-}: OnlineViolation): string {
+/** Describes a violation in a running test, whether it is known, and what happens next. */
+export function violationText(
+  { invoke, key, timeNs, stopped, isAssertion }: OnlineViolation,
+  plan?: Plan,
+): string {
   const { f, process, node } = invoke;
   const keyText = key === undefined ? '' : ` of key ${key}`;
   const nodeText = node === undefined ? '' : ` on ${node}`;
@@ -182,7 +182,14 @@ export function violationText({
   const what = isAssertion
     ? `an assertion${keyText.replace(' of', ' on')} is false`
     : `no order explains the ${f}${keyText} by process ${process}${nodeText}`;
-  return `  ✘ invalid since ${formatSeconds(timeNs, 1)}: ${what}\n    ${next}`;
+  const check =
+    plan?.checks?.includes('linearizable') === false ? LINEARIZABLE_UPDATES : 'linearizable';
+  const context = plan && !isAssertion ? describeKnownCauses(plan, [{ type: `non${check}` }]) : [];
+  return [
+    `  ✘ invalid since ${formatSeconds(timeNs, 1)}: ${what}`,
+    ...context.flatMap(labelled).map((line) => `  ${line}`),
+    `    ${next}`,
+  ].join('\n');
 }
 
 /** Describes the progress of the online check. Pending events depend on operations that are still in flight. */

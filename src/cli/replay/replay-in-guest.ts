@@ -59,7 +59,7 @@ export async function replayInGuest(options: ReplayOptions): Promise<Replayed | 
     const { history } = await readHistory(directory.history);
     const verdict = { ...results, operations: results.ops } as Verdict;
     const current = { files: { ...results.files, dir: directory.dir }, exact: { verified: true } };
-    print(formatRun({ verdict, history, results: { ...results, ...current } }, options));
+    print(formatRun({ plan, verdict, history, results: { ...results, ...current } }, options));
   }
   print(same ? `✔ identical to ${directory.dir}` : formatDivergence(divergence));
   const valid = same ? (results?.valid ?? 'unknown') : 'unknown';

@@ -24,6 +24,7 @@ import {
   describeUpgrade,
   listReactions,
 } from '../run-text.ts';
+import { describeFailureContext } from '../failure-context.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { headline, describeValid, validLabel } from '../verdict-text.ts';
 import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
@@ -64,6 +65,7 @@ export function verdictSection(input: ReportInput): Html {
     <p class="soft">${describeRun(input)}</p>
     <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
     ${verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
+    ${renderContext(input)}
     <p>${explainVerdict(verdict)}</p>
     <dl>
       ${lines.map(
@@ -83,6 +85,18 @@ export function verdictSection(input: ReportInput): Html {
     <h3>Reproduce</h3>
     <pre>${rewriteCommands(input.again)}</pre>
   </header>`;
+}
+
+function renderContext({ plan, verdict }: ReportInput): Html | undefined {
+  if (plan === undefined || verdict.valid !== false) return undefined;
+  const rows = describeFailureContext(plan, verdict.anomalies).map(
+    ([label, text]) =>
+      html`<dt>${label}</dt>
+        <dd>
+          ${/^https:\S+$/.test(text) ? html`<a href="${text}">${text}</a>` : rewriteCommands(text)}
+        </dd>`,
+  );
+  return rows.length === 0 ? undefined : html`<dl>${rows}</dl>`;
 }
 
 function largeHistoryNote({ valid }: VerdictDocument): string {
@@ -140,7 +154,7 @@ function explainVerdict(verdict: VerdictDocument): string {
   if (verdict.anomalies[0]?.type === 'assertion')
     return 'The state of a key contradicts what the test requires of the actions on it.';
   if (valid === false)
-    return 'The history violates the guarantees of the system. The evidence below is sufficient to show this.';
+    return 'The history violates the guarantee that was checked. The evidence below is sufficient to show this.';
   if (verdict.proved === false)
     return 'No violation was found, but the checker could not prove that there is none.';
   if (weak === true)
@@ -175,7 +189,7 @@ function runFacts(results: Results): Line[] {
   const { outcomes, durationMs, interrupted, epochs, skipped, notes } = results;
   const interruptionNote = interrupted ? '; interrupted by the user' : '';
   return withText([
-    ['caveat', results.caveat],
+    ['caveat', results.valid === false ? undefined : results.caveat],
     ...logRows(results),
     [
       'clients',

@@ -83,7 +83,9 @@ describe('a plan', () => {
         workloadCaveats: { rmw: 'Stale.' },
       },
     ];
-    expect(plan({}, { modes }).caveat).toBe('Failovers lose writes.');
+    expect(plan({}, { modes }).caveat).toBe(
+      'Failovers lose writes. With --mode local, the run should pass.',
+    );
     expect(plan({ mode: 'local' }, { modes }).caveat).toBeUndefined();
     expect(plan({ mode: 'local' }, { modes, workload: rmw }).caveat).toBe('Stale.');
     expect(plan({ mode: 'local', expect: ['linearizable'] }, { modes }).caveat).toMatch(

@@ -10,6 +10,7 @@ import type { Plan } from './plan.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { resolve } from 'node:path';
+import type { Mode } from '../../base/mode.ts';
 import { isPath } from '../../base/modules/user-module.ts';
 
 /** Resolves `--mode`, `--expect`, `--checker` and `--model`. */
@@ -65,7 +66,7 @@ function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> 
 
 /**
  * Returns a caveat if the check demands more than the system promises, so that documented behaviour is not mistaken for
- * a bug.
+ * a bug. It names a mode without a caveat, if there is one.
  */
 export function planCaveat(
   request: PlanRequest,
@@ -73,7 +74,22 @@ export function planCaveat(
   faults: Plan['faults'],
 ): string | undefined {
   const mode = findMode(request.mode, context);
-  if (mode === undefined) return undefined;
+  const caveat = mode && joinCaveats(mode, request, context, faults);
+  if (caveat === undefined || caveat.includes('--mode ')) return caveat;
+  const other = context.modes.find(
+    (each) => joinCaveats(each, request, context, faults) === undefined,
+  );
+  if (other === undefined) return caveat;
+  const since = other.minVersion === undefined ? '' : ` (since ${other.minVersion})`;
+  return `${caveat} With --mode ${other.name}${since}, the run should pass.`;
+}
+
+function joinCaveats(
+  mode: Mode,
+  request: PlanRequest,
+  context: PlanContext,
+  faults: Plan['faults'],
+): string | undefined {
   const { promises } = mode;
   const implied = promises.includes('linearizable')
     ? [...promises, LINEARIZABLE_UPDATES]

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import type { Plan } from '../runner/plan/plan.ts';
+import { findFix } from '../search/findings/resemblance.ts';
+import { describeFailureContext } from './failure-context.ts';
+
+function describeRun(name: string, types: readonly string[], more: object = {}): string {
+  const [system, version] = name.split(' ');
+  const plan = {
+    system,
+    build: { version },
+    workload: { name: 'rmw' },
+    faults: [{ kind: 'partition' }],
+    ...more,
+  } as unknown as Plan;
+  const anomalies = types.map((type) => ({ type }));
+  return describeFailureContext(plan, anomalies)
+    .map((line) => line.join(': '))
+    .join('\n');
+}
+
+test('names a known bug with its source and its fix, but only for an affected version', () => {
+  const types = ['nonlinearizable-updates'];
+  expect(describeRun('nats 2.9.10', types, { faults: [] })).toBe(
+    [
+      'resembles: nats-lost-update, a known bug of NATS 2.9.10',
+      ': https://github.com/nats-io/nats-server/issues/4320',
+      'try next: Test 2.9.21 or later, which fixes nats-lost-update.',
+    ].join('\n'),
+  );
+  expect(describeRun('nats 2.10.1', types, { faults: [] })).toContain('no finding');
+  expect(describeRun('nats 2.9.10', ['crash'])).toContain('probably a bug of nats 2.9.10');
+});
+
+test.each([
+  ['3.3.27', '3.4.34'],
+  ['3.4.9', '3.4.34'],
+  ['3.4.34', undefined],
+  ['3.5.15', '3.5.16'],
+  ['3.6.0', undefined],
+  [undefined, '3.4.34'],
+])('the fix for version %s is in %s', (version, fix) => {
+  expect(findFix(['3.4.34', '3.5.16'], version)).toBe(fix);
+});
+
+test('a finding that needs a setting resembles only the runs with that setting', () => {
+  const faults = [{ kind: 'power' }];
+  expect(describeRun('etcd 3.4.23', ['lost'], { faults })).toContain('no finding');
+  expect(describeRun('etcd 3.4.23', ['lost'], { faults, args: ['--unsafe-no-fsync'] })).toContain(
+    'etcd-no-fsync, a documented trade-off',
+  );
+});
+
+test('a caveat comes first, and does not excuse a crash', () => {
+  const describeRedis = (...types: string[]): string =>
+    describeRun('redis 7.0.15', types, { caveat: 'Writes may be lost.' });
+  expect(describeRedis('lost')).toMatch(/^caveat: Writes may be lost\.\nresembles: redis-lost-w/);
+  expect(describeRedis('lost', 'crash')).toContain('No caveat excuses the crash.');
+  expect(describeRedis('crash')).toMatch(/^resembles: no finding/);
+});
+
+test("does not blame a system for the user's own checks, or one without findings", () => {
+  const workload = { name: 'seats', isTest: true };
+  expect(describeRun('postgres 15', ['assertion'], { workload })).toBe('');
+  expect(describeRun('postgres 15', ['log-pattern'])).toBe('');
+  expect(describeRun('my-store 1.0', ['lost'])).toBe('');
+});

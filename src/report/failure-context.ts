@@ -1,0 +1,68 @@
+/** Says whether a failure is documented behaviour, a known bug or neither, and what to do next. */
+import { isCrash } from '../checkers/signature.ts';
+import type { Anomaly } from '../checkers/verdict.ts';
+import { findCaveat } from '../runner/plan/caveat.ts';
+import type { Plan } from '../runner/plan/plan.ts';
+import type { Finding } from '../search/findings/finding.ts';
+import { findFix, hasFindings, listResemblingFindings } from '../search/findings/resemblance.ts';
+import { labelRows, type Line, withText } from './text.ts';
+
+type AnomalyTypes = readonly Pick<Anomaly, 'type'>[];
+
+/** More findings would push the evidence off the screen. */
+const MAX_FINDINGS = 2;
+/** These anomalies violate a limit that the user has set, not a promise of the system. */
+const USER_LIMITS: readonly string[] = ['log-pattern', 'outage'];
+
+/** Returns the lines that follow an invalid verdict. There are none if hermes knows nothing about the system. */
+export function describeFailureContext(plan: Plan, anomalies: AnomalyTypes): Line[] {
+  const lines = describeKnownCauses(plan, anomalies);
+  if (lines.length > 0 || !isPromiseViolated(plan, anomalies)) return lines;
+  const system = [plan.system, plan.build?.version].filter(Boolean).join(' ');
+  return [
+    ['resembles', `no finding, and no caveat applies, so this is probably a bug of ${system}`],
+    ['try next', 'Test the latest release, and reduce the run with hermes shrink.'],
+  ];
+}
+
+/** Returns the caveat and the resembling findings, if there are any. */
+export function describeKnownCauses(plan: Plan, anomalies: AnomalyTypes): Line[] {
+  const caveat = describeCaveat(plan, anomalies);
+  const findings = listResemblingFindings(plan, anomalies).slice(0, MAX_FINDINGS);
+  const rows = findings.flatMap((finding) => [describeFinding(finding), finding.source]);
+  return withText([
+    ['caveat', caveat],
+    ...labelRows('resembles', rows),
+    // A caveat already names the mode to try.
+    ['try next', caveat === undefined ? suggestNextStep(findings, plan) : undefined],
+  ]);
+}
+
+function describeCaveat(plan: Plan, anomalies: AnomalyTypes): string | undefined {
+  const caveat = findCaveat(plan, anomalies);
+  if (caveat === undefined || anomalies.every(isCrash)) return undefined;
+  return anomalies.some(isCrash) ? `${caveat} No caveat excuses the crash.` : caveat;
+}
+
+function describeFinding({ name, system, status }: Finding): string {
+  return `${name}, a ${status === 'bug' ? 'known bug' : (status ?? 'known anomaly')} of ${system}`;
+}
+
+function suggestNextStep([first]: readonly Finding[], { build }: Plan): string | undefined {
+  if (first === undefined) return undefined;
+  const fix = findFix(first.scope?.fixedIn ?? [], build?.version);
+  return fix === undefined
+    ? `hermes findings ${first.name}`
+    : `Test ${fix} or later, which fixes ${first.name}.`;
+}
+
+/** The user's own tests, workloads and checkers may demand more than the system promises, without a caveat. */
+function isPromiseViolated(plan: Plan, anomalies: AnomalyTypes): boolean {
+  const { workload, client, target, checkFlags, expect, suite } = plan;
+  const additions = [workload.module, workload.isTest, client, target, checkFlags, expect, suite];
+  return (
+    hasFindings(plan) &&
+    additions.every((addition) => addition === undefined) &&
+    anomalies.some(({ type }) => !USER_LIMITS.includes(type))
+  );
+}
