@@ -24,6 +24,11 @@ export interface BlindBug {
   readonly group: 'core' | 'members-and-snapshots';
 }
 
+interface BlindSubject {
+  readonly protocol: string;
+  readonly bug?: string;
+}
+
 export interface BlindRun {
   readonly valid: Verdict['valid'];
   readonly handovers: number;
@@ -51,12 +56,22 @@ export function listBlindBugs(): BlindBug[] {
   return bugs.toSorted((a, b) => a.group.localeCompare(b.group));
 }
 
-/** Each bug gets other schedules from the same `seed`, so that one unlucky schedule does not affect them all. */
 export async function runBlind(
-  { protocol, bug }: { readonly protocol: string; readonly bug?: string },
+  subject: BlindSubject,
   seed: number,
   flags: PlanRequest,
 ): Promise<BlindRun> {
+  const plan = await planBlind(subject, seed, flags);
+  const run = await (plan.sim === undefined ? runReal(plan) : simulate(plan));
+  return { ...run, problem: run.problem && `seed ${plan.seed}: ${run.problem}` };
+}
+
+/** Each bug gets other schedules from the same `seed`, so that one unlucky schedule does not affect them all. */
+export async function planBlind(
+  { protocol, bug }: BlindSubject,
+  seed: number,
+  flags: PlanRequest,
+): Promise<Plan> {
   const setup = await prepareTest({ ...flags, protocol });
   const bugs = listBlindBugs();
   const index = bugs.findIndex((each) => each.protocol === protocol && each.bug === bug);
@@ -66,14 +81,13 @@ export async function runBlind(
   const needed = isCore ? setup.context.subject.findBug?.(bug).options : {};
   const options = { ...correct.options, ...needed };
   const plan = { ...correct, options, bugs: bug === undefined ? [] : [bug] };
-  const run = await (plan.sim === undefined ? runReal(plan) : simulate(plan));
-  return { ...run, problem: run.problem && `seed ${plan.seed}: ${run.problem}` };
+  if (plan.sim === undefined) return plan;
+  const { limits: _, ...conditions } = plan.sim;
+  return { ...plan, sim: { ...conditions, link: LOCAL_LINK } };
 }
 
 async function simulate(plan: Plan): Promise<BlindRun> {
-  const { limits: _, ...conditions } = plan.sim as NonNullable<Plan['sim']>;
-  const local = { ...plan, sim: { ...conditions, link: LOCAL_LINK } };
-  const { verdict, runRecord } = await simulatePlan(local, { invariants: 0 });
+  const { verdict, runRecord } = await simulatePlan(plan, { invariants: 0 });
   return {
     valid: verdict.valid,
     handovers: countHandovers(runRecord.faults),
