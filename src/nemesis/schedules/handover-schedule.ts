@@ -227,7 +227,7 @@ function drawHandovers(
     const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
     const handover: Handover = {
-      ...describeMove(random, move, { leastNs, limitNs }, options),
+      ...describeMove(random, move, leastNs, options),
       ...(hasChangedMembers(moves[i - 1]) && !hasChangedMembers(move) && { settleNs: 0 }),
     };
     const usualNs = Math.min(
@@ -281,7 +281,7 @@ function drawRequiredMoves(
 function describeMove(
   random: Random,
   move: Move,
-  { leastNs, limitNs }: Record<'leastNs' | 'limitNs', number>,
+  leastNs: number,
   { failoverNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
 ): Handover {
   const toNs = (failovers: number): number => Math.round(failovers * failoverNs);
