@@ -685,7 +685,7 @@ The checker for the watch workload of Jepsen's etcd test. All watchers of a key 
 hermes check --checker watch-log history.edn
 
 weak
-A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. A run is weak if few updates succeeded, its faults were too short, its leader never changed, or an assertion accepted every altered observation. A history is weak if the self-check could not inject a violation, or if more than 1% of the reads returned nil and were ignored.
+A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. A run is weak if few updates succeeded, its faults were too short, its leader never changed, or an assertion accepted every altered observation. A hunt is weak if it ended before it had tested what the target declares. A history is weak if the self-check could not inject a violation, or if more than 1% of the reads returned nil and were ignored.
 hermes fuzz --keys 3 --ops 2000
 
 wgl, search

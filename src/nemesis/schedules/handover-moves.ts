@@ -108,7 +108,7 @@ export function drawRound(random: Random, sequences: readonly MoveSequence[]): s
 export function addMemberChanges(
   names: readonly string[],
   sequences: readonly MoveSequence[],
-  repeatsFirst = false,
+  repeatsFirst: boolean,
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
@@ -123,6 +123,16 @@ export function addMemberChanges(
   }
   const others = kept.toSpliced(kept.lastIndexOf(BEFORE_MEMBERS), 1);
   return [...changes.slice(0, repeatsFirst ? 1 : 0), ...others, BEFORE_MEMBERS, ...changes];
+}
+
+/** Puts the possible membership changes before the other sequences of a round, so that a short time limit reaches them. */
+export function startWithMemberChanges(
+  names: readonly string[],
+  sequences: readonly MoveSequence[],
+): readonly string[] {
+  const changes = listPossible(sequences, MEMBER_SEQUENCES);
+  if (changes.length === 0) return names;
+  return [BEFORE_MEMBERS, ...changes, ...names.filter((name) => name !== BEFORE_MEMBERS)];
 }
 
 export function listMoves(names: readonly string[]): Move[] {

@@ -220,6 +220,15 @@ describe('the membership', () => {
     }
   });
 
+  test('is changed within the first ten handovers of a run with a time limit', () => {
+    for (const { handovers } of drawSchedules(undefined, { ...DURABLE, rounds: undefined })) {
+      if (handovers.length < 10) continue;
+      const completed = handovers.slice(0, 10).map(({ handover }) => handover?.completes);
+      expect(completed).toContain('removals by a deposed leader');
+      expect(completed).toContain('crash after a membership change');
+    }
+  });
+
   test('takes the place of repeated sequences, and leaves out none of the others', () => {
     const twice = { ...DURABLE, rounds: 2 };
     const unchanged = [...drawSchedules(20, { ...twice, membership: undefined })];

@@ -25,6 +25,7 @@ import {
   type Move,
   ROUND_MOVES,
   type Sides,
+  startWithMemberChanges,
 } from './handover-moves.ts';
 
 export interface HandoverOptions extends CompanionOptions {
@@ -217,7 +218,9 @@ function drawHandovers(
   while (moves.length < length) {
     const round = drawRound(source, sequences);
     // The spare handovers only add updates, which a membership change is too slow for.
-    moves.push(...listMoves(coverage === undefined ? addMemberChanges(round, sequences) : round));
+    moves.push(
+      ...listMoves(coverage === undefined ? startWithMemberChanges(round, sequences) : round),
+    );
   }
   const sides = listSides(random.shuffle(replicas), moves);
   const handovers = moves.slice(0, length).flatMap((move, i) => {
@@ -273,9 +276,10 @@ function drawRequiredMoves(
   rounds: number | undefined,
 ): Move[] {
   const names = drawRound(random, sequences);
-  const count = Math.floor(((rounds ?? 0) * ROUND_MOVES) / listMoves(names).length);
+  if (rounds === undefined) return listMoves(startWithMemberChanges(names, sequences));
+  const count = Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
-  return listMoves(addMemberChanges(names, sequences, (rounds ?? 1) > 1));
+  return listMoves(addMemberChanges(names, sequences, rounds > 1));
 }
 
 function describeMove(

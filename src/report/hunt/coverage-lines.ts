@@ -1,6 +1,7 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
 import type { Label } from '../../base/labels.ts';
+import { describeUntested } from '../../search/hunt/declarations.ts';
 import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { listStepLines } from '../disk-steps.ts';
 import { describeRaces } from '../run-text.ts';
@@ -70,6 +71,8 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     ],
     ['suite', reached && describeReached(Object.keys(reached).length, unreached.length)],
     ...labelRows('not reached', abbreviate(unreached)),
+    // The reason for a weak pass already lists them.
+    ...labelRows('not tested', result.weak ? [] : describeUntested(result.coverage)),
     ...labelRows('skipped', abbreviate(skippedRows)),
   ]);
 }

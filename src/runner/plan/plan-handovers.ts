@@ -164,13 +164,17 @@ function hasReads(request: PlanRequest, context: PlanContext): boolean {
   return (mix['read'] ?? 0) > MIN_READ_SHARE * total && !usesTransactions(workload, context);
 }
 
+/** Returns whether the flags let the handovers change the membership. */
+export function allowsMemberChanges({ nemesis, membership, valueBytes }: PlanRequest): boolean {
+  // A node may need longer to copy large values than a change may take.
+  return membership !== false && nemesis === undefined && !valueBytes;
+}
+
 function mayChangeMembers(request: PlanRequest, context: PlanContext): boolean {
-  const { nemesis, membership = true, valueBytes } = request;
   const mode = findMode(request.mode, context);
   const caveat = mode && findFaultCaveat(mode, { kind: 'member', shape: 'leave' });
   const isSupported = context.capabilities.member === true && caveat === undefined;
-  // A node may need longer to copy large values than a change may take.
-  return membership && nemesis === undefined && isSupported && ownsNodes(context) && !valueBytes;
+  return allowsMemberChanges(request) && isSupported && ownsNodes(context);
 }
 
 function chooseCrash(request: PlanRequest, context: PlanContext): HandoverOptions['crashAll'] {

@@ -152,7 +152,7 @@ export class Runner {
       stopWork: () => this.#stopWork(),
       giveUp: () => this.#giveUp(),
     });
-    this.#tour = options.createNemesis === undefined ? this.#createTour() : undefined;
+    this.#tour = this.#nemesis.hasOtherRuns === true ? undefined : this.#createTour();
     this.#finalPhases = new FinalPhases({
       ...run,
       tour: this.#tour,

@@ -26,11 +26,14 @@ export interface RunNemesis extends Pick<
   onLoadDone?: NemesisRun['onLoadDone'];
   /** Whether another run observes the cluster on behalf of this one. */
   readonly isFollower?: boolean;
+  /** Whether other runs use the cluster at the same time. */
+  readonly hasOtherRuns?: boolean;
 }
 
 export class SharedNemesis {
   readonly #nemesis: NemesisRun;
   readonly #runs = new Map<number, NemesisRunOptions>();
+  readonly #runCount: number;
   readonly #unready: Set<number>;
   readonly #ready = Promise.withResolvers<void>();
   #started = false;
@@ -38,6 +41,7 @@ export class SharedNemesis {
 
   /** The runs are numbered from 0. Only the operations of the first one trigger and end faults. */
   constructor(system: System, faults: readonly Fault[], runs: number, earlierSteps?: StepCoverage) {
+    this.#runCount = runs;
     this.#unready = new Set(Array(runs).keys());
     this.#nemesis = new NemesisRun({
       system,
@@ -78,6 +82,7 @@ export class SharedNemesis {
         return nemesis.diskSteps;
       },
       isFollower: run > 0,
+      hasOtherRuns: this.#runCount > 1,
       explains: (node) => nemesis.explains(node),
       damaged: (node) => nemesis.damaged(node),
       observe: (event, access) => (run === 0 ? nemesis.observe(event, access) : undefined),

@@ -23,7 +23,7 @@ export interface FinishedRun {
   readonly verdict: Verdict;
   readonly history: History;
   readonly faults: readonly (Omit<FaultEffect, 'nodes'> &
-    Pick<FaultResult, 'id' | 'shape' | 'step'>)[];
+    Pick<FaultResult, 'id' | 'shape' | 'step' | 'maintenance'>)[];
   readonly diskSteps?: Coverage['diskSteps'];
   readonly leaderChanges: number | null;
 }
@@ -124,6 +124,7 @@ export function classifyRun(
       trigger: unique([
         ...effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
         ...effective.flatMap(({ step }) => step ?? []),
+        ...effective.flatMap(({ maintenance }) => maintenance?.name ?? []),
       ]),
     },
     operations: successes.length,

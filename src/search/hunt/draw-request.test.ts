@@ -11,10 +11,13 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { resolveSubject } from '../../runner/setup/resolve-subject.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, TARGETS } from '../../runner/setup/user-modules.ts';
+import { listKnobs } from '../diagnosis/knobs.ts';
+import { listDeclarations } from './declarations.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
+  fitPlainRound,
   hasFaults,
   listFirstRounds,
   type Round,
@@ -233,17 +236,18 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
   });
 
   test.each([true, false])(
-    'inject faults and maintenance into the first cluster (shared: %s)',
+    'start their faults with a plain run that has the extreme knobs (shared: %s)',
     async (isolatesRuns) => {
       const { space } = await draw({ system }, 0);
       const rounds = listFirstRounds(1, { ...space, isolatesRuns });
-      const [opening, plain, third] = rounds.filter(hasFaults).map(([first]) => first);
-      const [{ mode, nodes, args, nemesis }] = rounds[0] as Round;
+      const [plain, opening, third] = rounds.filter(hasFaults).map(([first]) => first);
+      const [{ mode, nodes, args }] = rounds.find((round) => !hasFaults(round)) as Round;
+      expect(plain).toMatchObject({ system, mode, nodes, workload: 'rmw', knobs: false });
+      expect(plain).not.toHaveProperty('nemesis');
+      expect(plain?.args).toEqual(Object.values(space.knobs).flatMap(([first]) => first?.args));
+      expect(hasFaults(rounds[0] as Round)).toBe(!isolatesRuns);
       expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
       expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
-      expect(nemesis).toEqual(isolatesRuns ? ['none'] : opening?.nemesis);
-      const timeLimitS = expect.any(Number);
-      expect(plain).toEqual({ system, mode, nodes, timeLimitS, workload: 'rmw', knobs: false });
       expect(third?.nemesis).toEqual(['steps']);
     },
   );
@@ -270,6 +274,55 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       expect([mode, nodes, args]).toEqual([round[0].mode, round[0].nodes, round[0].args]);
     }
   });
+});
+
+test('the plain round changes the membership within the time of a round', async () => {
+  const { space, context } = await draw({ system: 'etcd' }, 0);
+  const round = listFirstRounds(1, space).find(hasFaults) as Round;
+  const [request] = fitPlainRound(round, space, 20_000);
+  const { faults, timeLimitMs } = makePlan(request, 1, context);
+  expect(timeLimitMs).toBe(20_000);
+  expect(faults.map(({ kind }) => kind)).toContain('member');
+  const fixed = { ...space, fixed: { timeLimitS: round[0].timeLimitS } };
+  expect(fitPlainRound(round, fixed, 20_000)).toEqual(round);
+});
+
+test('without partitions, the first rounds with faults still have the knobs and change the membership', async () => {
+  const capabilities = fromKeys(FAULT_KINDS, (kind) => kind !== 'partition' || 'not supported');
+  const listFirsts = async (flags: PlanRequest) => {
+    const { space } = await draw({ system: 'etcd', ...flags }, 0, { capabilities });
+    return listFirstRounds(1, space)
+      .filter(hasFaults)
+      .map(([first]) => first);
+  };
+  const [opening, second] = await listFirsts({});
+  expect(opening?.args).toContain('--snapshot-count=1');
+  expect(second?.nemesis).toEqual(['sweep', 'member']);
+  const withoutChanges = await listFirsts({ membership: false });
+  expect(withoutChanges.flatMap(({ nemesis }) => nemesis)).not.toContain('member');
+});
+
+test.each<[PlanRequest, string[]]>([
+  [{}, ['knob', 'fault', 'maintenance operation', 'workload']],
+  [{ knobs: false, workload: 'rmw' }, ['fault', 'maintenance operation']],
+  [{ nemesis: ['pause'] }, ['knob', 'workload']],
+  [{ valueBytes: 100_000, workload: 'rmw' }, []],
+])('a hunt with %j must test the declarations of %j', async (flags, categories) => {
+  const { space } = await draw({ system: 'etcd', mode: 'linearizable', ...flags }, 0);
+  expect([...new Set(listDeclarations(space).map(({ category }) => category))]).toEqual(categories);
+});
+
+test.each(TARGETS)('the first rounds of %s use each knob, mode and workload', async (system) => {
+  const { space } = await draw({ system }, 0);
+  const requests = listFirstRounds(1, space).flat();
+  const used = new Set(
+    requests.flatMap((each) => [each.mode, each.workload, ...listKnobs(each, space.knobs)]),
+  );
+  const names = listDeclarations(space).flatMap(({ feature: [kind, name] }) =>
+    kind === 'fault' || kind === 'trigger' ? [] : name,
+  );
+  expect(names.length).toBeGreaterThan(0);
+  expect(names.filter((name) => !used.has(name))).toEqual([]);
 });
 
 test('a hunt with named kinds starts with their handovers, and then draws all their shapes', async () => {
@@ -300,6 +353,7 @@ test('the first faults use the extreme knobs, repeat crashes and follow store-wi
     .slice(2);
   expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
   expect(firsts.shift()).toMatchObject({ nemesis: ['sweep', 'kill'], valueBytes: 100_000 });
+  expect(firsts.pop()).toMatchObject({ nemesis: ['sweep', 'member'] });
   expect(firsts.pop()).toMatchObject({
     nemesis: ['combined', 'kill', 'power', 'disk:slow'],
     args: ['--snapshot-count=77'],

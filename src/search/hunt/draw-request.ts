@@ -31,7 +31,8 @@ export interface SearchSpace {
   readonly knobs: Knobs;
   /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
   readonly steps?: Pick<SearchSpace, 'nodeCounts'>;
-  readonly hasMaintenance?: boolean;
+  /** The maintenance operations that faults may interrupt. */
+  readonly maintenance?: readonly string[];
   /** The workloads of heavy rounds, if the hunt has any. */
   readonly heavy?: readonly WorkloadChoice[];
   readonly test?: TestSpace;

@@ -5,10 +5,11 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
-import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
+import { allowsHandovers, allowsMemberChanges } from '../../runner/plan/plan-handovers.ts';
 import { applyKnobs } from '../../runner/plan/plan-knobs.ts';
 import { MAINTENANCE } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { KnobSetting } from '../../runner/plan/subject.ts';
 import {
   drawRequest,
   drawWorkload,
@@ -37,10 +38,13 @@ const CONTENDED = {
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
 const PLAIN_ROUND_S = 18;
+/** The plain round lasts this many failovers, and longer if it must also reach its membership changes. */
 const PLAIN_FAILOVERS = 8;
+const MEMBER_FAILOVERS = 14;
 const PLAIN_FAULTS = ['partition', 'kill', 'pause'];
 const BASIC_FAULTS = [...PLAIN_FAULTS, 'power'];
 const OPENING_FAULTS = ['kill', 'partition', 'pause'];
+const MEMBER_CHANGES = ['sweep', 'member'];
 const MIN_OPENING_S = 5;
 const DISK_FAULTS = ['power', 'disk', 'corrupt'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
@@ -53,7 +57,10 @@ const CATCH_UP = ['sweep', 'kill'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
-/** Returns the first rounds: every workload in every mode at full contention without faults, and each basic fault. */
+/**
+ * Returns the first rounds: every workload in every mode at full contention without faults, a plain run, and each basic
+ * fault.
+ */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts } = space;
   if (space.suiteFaults !== undefined)
@@ -83,18 +90,23 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const catchUp = tolerates(mode, CATCH_UP) && { nemesis: CATCH_UP };
   const flags = { ...given({ nodes }), valueBytes: HEAVY_SIZES[0], ...catchUp };
   const heavy = drawHeavyRound(seed, withFlags(defaults, flags));
-  const opening = drawOpening(
-    random(seed).split('opening'),
-    withFlags(defaults, given({ nodes })),
-    mode,
-  );
-  // The first cluster must get faults, and only a shared one outlives its first round.
-  const first = space.isolatesRuns ? [...contended, ...opening] : [...opening, ...contended];
+  const plain = listPlainRounds(space);
+  // The first round with faults has the knobs, and otherwise the default settings let the opening reuse a cluster.
+  const settings = applyKnobs(plain.length === 0 ? listPlainKnobs(space) : [], fixed);
+  const cluster = onCluster(space, { ...settings, ...given({ mode: mode.name, nodes }) });
+  const opening = drawOpening(random(seed).split('opening'), cluster, mode);
   const basic = listBasicRounds(random(seed), space, mode, nodes);
-  return [...first, ...listPlainRounds(space), ...steps, ...(heavy ? [heavy] : []), ...basic];
+  // Unless the plain round changes the membership, the round that does must not wait until the end.
+  const isEarly = ([{ nemesis }]: Round): boolean =>
+    nemesis === MEMBER_CHANGES && !plain.some(([request]) => allowsMemberChanges(request));
+  const faulty = [...plain, ...opening, ...basic.filter(isEarly)];
+  // The first cluster must get faults, and only a shared one outlives its first round.
+  const first = faulty.toSpliced(space.isolatesRuns ? 0 : 1, 0, ...contended);
+  const later = basic.filter((round) => !isEarly(round));
+  return [...first, ...steps, ...(heavy ? [heavy] : []), ...later];
 }
 
-/** Returns the run of `hermes fuzz --no-knobs`, if it has handovers and the default mode tolerates its faults. */
+/** Returns the run of `hermes fuzz` with extreme knobs, if it has handovers and the default mode tolerates its faults. */
 function listPlainRounds(space: SearchSpace): Round[] {
   const { fixed, workloads, nodeCounts, plainWorkload, failoverMs } = space;
   const workload = workloads.find(({ name }) => name === plainWorkload);
@@ -103,24 +115,49 @@ function listPlainRounds(space: SearchSpace): Round[] {
   const { nemesis = tolerated.length < PLAIN_FAULTS.length ? tolerated : undefined } = fixed;
   if (mode === undefined || isHeavy(fixed) || !allowsHandovers(nemesis)) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
+  const hasChanges = allowsMemberChanges({ ...fixed, nemesis }) && changesMembers(space, mode);
+  const failovers = hasChanges ? MEMBER_FAILOVERS : PLAIN_FAILOVERS;
   // A round has a fixed budget, so it does not end by coverage.
-  const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil((PLAIN_FAILOVERS * failoverMs) / 1000));
+  const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil((failovers * failoverMs) / 1000));
   // The hunt identifies clusters and ingredients by the request, so the plan must not add settings to it.
-  const plain = { workload: plainWorkload, nemesis, knobs: false };
+  const settings = { ...applyKnobs(listPlainKnobs(space), fixed), knobs: false };
+  const plain = { workload: plainWorkload, nemesis, ...settings };
   return [[given({ mode: mode.name, nodes, timeLimitS, ...given(fixed), ...plain })]];
+}
+
+function listExtremeKnobs({ knobs }: SearchSpace): KnobSetting[] {
+  return Object.values(knobs).flatMap((values) => values.slice(0, 1));
+}
+
+/** A plain run tests the system as it is, so it has no knob that selects a variant of the protocol. */
+function listPlainKnobs(space: SearchSpace): KnobSetting[] {
+  return listExtremeKnobs(space).filter(({ isVariant }) => !isVariant);
+}
+
+/** Returns whether the first rounds change the membership, which they do only on a cluster that they have created. */
+export function changesMembers({ fixed, nodeCounts }: SearchSpace, mode: ModeChoice): boolean {
+  return fixed.membership !== false && nodeCounts.length > 0 && tolerates(mode, MEMBER_CHANGES);
+}
+
+/** Shortens the plain round to the time that the hunt allows for a round. The others are short or end adaptively. */
+export function fitPlainRound(round: Round, space: SearchSpace, limitMs: number): Round {
+  const [{ nemesis, timeLimitS = 0 }] = round;
+  const isPlain = !hasSingleRuns(space) && allowsHandovers(nemesis);
+  if (!isPlain || space.fixed.timeLimitS !== undefined) return round;
+  return withRoundFlags(round, { timeLimitS: Math.min(timeLimitS, Math.ceil(limitMs / 1000)) });
 }
 
 export function hasFaults([{ nemesis }]: Round): boolean {
   return nemesis?.[0] !== 'none';
 }
 
-/** Draws the first round with faults. It is short, and its default settings let it reuse the cluster of a contended round. */
+/** Draws a short round that exposes all workloads to one kind of fault, and interrupts the maintenance operations. */
 function drawOpening(source: Random, space: SearchSpace, mode: ModeChoice): Round[] {
   const kind = OPENING_FAULTS.find((each) => mode.faults.includes(each));
   if (kind === undefined) return [];
   const minS = space.isolatesRuns ? MIN_ROUND_S : MIN_OPENING_S;
   const fixed = withFlags(space, {
-    nemesis: ['sweep', kind, ...(space.hasMaintenance ? [MAINTENANCE] : [])],
+    nemesis: ['sweep', kind, ...(space.maintenance?.length ? [MAINTENANCE] : [])],
     timeLimitS: Math.max(minS, Math.ceil((4 * space.failoverMs) / 1000)),
     // A key that is retired early keeps a lost write visible until the final reads.
     opsPerKey: 10,
@@ -139,7 +176,7 @@ function listBasicRounds(
   mode: ModeChoice,
   nodes: number | undefined,
 ): Round[] {
-  const knobs = Object.values(space.knobs).flatMap((values) => values.slice(0, 1));
+  const knobs = listExtremeKnobs(space);
   // A user's cluster often reacts sooner than assumed, so a short plan would run out of adaptive faults.
   const failovers = space.nodeCounts.length === 0 ? 12 : 4;
   const configure = (settings: PlanRequest): SearchSpace => {
@@ -166,7 +203,9 @@ function listBasicRounds(
     return [[drawFirst(source.next(), source, fixed)]];
   });
   const defaults = configure(applyKnobs([], space.fixed));
-  return [...shared, ...alone, ...(knobs.length > 0 ? draw(defaults, REPEATED_CRASHES) : [])];
+  const crashes = knobs.length > 0 ? draw(defaults, REPEATED_CRASHES) : [];
+  const members = changesMembers(space, mode) ? draw(base, MEMBER_CHANGES) : [];
+  return [...shared, ...alone, ...crashes, ...members];
 }
 
 /** The ending of a suite needs a run that is neither shared nor cut short by adaptive faults. */
@@ -195,7 +234,7 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
   const first = focus(source.split('focus'), drawFirst(seed, source, cluster), cluster);
   const round = addWorkloads(source, first, space);
   const mayMaintain =
-    space.hasMaintenance && nemesis === undefined && first.nemesis?.[0] !== 'none';
+    space.maintenance?.length && nemesis === undefined && first.nemesis?.[0] !== 'none';
   return mayMaintain && source.split('maintenance').chance(1, 4)
     ? withRoundFlags(round, { nemesis: [...(first.nemesis ?? []), MAINTENANCE] })
     : round;

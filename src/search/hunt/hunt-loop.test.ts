@@ -47,12 +47,21 @@ interface Scenario {
   /** Whether the failed runs are diagnosed. All trials pass. */
   readonly diagnoses?: boolean;
   readonly workloads?: readonly object[];
+  /** Further members of the search space. */
+  readonly space?: object;
 }
 
 /** Hunts for ten minutes. A run or a trial takes 20 s, and shrinking takes 60 s. */
 async function runLoop(
   runs: readonly (ClassifiedRun | Error)[],
-  { shrinks, shared = false, jobs = 1, diagnoses = false, workloads = [WORKLOAD] }: Scenario = {},
+  {
+    shrinks,
+    shared = false,
+    jobs = 1,
+    diagnoses = false,
+    workloads = [WORKLOAD],
+    space: more,
+  }: Scenario = {},
 ) {
   const started: { kind: string; atS: number; task: Task }[] = [];
   const perform = async (task: Task) => {
@@ -82,6 +91,7 @@ async function runLoop(
     workloads,
     knobs: {},
     storeWide: [],
+    ...more,
   };
   const stop = new AbortController().signal;
   const fixed = {
@@ -138,6 +148,25 @@ test('trials start after the first failure, get as much time as the search, and 
   const kinds = started.map(({ kind }) => kind[0]).join('');
   expect(kinds).toMatch(/^rrrt{4}(?:rt){7}t{9}/);
   expect(diagnosis?.unexplained).toMatchObject([{ count: 1, exhausted: false }]);
+});
+
+test.each([
+  [8, /^r{10}t/],
+  [40, /^r{21}t+$/],
+])(
+  'with %i workloads, trials wait for the first rounds or for the last part of the budget',
+  async (length, expected) => {
+    const workloads = Array.from({ length }, (_, i) => ({ ...WORKLOAD, name: `w${i}` }));
+    const { started } = await runLoop([FAILED], { diagnoses: true, workloads });
+    expect(started.map(({ kind }) => kind[0]).join('')).toMatch(expected);
+  },
+);
+
+test('the plain round of a slow system is limited to two failovers', async () => {
+  const modes = [{ promises: [], faults: ['partition', 'kill', 'pause'] }];
+  const space = { failoverMs: 40_000, plainWorkload: WORKLOAD.name };
+  const { started } = await runLoop([], { workloads: [{ ...WORKLOAD, modes }], space });
+  expect(started[0]?.task).toMatchObject({ requests: [{ timeLimitS: 80, knobs: false }] });
 });
 
 test('the hunt gives up if its first runs are all wasted, but tolerates as many after a pass', async () => {

@@ -13,6 +13,7 @@ import type { SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
+  fitPlainRound,
   hasFaults,
   listFirstRounds,
   type Round,
@@ -184,11 +185,10 @@ export class HuntLoop {
     const leftMs = budgetMs - this.elapsedMs;
     const mustEnd = this.#mustEnd();
     const isLate = leftMs <= budgetMs * MAX_SHRINK_SHARE || mustEnd;
-    // The trials get as much time as the search, and all of it near the end.
-    if (
-      this.diagnosis?.isActive === true &&
-      (isLate || this.#sumMs('trial') <= this.#sumMs('run'))
-    ) {
+    // The trials wait for the first rounds, because a shallow bug would otherwise hide the others. They then get as much
+    // time as the search, and all of it near the end.
+    const isDue = this.#firstRounds.length === 0 && this.#sumMs('trial') <= this.#sumMs('run');
+    if (this.diagnosis?.isActive === true && (isLate || isDue)) {
       const trial = this.#trials.take();
       if (trial !== undefined)
         return this.#track({ kind: 'trial', text: formatTitle(trial.candidate) }, trial.run());
@@ -263,7 +263,7 @@ export class HuntLoop {
     const seed = random(`${stream} ${this.#drawnRounds++}`).next();
     const { request: previous, rounds = 0 } = this.#warm ?? {};
     this.#warm = undefined;
-    const first = this.#takeFirstRound();
+    const first = this.#takeFirstRound(limitMs);
     const drawn = first ?? drawRound(seed, space, previous);
     // Whether an image that is built declares a volume is known only once it runs.
     const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
@@ -283,9 +283,10 @@ export class HuntLoop {
   }
 
   /** Rounds without faults are short, but a system that starts slowly could spend the whole budget on them. */
-  #takeFirstRound(): Round | undefined {
+  #takeFirstRound(limitMs: number): Round | undefined {
     const index = this.#faultlessLeadMs > 0 ? this.#firstRounds.findIndex(hasFaults) : 0;
-    const [round] = this.#firstRounds.splice(Math.max(0, index), 1);
+    const [planned] = this.#firstRounds.splice(Math.max(0, index), 1);
+    const round = planned && fitPlainRound(planned, this.#options.space, limitMs);
     if (round && hasFaults(round)) this.#faultlessLeadMs -= (round[0].timeLimitS ?? 0) * 1000;
     return round;
   }

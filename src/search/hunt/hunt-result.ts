@@ -17,7 +17,7 @@ export interface HuntResult {
   readonly valid: Verdict['valid'];
   /** The reason for an unknown verdict, and what to try. */
   readonly why?: string;
-  /** Set if the hunt passed although the runtime could not inject partitions. */
+  /** Set if the hunt passed without testing all that the target declares, or the runtime could not inject partitions. */
   readonly weak?: true;
   readonly weakReason?: string;
   /** The system and its version, such as `etcd 3.4.23`. */
@@ -116,8 +116,8 @@ export type Shrunk =
   | { readonly error: string };
 
 /**
- * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation or a disk
- * step that faults waited for, and a `knob` is a server argument or a protocol option.
+ * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation, a disk
+ * step or a maintenance operation that faults waited for, and a `knob` is a server argument or a protocol option.
  */
 export type FeatureKind =
   | 'workload'
@@ -129,6 +129,15 @@ export type FeatureKind =
   | 'trigger';
 
 export type Features = Readonly<Partial<Record<FeatureKind, readonly string[]>>>;
+
+/** Something that the target declares, and the feature of a run that has tested it. */
+export interface Declaration {
+  /** Its category and name, such as `knob` and `snapshots`. */
+  readonly category: 'knob' | 'fault' | 'maintenance operation' | 'mode' | 'workload';
+  readonly name: string;
+  /** The feature of a fault is its kind, which every shape satisfies. */
+  readonly feature: readonly [kind: FeatureKind, name: string];
+}
 
 /** What the hunt tested. Wasted runs contribute only to `wasted`. */
 export interface Coverage {
@@ -147,6 +156,8 @@ export interface Coverage {
   readonly namedFaults?: readonly string[];
   /** The default faults that the runtime could not inject, and without which a pass is weak. Older results lack them. */
   readonly unsupportedFaults?: readonly OwedFault[];
+  /** What the target declares. A pass is weak unless its runs have tested all of it. Older results lack it. */
+  readonly declared?: readonly Declaration[];
   /** The number of runs that a pass needs, if it is not the usual one. */
   readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */

@@ -10,7 +10,7 @@ import {
   type CountedRun,
   type FinishedRun,
 } from './classify-run.ts';
-import type { GroupStatus } from './hunt-result.ts';
+import type { Declaration, GroupStatus } from './hunt-result.ts';
 import { addTallies, EMPTY_TALLY, tallyRun } from './hunt-tally.ts';
 import { conclude } from './hunt-verdict.ts';
 import { mergeHunts } from './merge-hunts.ts';
@@ -170,6 +170,35 @@ test('a pass is weak until some shard has injected the partitions that another c
   const partitioned = shard(2, { ...PASSED, features: { fault: ['partition:one'] } });
   for (const results of [[weak, partitioned], [weak]])
     expect(mergeHunts(results, [])).not.toHaveProperty('weak');
+});
+
+test('a pass is weak until some shard has tested each declaration, and any result lists the others', () => {
+  const declared: Declaration[] = [
+    { category: 'knob', name: 'compaction', feature: ['knob', '10'] },
+    { category: 'knob', name: 'batches', feature: ['knob', '--batch=1'] },
+    { category: 'fault', name: 'member', feature: ['fault', 'member'] },
+    { category: 'workload', name: 'register', feature: ['workload', 'register'] },
+  ];
+  const shard = (part: number, run: CountedRun) => {
+    const tally = sum(times(10, run));
+    const conclusion = conclude({ ...tally, coverage: { ...tally.coverage, declared } });
+    return hunt({ ...conclusion, shard: { part, of: 2 } });
+  };
+  const mild = shard(1, { ...PASSED, features: { ...PASSED.features, knob: ['10:00', '2000'] } });
+  expect(mild).toMatchObject({
+    valid: true,
+    weak: true,
+    weakReason:
+      'the hunt ended before it had tested the knobs compaction and batches; the fault member (allow more time with --for)',
+  });
+  const rest = shard(2, {
+    ...PASSED,
+    features: { knob: ['10', '--batch=1'], fault: ['member:leave'] },
+  });
+  expect(mergeHunts([mild, rest], [])).not.toHaveProperty('weak');
+  expect(formatHunt(shard(1, failed('a')), { verbose: false })).toMatch(
+    /not tested +the knobs compaction and batches\n +the fault member\n/,
+  );
 });
 
 test('one fault that missed the server keeps a hunt from passing', () => {

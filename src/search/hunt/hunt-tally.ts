@@ -139,6 +139,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
       needsFaults: a.needsFaults ?? b.needsFaults,
       namedFaults: a.namedFaults ?? b.namedFaults,
       unsupportedFaults: a.unsupportedFaults ?? b.unsupportedFaults,
+      declared: a.declared ?? b.declared,
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,

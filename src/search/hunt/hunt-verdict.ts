@@ -1,6 +1,7 @@
 /** Draws the conclusions from a tally: the verdict of the hunt, and what the runs of each group have in common. */
 import { plural } from '../../base/format.ts';
 import { MISSED_SERVER } from './classify-run.ts';
+import { describeUntested } from './declarations.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
@@ -30,10 +31,18 @@ export function conclude(tally: Tally, gap?: string): Conclusion {
   if (groups.some(({ status }) => status === 'new')) return { valid: false, ...tally, groups };
   const why = explainUnknown(tally) ?? gap;
   if (why !== undefined) return { valid: 'unknown', why, ...tally, groups };
-  const unmet = findUnmetFault(tally.coverage.unsupportedFaults ?? [], tally.coverage);
-  const weakness =
-    unmet && ({ weak: true, weakReason: `${unmet.problem} (${unmet.remedy})` } as const);
-  return { valid: true, ...weakness, ...tally, groups };
+  const weakReason = explainWeakness(tally.coverage);
+  return { valid: true, ...(weakReason !== '' && { weak: true, weakReason }), ...tally, groups };
+}
+
+function explainWeakness(coverage: Tally['coverage']): string {
+  const unmet = findUnmetFault(coverage.unsupportedFaults ?? [], coverage);
+  const untested = describeUntested(coverage).join('; ');
+  const reasons = [
+    unmet && `${unmet.problem} (${unmet.remedy})`,
+    untested && `the hunt ended before it had tested ${untested} (allow more time with --for)`,
+  ];
+  return reasons.filter(Boolean).join(', and ');
 }
 
 function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally): string[] {

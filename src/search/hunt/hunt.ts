@@ -6,6 +6,7 @@ import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { matchesSignature } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from './classify-run.ts';
+import { listDeclarations } from './declarations.ts';
 import { drawRequest } from './draw-request.ts';
 import { limitToGuests } from './guest-space.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntProgress, type HuntResult } from './hunt-result.ts';
@@ -89,6 +90,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
   const namedFaults = owedFaults.flatMap(({ kind, origin }) =>
     origin === 'named' && !isDrawn ? kind : [],
   );
+  const declared = listDeclarations(space);
   const jobs = chooseJobs(options.jobs, setup);
   const initialJobs =
     space.simulated || request.exact
@@ -136,6 +138,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
         skipped,
         needsFaults,
         namedFaults,
+        declared,
         ...(unsupportedFaults.length > 0 && { unsupportedFaults }),
         ...(space.test && { minRuns: MIN_TEST_RUNS }),
       },

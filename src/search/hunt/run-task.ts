@@ -107,7 +107,10 @@ async function simulate(
     limits: SIMULATION_CHECK,
     signal,
   });
-  const faults = runRecord.faults.map(({ fault, bitten }) => ({ ...fault, bitten }));
+  const faults = runRecord.faults.map(({ fault: { maintenance: _, ...fault }, bitten }) => ({
+    ...fault,
+    bitten,
+  }));
   const leaderChanges = countFailovers({ ...runRecord, ...listViewChanges(runRecord) });
   return classifyRun({ plan, verdict, history, faults, leaderChanges }, task);
 }
@@ -196,7 +199,9 @@ async function keep(
   // A missing report must not hide the failure.
   await tools.writeReport(dir).catch(() => {});
   if (plan.exact !== undefined) await keepSnapshot(dir).catch(() => {});
-  const size = sizeOf(makeExplicit(plan, history.events));
+  // A plan with handovers has many more faults than a run injects.
+  const faults = results.faults.filter(({ startMs }) => startMs !== null).length;
+  const size = { ...sizeOf(makeExplicit(plan, history.events)), faults };
   return {
     seed: task.seed,
     again: results.again,

@@ -116,7 +116,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       knobs: isConfigurable ? selectKnobs(request, context) : {},
       ...given({ steps: surveySteps(nodeCounts, request, context) }),
       heavy: surveyHeavy(workloads, request, context, skipped),
-      hasMaintenance: listMaintenance(context).length > 0,
+      maintenance: listMaintenance(context),
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
     unsupportedFaults: wantsPartitions ? oweUnsupportedPartition(context) : [],
