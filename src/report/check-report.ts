@@ -9,6 +9,7 @@ import {
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import type { Plan } from '../runner/plan/plan.ts';
+import type { Results } from '../runner/run/results.ts';
 import type { Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
@@ -67,7 +68,9 @@ export async function readFailureContext({ located, checked }: FileReport): Prom
   const { readDocument } = await import('../runner/run/read-run.ts');
   const { describeFailureContext } = await import('./failure-context.ts');
   const plan = await readDocument<Plan>(located.run.plan);
-  return plan?.format === 'hermes-plan/1' ? describeFailureContext(plan, verdict.anomalies) : [];
+  if (plan?.format !== 'hermes-plan/1') return [];
+  const results = await readDocument<Results>(located.run.results);
+  return describeFailureContext(plan, verdict.anomalies, results?.anomalies);
 }
 
 export function reportText(

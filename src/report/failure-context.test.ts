@@ -64,3 +64,10 @@ test("does not blame a system for the user's own checks, or one without findings
   expect(describeRun('postgres 15', ['log-pattern'])).toBe('');
   expect(describeRun('my-store 1.0', ['lost'])).toBe('');
 });
+
+test('does not blame a system if only a later, stricter check fails', () => {
+  const plan = { system: 'nats', workload: { name: 'rmw' }, faults: [] } as unknown as Plan;
+  const anomalies = [{ type: 'nonlinearizable' }];
+  expect(describeFailureContext(plan, anomalies)).not.toEqual([]);
+  expect(describeFailureContext(plan, anomalies, [])).toEqual([]);
+});

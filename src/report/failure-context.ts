@@ -14,10 +14,17 @@ const MAX_FINDINGS = 2;
 /** These anomalies violate a limit that the user has set, not a promise of the system. */
 const USER_LIMITS: readonly string[] = ['log-pattern', 'outage'];
 
-/** Returns the lines that follow an invalid verdict. There are none if hermes knows nothing about the system. */
-export function describeFailureContext(plan: Plan, anomalies: AnomalyTypes): Line[] {
+/**
+ * Returns the lines that follow an invalid verdict. There are none if hermes knows nothing about the system. `ofRun` holds
+ * the anomalies that the run itself found, because a later check may demand more than the system promises.
+ */
+export function describeFailureContext(
+  plan: Plan,
+  anomalies: AnomalyTypes,
+  ofRun: AnomalyTypes = anomalies,
+): Line[] {
   const lines = describeKnownCauses(plan, anomalies);
-  if (lines.length > 0 || !isPromiseViolated(plan, anomalies)) return lines;
+  if (lines.length > 0 || !isPromiseViolated(plan, ofRun)) return lines;
   const system = [plan.system, plan.build?.version].filter(Boolean).join(' ');
   return [
     ['resembles', `no finding, and no caveat applies, so this is probably a bug of ${system}`],

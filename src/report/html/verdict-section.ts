@@ -87,9 +87,9 @@ export function verdictSection(input: ReportInput): Html {
   </header>`;
 }
 
-function renderContext({ plan, verdict }: ReportInput): Html | undefined {
+function renderContext({ plan, verdict, results }: ReportInput): Html | undefined {
   if (plan === undefined || verdict.valid !== false) return undefined;
-  const rows = describeFailureContext(plan, verdict.anomalies).map(
+  const rows = describeFailureContext(plan, verdict.anomalies, results?.anomalies).map(
     ([label, text]) =>
       html`<dt>${label}</dt>
         <dd>
