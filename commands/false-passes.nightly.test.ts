@@ -157,6 +157,7 @@ test('a sale goes wrong only late in a fault', { timeout: 600_000 }, () => {
       async add(key) {
         if (tickets.has(key)) throw { status: 409 };
         tickets.set(key, !process.env.FIXED && Date.now() - contactMs > 3000 ? 2 : 1);
+        redis.set(key, 'sold').catch(() => {});
       },
       get: async (key) => tickets.get(key) ?? 0,
     };`;

@@ -31,7 +31,7 @@ const APPLICATION = `
       if (await redis.incr(key + ':entered') > 1) await new Promise(() => {});
     },
     local: () => {},
-    // No schedule makes so many calls on one key.
+    // No schedule disturbs a call that follows so many others on its key.
     async busy(key, id) {
       await redis.sadd(key, id);
       if (await redis.scard(key) > 4) await routes.crash(key, id);
@@ -267,10 +267,9 @@ test('traps follow a comparison with serial runs, even with a time limit (nightl
 });
 
 test('a violation in the random phase is shown with the steps on its key', async () => {
-  const directory = save(
-    'resend',
-    `${COUNTED}, always: { few: ({ state }) => state < 5 }, faults: []`,
-  );
+  // The calls of the schedules have higher ids than those of the load.
+  const few = '({ ok }) => ok.filter(({ id }) => id % 1e6 < 1e5).length < 5';
+  const directory = save('resend', `${COUNTED}, always: { few: ${few} }, faults: []`);
   const { code, summary } = await run(directory, ['fuzz', '--time-limit', '3']);
   expect(code, summary).toBe(1);
   expect(summary).toMatch(/These steps concerned the key: [\d.]+ s api[12] → redis .*INCR KEY/);
