@@ -6,6 +6,7 @@ import { HUNT_WORKER } from '../src/cli/hunt/hunt-session.ts';
 import { WorkerPool } from '../src/search/hunt/worker-pool.ts';
 import { start } from '../src/cli/start.case.ts';
 import type { Recipe } from '../src/search/diagnosis/recipe.ts';
+import { describeUntested } from '../src/search/hunt/declarations.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
@@ -19,6 +20,13 @@ const BUGGY =
   );
 
 const SIGNATURES = ['nonlinearizable: lost write', 'nonlinearizable: stale read'];
+
+function writeTarget(name: string, members: string): string {
+  const source = new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname;
+  const imports = `import { defectiveTarget } from ${JSON.stringify(source)};`;
+  writeFileSync(join(dir, name), `${imports} export default { ${members} };`);
+  return join(dir, name);
+}
 
 /** Presses Ctrl-C after this many runs of one class. */
 async function huntUntil(runClass: string, count: number, ...flags: string[]) {
@@ -116,15 +124,22 @@ test('known signatures pass, and shards merge', async () => {
   ]);
 });
 
-test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster (nightly)", async () => {
-  const target = join(dir, 'target.ts');
-  const source = JSON.stringify(
-    new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname,
+test('the first run has the extreme knobs, and the result names what the hunt has not tested', async () => {
+  const target = writeTarget(
+    'knobs.ts',
+    `...defectiveTarget('none'), knobs: () => ({ compaction: [{ args: ['every=10'] }, { args: ['every=2000'] }] })`,
   );
-  writeFileSync(
-    target,
-    `import { defectiveTarget } from ${source};
-    export default { ...defectiveTarget('panics on restart'), survives: { data: 'disk' }, failoverMs: 300 };`,
+  const flags = '--runtime process --time-limit 2 --jobs 1 --no-shrink --log-pattern every=10';
+  const anyClass = '(?:passed|failed|suspect|wasted)';
+  const { result } = await huntUntil(anyClass, 1, '--target', target, ...flags.split(' '));
+  expect(result.groups).toMatchObject([{ status: 'new', shared: { knob: ['every=10'] } }]);
+  expect(describeUntested(result.coverage)).toEqual([expect.stringMatching(/^the workloads /)]);
+});
+
+test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster (nightly)", async () => {
+  const target = writeTarget(
+    'target.ts',
+    `...defectiveTarget('panics on restart'), survives: { data: 'disk' }, failoverMs: 300`,
   );
   const flags = [
     '--target',

@@ -2,10 +2,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { start } from '../../cli/start.case.ts';
+import { interruptAt, start } from '../../cli/start.case.ts';
 import { netnsSkipReason, usePrivateStateDirectory } from '../../cluster/lab.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import type { HuntResult } from '../../search/hunt/hunt-result.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Results } from './results.ts';
 
@@ -32,6 +33,24 @@ describe.skipIf((await netnsSkipReason()) !== undefined)('the final tour', () =>
     const before = join(store, 'before-the-tour.jsonl');
     writeFileSync(before, `${lines.slice(0, first).join('\n')}\n`);
     expect((await start(['check', before]).ended).code).toBe(0);
+  }, 120_000);
+
+  test('ends the plain round of a hunt, also on a cluster that runs may share (nightly)', async () => {
+    const target = join(store, 'shared.ts');
+    const source = JSON.stringify(new URL('quorum-store.case.ts', import.meta.url).pathname);
+    writeFileSync(
+      target,
+      `import target from ${source}; export default { ...target, isolatesRuns: true };`,
+    );
+    const load = FUZZ.replace(/^fuzz --target \S+/, '--arg evicts');
+    const hunt = `hunt --target ${target} ${load} --jobs 1 --no-shrink --store ${store} --json -v`;
+    const { stdout } = await interruptAt(
+      start(hunt.split(' ')),
+      /^(?:passed|failed|suspect|wasted)/m,
+    );
+    const { groups } = JSON.parse(stdout) as HuntResult;
+    const results = readFileSync(join(groups[0]?.examples[0]?.dir ?? '', 'results.json'), 'utf8');
+    expect((JSON.parse(results) as Results).finalTour?.partitions).toBe(3);
   }, 120_000);
 
   test('passes on correct replicas, also in a replay (nightly)', async () => {
