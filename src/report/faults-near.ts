@@ -44,8 +44,9 @@ export function faultsNearAnomaly(
 
 /**
  * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). The wrong `response` may come long
- * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. Standing
- * faults are near everything, and come last.
+ * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. The last
+ * place goes to a fault under which the evidence began, because its first update may already have been wrong. Standing faults
+ * are near everything, and come last.
  */
 export function faultsNear(
   history: History,
@@ -74,8 +75,12 @@ export function faultsNear(
   );
   const byOnset = onset ? sortByOnset(candidates, onset) : byResponse;
   const alternating = byOnset.flatMap((span, i) => [span, byResponse[i] as FaultInterval]);
+  const nearest = [...new Set(onset?.isLoss ? byOnset : alternating)];
+  const atStart = candidates.filter(
+    ({ fromNs, healedNs }) => fromNs <= firstNs && firstNs < (healedNs ?? Infinity),
+  );
   const later = near.filter((span) => !standing.has(span));
-  const ranked = new Set([...(onset?.isLoss ? byOnset : alternating), ...later, ...near]);
+  const ranked = new Set([...nearest.toSpliced(MAX_FAULTS - 1, 0, ...atStart), ...later, ...near]);
   const nodes = listNodes({ ...history, nemesis });
   return [...ranked].slice(0, MAX_FAULTS).map((span) => describeSpan(span, nodes));
 }

@@ -275,7 +275,7 @@ test('ranks a recent fault of the responding node before nearer faults of other 
 
 test.each([
   ['its acknowledgment', [], [2, 20, 30]],
-  ['its last read', [7], [30, 40, 20]],
+  ['its last read', [7], [30, 40, 2]],
 ])('ranks the faults of a lost element from %s on', (_, read, expected) => {
   const recorded = parseTestHistory(`
     0 invoke append 7
