@@ -30,6 +30,11 @@ test('a lone survivor is not the leader of a system that declares that it has no
   expect(await countChanges([undefined, 'n2', undefined, 'n3'], true)).toBeUndefined();
 });
 
+test('a lone survivor is not the leader of a system that names no leader before and after the faults', async () => {
+  expect(await countChanges([undefined, 'n2', 'n2', undefined])).toBeUndefined();
+  expect(await countChanges(['n2', 'n2', undefined])).toBe(0);
+});
+
 test('counts the changes of a leader across elections', async () => {
   expect(await countChanges(['n1', undefined, 'n1'])).toBe(0);
   expect(await countChanges(['n1', undefined, 'n2'])).toBe(1);

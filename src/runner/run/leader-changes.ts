@@ -10,6 +10,11 @@ const POLL_INTERVAL_NS = 1e9;
 
 type PolledSystem = Pick<System, 'leader' | 'isLeaderless' | 'nowNs' | 'at'>;
 
+interface Sample {
+  readonly leader: NodeName;
+  readonly timeNs: number;
+}
+
 /** Returns the changes that the nodes' statuses show, or undefined if the nodes report no leader. */
 export function countReportedChanges(changes: readonly TimedChange[]): number | undefined {
   const terms = new Set(changes.flatMap((each) => (each.type === 'role' ? (each.of ?? []) : [])));
@@ -21,7 +26,10 @@ export class LeaderPoll {
   readonly #system: PolledSystem;
   readonly #clock: Pick<RunClock, 'nowNs'>;
   /** The leaders that were reported, each with the time of the request. */
-  readonly #samples: { readonly leader: NodeName; readonly timeNs: number }[] = [];
+  readonly #samples: Sample[] = [];
+  /** Whether the first response, and the latest one, named no leader. */
+  #beganLeaderless = false;
+  #endsLeaderless = false;
   #stopped = false;
 
   constructor(system: PolledSystem, clock: Pick<RunClock, 'nowNs'>) {
@@ -29,9 +37,17 @@ export class LeaderPoll {
     this.#clock = clock;
   }
 
+  /**
+   * A system has no leader if it names none before the faults or after them, even if its target does not declare that.
+   * Whichever node it named in between was a lone survivor.
+   */
+  get #leaders(): readonly Sample[] {
+    return this.#beganLeaderless && this.#endsLeaderless ? [] : this.#samples;
+  }
+
   /** It is undefined until a leader has been seen. */
   get changes(): number | undefined {
-    const terms = this.#samples.filter(({ leader }, i, all) => leader !== all[i - 1]?.leader);
+    const terms = this.#leaders.filter(({ leader }, i, all) => leader !== all[i - 1]?.leader);
     return terms.length === 0 ? undefined : terms.length - 1;
   }
 
@@ -50,6 +66,8 @@ export class LeaderPoll {
     void system
       .leader?.()
       .then(async (leader) => {
+        this.#endsLeaderless = leader === undefined;
+        if (isFirst) this.#beganLeaderless = leader === undefined;
         if (leader !== undefined) this.#samples.push({ leader, timeNs });
         // Otherwise, the request to the leader may only have timed out.
         else if (isFirst && (await system.isLeaderless?.())) this.stop();
@@ -72,7 +90,7 @@ export class LeaderPoll {
   refuteTakeover(record: FaultRecord): FaultRecord {
     const { nodes, startNs = 0, stopNs = Infinity } = record;
     const { takeoverMs, ...counters } = record.counters;
-    const samples = this.#samples;
+    const samples = this.#leaders;
     const first = firstWhere(samples.length, (i) => (samples[i]?.timeNs as number) >= startNs) - 1;
     const last = firstWhere(samples.length, (i) => (samples[i]?.timeNs as number) > stopNs);
     const around = samples.slice(Math.max(0, first), last + 1);
