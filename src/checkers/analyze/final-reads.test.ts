@@ -12,6 +12,8 @@ interface Operation {
   /** `open` leaves the operation without a completion. */
   readonly type?: 'ok' | 'fail' | 'info' | 'open';
   readonly fields?: object;
+  /** The seconds that pass before the operation. */
+  readonly pause?: number;
 }
 
 /** A run of a correct system whose reads may lag. With `loses`, the system drops its last update instead. */
@@ -23,17 +25,22 @@ type Workload = (
 const FINAL = { 'final?': true };
 
 function format(operations: readonly Operation[]): string {
+  let nowNs = 0;
+  const tick = (seconds = 0): number => (nowNs += 1e6 + seconds * 1e9);
   return rows(
-    operations.flatMap(({ value, result = value, type = 'ok', fields, ...common }) => [
-      { ...common, ...fields, type: 'invoke', value },
+    operations.flatMap(({ value, result = value, type = 'ok', fields, pause, ...common }) => [
+      { ...common, ...fields, type: 'invoke', value, time: tick(pause) },
       ...(type === 'open'
         ? []
-        : [{ ...common, ...fields, type, value: type === 'ok' ? result : value }]),
+        : [{ ...common, ...fields, type, value: type === 'ok' ? result : value, time: tick() }]),
     ]),
   );
 }
 
-/** Interleaves the updates 1, 2, … with reads of earlier states, and ends with the final reads of three clients. */
+/**
+ * Interleaves the updates 1, 2, … with reads of earlier states, and ends with a pause and the final reads of three clients.
+ * The second read contains what the first one lacks, which shows the lag.
+ */
 function converging(
   update: (n: number) => Omit<Operation, 'process'>,
   read: (applied: number[]) => unknown,
@@ -45,7 +52,12 @@ function converging(
     const state = (length: number): unknown => read(updates.slice(0, length));
     const load = updates.flatMap((n): Operation[] => [
       { process: 0, ...update(n) },
-      { process: 1, f: 'read', value: null, result: state(lags ? r.between(0, n - 1) : n) },
+      {
+        process: 1,
+        f: 'read',
+        value: null,
+        result: state(lags ? r.between(Number(n === 2), n - 1) : n),
+      },
     ]);
     const result = state(updates.length - Number(loses));
     const finals = [2, 3, 4].map((process) => ({
@@ -54,6 +66,7 @@ function converging(
       value: null,
       result,
       fields,
+      pause: process === 2 ? 10 : 0,
     }));
     return { load, finals };
   };
@@ -75,13 +88,14 @@ function queue(drain: 'drain' | 'dequeue', lags: boolean): Workload {
   return (r, loses) => {
     const elements = Array.from({ length: r.between(2, 5) }, (_, i) => i + 1);
     const dequeue = (result: number | null) => ({ process: 1, f: 'dequeue', value: null, result });
-    const load = [...elements.map((value) => ({ process: 0, f: 'enqueue', value })), dequeue(1)];
+    const enqueues = elements.map((value) => ({ process: 0, f: 'enqueue', value }));
+    const load = [...enqueues, ...(lags ? [null, 1, null] : [1]).map(dequeue)];
     const rest = elements.slice(1, loses ? -1 : undefined);
     const finals =
       drain === 'drain'
         ? [{ process: 2, f: 'drain', value: null, result: rest }]
         : [...rest, null].map((each, i) => ({ ...dequeue(each), process: 2 + i, fields: FINAL }));
-    return { load: lags ? [...load, dequeue(null)] : load, finals };
+    return { load, finals };
   };
 }
 
@@ -169,9 +183,6 @@ const WORKLOADS: readonly (readonly [string, string, Workload, 'inferred' | 'nam
   ['increments', 'monotonic', monotonic, 'inferred'],
 ];
 
-/** Without their final reads, these histories are the same as those of a system that has lost an update. */
-const NEEDS_FINAL_READS = /^a (?:set$|set with unmarked|queue that lags)/;
-
 describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, selection) => {
   const named = { request: { checkers: [checker] } };
   const requests = selection === 'inferred' ? [named, {}] : [named];
@@ -195,7 +206,7 @@ describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, select
       }
   });
 
-  test.skipIf(NEEDS_FINAL_READS.test(name))('is not invalid without them', async () => {
+  test('is not invalid without them', async () => {
     for (const { load, finals } of draw(false)) {
       const text = format([...load, ...finals.slice(0, r.pick([0, r.below(finals.length)]))]);
       expect(await checkText(text, named), text).toMatch(/^(?:true|unknown)/);
@@ -228,6 +239,52 @@ test('set-full finds a loss that many unmarked reads confirm, although the last 
   };
   expect(await check(49)).toMatch(/^unknown\n.*may be stale/);
   expect(await check(50)).toMatch(/^false\nlost/);
+});
+
+describe.each([
+  ['set', 'add', 'read', (present: number[]): unknown => present],
+  ['set-full', 'add', 'read', (present: number[]): unknown => present],
+  ['total-queue', 'enqueue', 'dequeue', (present: number[]): unknown => present[0] ?? null],
+] as const)('%s, without operations that are marked as final,', (checker, f, readF, toResult) => {
+  const update = (value: number): Operation => ({ process: 0, f, value });
+  const read = (...present: number[]): Operation => ({
+    process: 1,
+    f: readF,
+    value: null,
+    result: toResult(present),
+  });
+  /** A set still has the elements that were read, whereas a queue does not. */
+  const lacking = f === 'add' ? read(1) : read();
+  const stale = [update(1), read(), read(1), update(2)];
+  const check = (...operations: Operation[]): Promise<string> =>
+    checkText(format(operations), { request: { checkers: [checker] } });
+
+  test.each<[string, Operation[]]>([
+    ['the last read, if none was stale', [update(1), read()]],
+    ['two reads before an update, if none was stale', [update(1), read(), read(), update(2)]],
+    ['a read after a pause', [...stale, { ...lacking, pause: 10 }]],
+    ['50 reads', [...stale, ...Array<Operation>(50).fill(lacking), update(3)]],
+  ])('finds a loss in %s, and states its assumption', async (_, operations) => {
+    expect(await check(...operations)).toMatch(/^false\nlost .*taken as the final one/);
+  });
+
+  test.each<[string, Operation[]]>([
+    ['one read before an update', [update(1), read(), update(2)]],
+    ['49 reads after a stale one', [...stale, ...Array<Operation>(49).fill(lacking)]],
+    [
+      'a read at the pace of a slow test',
+      [...stale, lacking].map((each) => ({ ...each, pause: 2 })),
+    ],
+  ])('finds no loss in %s', async (_, operations) => {
+    expect(await check(...operations)).toMatch(/^unknown\n.*may be stale/);
+  });
+});
+
+test('a broadcast whose final reads are unmarked can still show a loss', async () => {
+  const workload = converging((value) => ({ f: 'broadcast', value }), Array.from, {});
+  const { load, finals } = workload(random(1), true);
+  expect(await checkText(format([...load, ...finals]))).toMatch(/^false\nlost/);
+  expect(await checkText(format(load))).toMatch(/^unknown/);
 });
 
 describe('a final poll', () => {

@@ -12,6 +12,8 @@ export interface ElementReads {
   /** The last read in the list that contains the element, and the last one that lacks it. */
   readonly lastPresent: Int32Array;
   readonly lastAbsent: Int32Array;
+  /** Whether a read lacks an element that had been acknowledged, although the next one contains it. */
+  readonly hasStaleRead: boolean;
   /** The reads that contain some values more often than they had been added, with those values. */
   readonly surplus: readonly (readonly [Call, readonly Value[]])[];
 }
@@ -22,16 +24,21 @@ export function trackElements(set: SetHistory, reads: readonly Call[]): ElementR
   const lastPresent = allocate(Int32Array, size).fill(NONE);
   const lastAbsent = allocate(Int32Array, size).fill(NONE);
   const surplus: [Call, Value[]][] = [];
+  let hasStaleRead = false;
   reads.forEach((read, position) => {
     const values = set.scan(read, (element) => {
       const first = firstPresent[element] as number;
       if (first === NONE || read.ret < (reads[first] as Call).ret) firstPresent[element] = position;
-      if ((lastPresent[element] as number) < position - 1) lastAbsent[element] = position - 1;
+      if ((lastPresent[element] as number) < position - 1) {
+        lastAbsent[element] = position - 1;
+        hasStaleRead ||=
+          (set.acknowledgedAt[element] as number) < (reads[position - 1] as Call).call;
+      }
       lastPresent[element] = position;
     });
     if (values.length > 0) surplus.push([read, values]);
   });
   for (let element = 0; element < size; element++)
     if (lastPresent[element] !== reads.length - 1) lastAbsent[element] = reads.length - 1;
-  return { firstPresent, lastPresent, lastAbsent, surplus };
+  return { firstPresent, lastPresent, lastAbsent, hasStaleRead, surplus };
 }

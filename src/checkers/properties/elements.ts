@@ -10,12 +10,12 @@ import {
   unreadableResult,
   unreadableWrite,
 } from '../unreadable.ts';
-import { createLossTest, findFinalReads } from './final-reads.ts';
+import { findFinalReads } from './final-reads.ts';
 import type { Findings } from './findings.ts';
 import { type Calls, type Evidence, withResult, keyAnomaly } from './property.ts';
 import { NONE, ValueIndex, isSameValue } from '../value-index.ts';
 
-function isAdd({ invoke: { f } }: Call): boolean {
+export function isAdd({ invoke: { f } }: Call): boolean {
   return f === 'add' || f === 'append';
 }
 
@@ -45,18 +45,15 @@ export class SetHistory {
   readonly reads: Call[] = [];
   /** For each element, the rank at which it was first acknowledged, or `NEVER`. */
   readonly acknowledgedAt: Int32Array;
-  /** Returns whether an element that is missing from a read, and from all later ones, is lost. */
-  readonly canProveLoss: (read: Call) => boolean;
-  readonly #calls: readonly Call[];
-  /** The adds of an element form a linked list of positions in `#calls`, in invocation order. */
+  readonly calls: readonly Call[];
+  /** The adds of an element form a linked list of positions in `calls`, in invocation order. */
   readonly #firstAdd: Int32Array;
   readonly #nextAdd: Int32Array;
   /** For each element, the add that its next occurrence in a read must match. It is `#firstAdd` between reads. */
   readonly #unmatched: Int32Array;
 
-  constructor(calls: readonly Call[], header: Calls['header']) {
-    this.canProveLoss = createLossTest({ header, all: calls });
-    this.#calls = calls;
+  constructor(calls: readonly Call[]) {
+    this.calls = calls;
     this.elements = new ValueIndex(calls.length);
     this.acknowledgedAt = allocate(Int32Array, calls.length).fill(NEVER);
     this.#nextAdd = allocate(Int32Array, calls.length).fill(NONE);
@@ -79,7 +76,7 @@ export class SetHistory {
   /** Explains why the set cannot pass if it has an acknowledged element but was never read. */
   explainUnread(): string | undefined {
     const add =
-      this.reads.length > 0 ? undefined : this.#calls.find((call) => isAdd(call) && isOk(call));
+      this.reads.length > 0 ? undefined : this.calls.find((call) => isAdd(call) && isOk(call));
     const key = add?.invoke.key;
     return key === undefined
       ? undefined
@@ -91,8 +88,8 @@ export class SetHistory {
     const rank = this.acknowledgedAt[element];
     if (rank === undefined || rank === NEVER) return undefined;
     let at = this.#firstAdd[element] as number;
-    while (this.#calls[at]?.ret !== rank) at = this.#nextAdd[at] as number;
-    return this.#calls[at];
+    while (this.calls[at]?.ret !== rank) at = this.#nextAdd[at] as number;
+    return this.calls[at];
   }
 
   /**
@@ -106,7 +103,7 @@ export class SetHistory {
     values.forEach((value, i) => {
       const element = (visited[i] = this.elements.find(value));
       const at = element === NONE ? NONE : (this.#unmatched[element] as number);
-      if (at === NONE || (this.#calls[at] as Call).call > read.ret) surplus.push(value);
+      if (at === NONE || (this.calls[at] as Call).call > read.ret) surplus.push(value);
       else this.#unmatched[element] = this.#nextAdd[at] as number;
       if (element !== NONE) visit(element);
     });
@@ -137,15 +134,15 @@ export class SetHistory {
   #addsBefore(rank: number, value: Value): Call[] {
     const adds: Call[] = [];
     let at = this.#firstAdd[this.elements.find(value)] ?? NONE;
-    for (; at !== NONE && (this.#calls[at] as Call).call < rank; at = this.#nextAdd[at] as number)
-      adds.push(this.#calls[at] as Call);
+    for (; at !== NONE && (this.calls[at] as Call).call < rank; at = this.#nextAdd[at] as number)
+      adds.push(this.calls[at] as Call);
     return adds;
   }
 }
 
 /** Yields the set of each key, one at a time, so that the indexes of only one key are in memory. */
-export function* readSets({ header, all }: Calls): Generator<SetHistory> {
-  for (const calls of groupByKey(all).values()) yield new SetHistory(calls, header);
+export function* readSets({ all }: Calls): Generator<SetHistory> {
+  for (const calls of groupByKey(all).values()) yield new SetHistory(calls);
 }
 
 /** Returns whether the result of a read contains the element. */
@@ -177,15 +174,16 @@ export function sampleSet({ header, all }: Calls, size: number): Calls {
 }
 
 /**
- * Returns a copy of the history in which the read omits an element that was acknowledged before it began. Returns
+ * Returns a copy of the history in which the reads omit an element that was acknowledged before they began. Returns
  * undefined if no such element satisfies `eligible`.
  */
 export function withLostElement(
   calls: Calls,
   set: SetHistory,
-  read: Call | undefined,
+  reads: readonly Call[],
   eligible: (value: Value) => boolean = () => true,
 ): Calls | undefined {
+  const [read] = reads;
   if (read === undefined) return undefined;
   const values = itemsOf(read.end?.value);
   const lost = values.find((value) => {
@@ -193,7 +191,10 @@ export function withLostElement(
     return add !== undefined && add.ret < read.call && eligible(value);
   });
   if (lost === undefined) return undefined;
-  return withResult(calls, read, { value: values.filter((each) => !isSameValue(each, lost)) });
+  return reads.reduce((copy, each) => {
+    const value = itemsOf(each.end?.value).filter((item) => !isSameValue(item, lost));
+    return withResult(copy, each, { value });
+  }, calls);
 }
 
 /** Selects the reads, and the adds of the elements that the anomalies are about. */
@@ -224,7 +225,7 @@ export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): stri
 
 /** Explains why an element that only a possibly stale read lacks prevents a pass. */
 export function explainUnproved(element: Value, read: Call): string {
-  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}, but it may be stale and no final read succeeded, so a loss cannot be ruled out.`;
+  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}, but it may be stale and no read that is marked as final succeeded, so a loss cannot be ruled out.`;
 }
 
 /**

@@ -16,24 +16,40 @@ export function hasFinalReads({ header }: Pick<Calls, 'header'>): boolean {
   return header['finalReads'] === true;
 }
 
-/** Without marked final reads, an element that this many successive reads lack is lost even if a later read failed. */
+/** Decides whether something that is missing from a read, and from all later ones, is lost. */
+export interface LossRule {
+  /** Returns whether the read must be up to date. */
+  readonly isFinal: (read: Call) => boolean;
+  /** The number of successive reads that show a loss although none of them is final. */
+  readonly confirmingReads: number;
+  /** A sentence for the evidence, with a leading space, if the rule rests on an assumption. */
+  readonly caveat: string;
+}
+
+/** The number of reads that confirm a loss if reads are known to be stale or have failed. */
 export const CONFIRMING_READS = 50;
 
+/** A pause lasts at least this long, and at least this many times the mean interval between updates. */
+const PAUSE = { ns: 1e9, intervals: 5 };
+
 /**
- * Returns a test of whether an element that is missing from a read of a key, and from all later ones, is lost. Only a final
- * read must be up to date. The test relies on what was invoked, so that an earlier read never replaces one that failed.
- * If no read is marked, the final read of a node is the last one that it began, unless the header has `staleReads`.
+ * Returns the rule for a history that marks no read as final. A read that precedes an update is not final. If reads may be
+ * stale, a final one must also follow a pause, in which a test lets the system converge.
  */
-export function createLossTest({ header, all }: Calls): (read: Call) => boolean {
-  if (hasFinalReads({ header })) return ({ invoke }) => invoke.final === true;
-  const reads = all.filter(({ invoke }) => invoke.f === 'read');
-  const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
-  if (first !== undefined || header['staleReads'] === true)
-    return ({ call }) => call >= (first?.call ?? Infinity);
-  const unsuccessful = reads.filter((read) => !isOk(read));
-  const lastFailure = new Map(unsuccessful.map(({ invoke, call }) => [invoke.node, call]));
-  const confirmed = reads.filter(isOk).at(-CONFIRMING_READS)?.call ?? -1;
-  return ({ invoke, call, ret }) => call <= confirmed || ret > (lastFailure.get(invoke.node) ?? -1);
+export function inferLossRule(updates: readonly Call[], mayBeStale: boolean): LossRule {
+  const firstNs = updates[0]?.invoke.time ?? 0;
+  const lastNs = updates.reduce(
+    (latest, call) => Math.max(latest, (isOk(call) ? call.end : call.invoke)?.time ?? 0),
+    firstNs,
+  );
+  const pauseNs = Math.max(PAUSE.ns, (PAUSE.intervals * (lastNs - firstNs)) / updates.length);
+  const lastUpdate = updates.at(-1)?.call ?? -1;
+  return {
+    isFinal: ({ invoke, ret }) =>
+      ret > lastUpdate && (!mayBeStale || invoke.time - lastNs >= pauseNs),
+    confirmingReads: mayBeStale ? CONFIRMING_READS : 2,
+    caveat: ' No operation is marked as final, so the last read was taken as the final one.',
+  };
 }
 
 /** `reachesEnd` returns whether an operation observed the end of its key, as a dequeue from an empty queue does. */

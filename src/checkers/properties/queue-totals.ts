@@ -7,7 +7,7 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/conventions/empty-dequeues.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
-import { hasFinalReads } from './final-reads.ts';
+import { type LossRule, hasFinalReads, inferLossRule } from './final-reads.ts';
 import { sweep } from './sweep.ts';
 import { ValueIndex } from '../value-index.ts';
 
@@ -21,6 +21,10 @@ export interface Shortfall {
   readonly explained: number;
   /** The number of indeterminate dequeues on the queue. */
   readonly indeterminate: number;
+  /** Whether the elements may still have arrived, because the dequeue is neither final nor confirmed by later ones. */
+  readonly mayArrive: boolean;
+  /** The assumption that the evidence must state, as in `LossRule`. */
+  readonly caveat: string;
 }
 
 export class QueueTotals {
@@ -33,6 +37,7 @@ export class QueueTotals {
   /** The first indeterminate drain. */
   crashedDrain: Call | undefined;
   readonly #header: HistoryHeader;
+  readonly #calls: readonly Call[];
   readonly #elements: ValueIndex;
   /** The numbers of possible enqueues and of removals so far, by element ID. */
   #enqueues: Int32Array<ArrayBuffer>;
@@ -53,6 +58,7 @@ export class QueueTotals {
 
   constructor(calls: readonly Call[], header: HistoryHeader) {
     this.#header = header;
+    this.#calls = calls;
     this.#elements = new ValueIndex(calls.length);
     this.#enqueues = allocate(Int32Array, calls.length);
     this.#dequeues = allocate(Int32Array, calls.length);
@@ -87,16 +93,44 @@ export class QueueTotals {
       missing: unmatched.slice(0, countMissing(empty)).sort((a, b) => a.call - b.call),
       explained,
       indeterminate,
+      mayArrive: false,
+      caveat: '',
     });
     const drain = this.#lastDrain;
     // An element may still arrive after an empty dequeue, so such a dequeue cannot replace a drain that failed.
     const dequeues = onlyDrains || this.#isUndrained() ? [] : this.#emptyDequeues;
-    const dequeue =
-      dequeues.findLast((each) => countMissing(each) > countExplained(each)) ?? dequeues.at(-1);
-    return [
-      ...(drain === undefined ? [] : [shortfallAt(drain, isLossy ? indeterminate : 0)]),
-      ...(dequeue === undefined ? [] : [shortfallAt(dequeue, countExplained(dequeue))]),
-    ];
+    const atDrain = drain === undefined ? [] : [shortfallAt(drain, isLossy ? indeterminate : 0)];
+    const last = dequeues.at(-1);
+    if (last === undefined) return atDrain;
+    const isShort = (each: Call): boolean => countMissing(each) > countExplained(each);
+    const short = dequeues.findLast(isShort);
+    if (short === undefined) return [...atDrain, shortfallAt(last, countExplained(last))];
+    const { isFinal, confirmingReads, caveat } = this.#inferLossRule();
+    const proof = dequeues.findLast(
+      (each, i) => isShort(each) && (isFinal(each) || dequeues.length - i >= confirmingReads),
+    );
+    const dequeue = proof ?? short;
+    const shortfall = shortfallAt(dequeue, countExplained(dequeue));
+    return [...atDrain, { ...shortfall, mayArrive: proof === undefined, caveat }];
+  }
+
+  /** An empty dequeue was stale if an element that had been acknowledged was dequeued afterwards. */
+  #inferLossRule(): LossRule {
+    const enqueues = this.#calls.filter(({ invoke }) => invoke.f === 'enqueue');
+    const lastEnqueue = new Map(
+      enqueues.map((call) => [this.#elements.find(call.invoke.value), call]),
+    );
+    const empty = this.#emptyDequeues;
+    const wasWithheld = (element: Value, dequeue: Call): boolean => {
+      const enqueue = lastEnqueue.get(this.#elements.find(element));
+      if (enqueue === undefined || !isOk(enqueue)) return false;
+      const next = empty[firstWhere(empty.length, (i) => (empty[i] as Call).call > enqueue.ret)];
+      return next !== undefined && next.ret < dequeue.call;
+    };
+    return inferLossRule(
+      enqueues,
+      this.#calls.some((call) => removedElements(call).some((each) => wasWithheld(each, call))),
+    );
   }
 
   /** Returns the number of acknowledged elements that remain because every drain stopped before the end. */

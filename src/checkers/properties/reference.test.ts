@@ -190,15 +190,9 @@ function misses(calls: Calls, alsoLater: boolean, knownByReads = true): boolean 
           other.call > read.call &&
           list(other).includes(e),
       );
-      return alsoLater || (!later && endsWithSuccessfulRead(calls, read));
+      return alsoLater || !later;
     });
   });
-}
-
-/** Returns whether no read of the key began after its last successful one had completed. */
-function endsWithSuccessfulRead({ all }: Calls, { invoke: { key } }: Call): boolean {
-  const reads = all.filter(({ invoke }) => invoke.f === 'read' && invoke.key === key);
-  return (reads.findLast(ok)?.ret ?? -1) > (reads.at(-1)?.call ?? 0);
 }
 
 /** The reference implementation of each property, which returns whether it is violated. */
@@ -309,10 +303,7 @@ function wrongAtTheEnd(calls: Calls): boolean {
     if (end === undefined) return false;
     const lost = acked.some((add) => add.ret < end.call && !list(end).includes(add.invoke.value));
     const others = own.filter((call) => !readOf(call));
-    return (
-      (lost && endsWithSuccessfulRead(calls, end)) ||
-      hasUnexpected({ ...calls, all: [...others, end] })
-    );
+    return lost || hasUnexpected({ ...calls, all: [...others, end] });
   });
 }
 
@@ -552,6 +543,16 @@ describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
       const history = randomHistory(r, shaky);
       const verdict = checkProperty(history, findProperty(name) as Property);
       const expected = wrong(toCalls(history));
+      // The references assume that every read is up to date, which holds if all are marked as final.
+      const mayBeStale = verdict.valid === 'unknown' && verdict.why.includes('may be stale');
+      if (mayBeStale) {
+        const events = history.events.map((event) =>
+          event.f === 'enqueue' ? event : { ...event, final: true as const },
+        );
+        const marked = checkProperty({ ...history, events }, findProperty(name) as Property);
+        expect([expected, marked.valid]).toEqual([true, false]);
+        continue;
+      }
       seen[`${expected}`]++;
       if (verdict.valid === 'unknown')
         expect(`${verdict.reason} ${verdict.why}`).toMatch(

@@ -23,7 +23,6 @@ import {
   selectReadsAndAdds,
   verifyUnexpected,
 } from './elements.ts';
-import { CONFIRMING_READS } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -33,6 +32,7 @@ import {
   keyAnomaly,
 } from './property.ts';
 import { quantile, sortNumbers } from './quantile.ts';
+import { findLossRule, listDecidingReads } from './set-losses.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
 
 /** The `set-full` checker reports lost elements as anomalies, but only counts stale elements. */
@@ -46,7 +46,8 @@ export const setFull: Property = {
   selectRelevant: selectReadsAndAdds,
   verify: verifyElement,
   sample: sampleSet,
-  mutations: (calls) => injectMissing(calls, true, true),
+  mutations: (calls) =>
+    injectMissing(calls, (set) => listDecidingReads(set, findLossRule(calls, set))),
 };
 
 /** The `set-full-linearizable` checker reports stale elements as anomalies, in addition to lost ones. */
@@ -57,7 +58,10 @@ export const setFullLinearizable: Property = {
   // In a linearizable set, a missing element is an anomaly even if a later read contains it.
   mayRefute: () => false,
   check: (calls) => checkSetFull(calls, true),
-  mutations: (calls) => [...injectMissing(calls, true), ...injectMissing(calls, false)],
+  mutations: (calls) => [
+    ...injectMissing(calls, ({ reads }) => reads.slice(-1)),
+    ...injectMissing(calls, ({ reads }) => reads.slice(-2, -1)),
+  ],
 };
 
 /** An object store promises nothing about a write that it has not acknowledged, even if a listing has shown it. */
@@ -76,7 +80,12 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   let unproved = 0;
   let unread: string | undefined;
   for (const set of readSets(calls)) {
-    const { firstPresent, lastPresent, lastAbsent, surplus } = trackElements(set, set.reads);
+    const { firstPresent, lastPresent, lastAbsent, hasStaleRead, surplus } = trackElements(
+      set,
+      set.reads,
+    );
+    const rule = linearizable ? undefined : findLossRule(calls, set, hasStaleRead);
+    const deciding = rule && listDecidingReads(set, rule);
     const readAt = (at = NONE): Call | undefined => (at === NONE ? undefined : set.reads[at]);
     keys++;
     unread ??= set.explainUnread();
@@ -91,7 +100,11 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
         return;
       }
       const type = present < (lastAbsent[element] as number) ? 'lost' : 'stale';
-      if (type === 'lost' && !linearizable && !isLossProved(set, known, present)) {
+      if (
+        type === 'lost' &&
+        deciding !== undefined &&
+        !isLossProved(set, deciding, known, present)
+      ) {
         unread ??= explainUnproved(set.elements.valueAt(element), absence);
         unproved++;
         return;
@@ -101,7 +114,7 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
         staleLatencies.push(Math.max(0, absence.invoke.time - (known.end?.time ?? 0)) / 1e6);
       if (type === 'lost' || linearizable)
         findings.add(type, absence, () =>
-          missingElementAnomaly(set.elements.valueAt(element), known, absence, type),
+          missingElementAnomaly(set.elements.valueAt(element), known, absence, type, rule?.caveat),
         );
     });
     for (const [read, values] of surplus) set.reportSurplus(read, values, findings);
@@ -124,12 +137,14 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   };
 }
 
-/** Returns whether a read that can show a loss lacks an element. `present` is the position of the last one to contain it. */
-function isLossProved({ reads, canProveLoss }: SetHistory, known: Call, present: number): boolean {
-  return [reads.length - 1, reads.length - CONFIRMING_READS].some((position) => {
-    const read = position > present ? reads[position] : undefined;
-    return read !== undefined && known.ret < read.call && canProveLoss(read);
-  });
+/** Returns whether all deciding reads should contain an element and lack it. `present` is the position of the last read with it. */
+function isLossProved(
+  { reads }: SetHistory,
+  deciding: readonly Call[],
+  known: Call,
+  present: number,
+): boolean {
+  return present < reads.length - deciding.length && known.ret < (deciding[0]?.call ?? -1);
 }
 
 /**
@@ -144,10 +159,11 @@ function missingElementAnomaly(
   known: Call,
   read: Call,
   type: 'lost' | 'stale',
+  caveat = '',
 ): Anomaly {
   const how = known.invoke.f === 'read' ? 'observed it' : 'was acknowledged';
   const then = type === 'lost' ? 'and neither does any later read' : 'although a later read does';
-  const why = `${JSON.stringify(value)} was in the set: ${describeInvocation(known)} ${how}. ${describeInvocation(read)}, which began after that, does not contain it, ${then}.`;
+  const why = `${JSON.stringify(value)} was in the set: ${describeInvocation(known)} ${how}. ${describeInvocation(read)}, which began after that, does not contain it, ${then}.${caveat}`;
   return keyAnomaly(type, why, [known, read], { element: value });
 }
 
@@ -176,16 +192,11 @@ function verifyElement(evidence: Evidence): string | undefined {
     : 'the element is reported as lost but is stale, or vice versa';
 }
 
-/**
- * Returns a copy of the history in which the last read omits an acknowledged element. If `last` is false, the second to
- * last read omits it instead. With `needsProof`, that read must be able to show a loss.
- */
-function injectMissing(calls: Calls, last: boolean, needsProof = false): Calls[] {
+/** Returns a copy of the history in which the selected reads omit an acknowledged element that the last read contains. */
+function injectMissing(calls: Calls, selectReads: (set: SetHistory) => readonly Call[]): Calls[] {
   for (const set of readSets(calls)) {
-    const read = set.reads.at(last ? -1 : -2);
     const inLastRead = ValueIndex.of(itemsOf(set.reads.at(-1)?.end?.value));
-    if (needsProof && read !== undefined && !set.canProveLoss(read)) continue;
-    const copy = withLostElement(calls, set, read, (value) => inLastRead.has(value));
+    const copy = withLostElement(calls, set, selectReads(set), (value) => inLastRead.has(value));
     if (copy !== undefined) return [copy];
   }
   return [];

@@ -22,8 +22,10 @@ import {
   verifyUnexpected,
 } from './elements.ts';
 import { trackElements } from './element-reads.ts';
+import type { LossRule } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import { type Calls, type Property, withResult, keyAnomaly } from './property.ts';
+import { findLossRule, listDecidingReads } from './set-losses.ts';
 import { NONE } from '../value-index.ts';
 
 export const setProperty: Property = {
@@ -46,7 +48,11 @@ export const setProperty: Property = {
     let keys = 0;
     let unread: string | undefined;
     for (const set of readSets(calls)) {
-      const { acknowledged, recovered, unproved } = checkFinalReads(set, findings);
+      const { acknowledged, recovered, unproved } = checkFinalReads(
+        set,
+        findLossRule(calls, set),
+        findings,
+      );
       keys++;
       unread ??= set.explainUnread() ?? unproved;
       if (set.reads.length > 0) observed += acknowledged;
@@ -90,8 +96,11 @@ export const setProperty: Property = {
  */
 function injectViolations(calls: Calls): Calls[] {
   for (const set of readSets(calls)) {
-    const read = finalReads(set).find(set.canProveLoss);
-    const lost = withLostElement(calls, set, read);
+    const rule = findLossRule(calls, set);
+    const final = finalReads(set).find(rule.isFinal);
+    const reads = final === undefined ? listDecidingReads(set, rule) : [final];
+    const read = reads.at(-1);
+    const lost = withLostElement(calls, set, reads);
     if (read === undefined || lost === undefined) continue;
     const value = [...itemsOf(read.end?.value), 'self-check: never added'];
     return [lost, withResult(calls, read, { value })];
@@ -112,6 +121,7 @@ function finalReads(set: SetHistory): readonly Call[] {
 /** Reports the anomalies of one set. Counts its acknowledged elements, and the others that a final read contains. */
 function checkFinalReads(
   set: SetHistory,
+  rule: LossRule,
   findings: Findings,
 ): {
   readonly acknowledged: number;
@@ -119,10 +129,11 @@ function checkFinalReads(
   readonly unproved: string | undefined;
 } {
   const reads = finalReads(set);
-  const proofs = reads.filter(set.canProveLoss);
+  const proofs = reads.filter(rule.isFinal);
   // An anomaly cites the last read that lacks the element, so those that can show a loss come last.
-  const finals = [...reads.filter((read) => !set.canProveLoss(read)), ...proofs];
+  const finals = [...reads.filter((read) => !rule.isFinal(read)), ...proofs];
   const { lastPresent, lastAbsent, surplus } = trackElements(set, finals);
+  let isConfirmed: ReturnType<typeof createConfirmation> | undefined;
   let acknowledged = 0;
   let recovered = 0;
   let unproved: string | undefined;
@@ -133,14 +144,25 @@ function checkFinalReads(
     if (add === undefined) continue;
     const read = finals[lastAbsent[element] as number] as Call;
     if (add.ret > read.call) continue;
-    if (set.canProveLoss(read)) findings.add('lost', read, () => lostAnomaly(add, read));
+    if (rule.isFinal(read) || (isConfirmed ??= createConfirmation(set, rule))(element, add))
+      findings.add('lost', read, () => lostAnomaly(add, read, rule));
     else if (proofs.length === 0) unproved ??= explainUnproved(add.invoke.value, read);
   }
   for (const [read, values] of surplus) set.reportSurplus(read, values, findings);
   return { acknowledged, recovered, unproved };
 }
 
-function lostAnomaly(add: Call, read: Call): Anomaly {
-  const why = `${describeInvocation(add)} was acknowledged, but the final ${describeInvocation(read)}, which began later, does not contain it.`;
+/** Returns a test of whether all deciding reads began after an element's add and lack it. */
+function createConfirmation(
+  set: SetHistory,
+  rule: LossRule,
+): (element: number, add: Call) => boolean {
+  const reads = listDecidingReads(set, rule);
+  const { lastPresent } = trackElements(set, reads);
+  return (element, add) => lastPresent[element] === NONE && add.ret < (reads[0]?.call ?? -1);
+}
+
+function lostAnomaly(add: Call, read: Call, { caveat }: LossRule): Anomaly {
+  const why = `${describeInvocation(add)} was acknowledged, but the final ${describeInvocation(read)}, which began later, does not contain it.${caveat}`;
   return keyAnomaly('lost', why, [add, read], { element: add.invoke.value });
 }

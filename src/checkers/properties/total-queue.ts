@@ -73,12 +73,14 @@ export const totalQueue: Property = {
       const loss = shortfalls.find(({ missing, explained }) => missing.length > explained);
       const missing = Math.max(0, ...shortfalls.map((each) => each.missing.length));
       const { crashedDrain } = queue;
-      const isLoss = loss !== undefined && crashedDrain === undefined;
+      const isLoss = loss !== undefined && !loss.mayArrive && crashedDrain === undefined;
       if (isLoss)
         for (const add of loss.missing)
           findings.add('lost', loss.empty, () => lostAnomaly(add, loss, queue.countRemovals(add)));
       else if (loss !== undefined && crashedDrain !== undefined)
         inapplicable ??= `${plural(missing, 'element')} never left the queue, unless the indeterminate ${describeInvocation(crashedDrain)} removed them.`;
+      else if (loss !== undefined)
+        inapplicable ??= `${plural(loss.missing.length, 'element')} never left the queue, but the empty ${describeInvocation(loss.empty)} may be stale and no drain followed, so a loss cannot be ruled out.`;
       const undrained = queue.countUndrained();
       if (undrained > 0)
         inapplicable ??= `${plural(undrained, 'element')} never left the queue, but no drain completed, so a loss cannot be ruled out.`;
@@ -175,10 +177,10 @@ function reportSurplus(calls: Calls, queue: QueueTotals, findings: Findings): vo
 
 function lostAnomaly(
   add: Call,
-  { empty, missing, explained, indeterminate }: Shortfall,
+  { empty, missing, explained, indeterminate, caveat }: Shortfall,
   removals: number,
 ): Anomaly {
-  const caveat =
+  const remark =
     missing.length <= indeterminate
       ? ` (an indeterminate dequeue may have consumed it if the queue does not redeliver; --lossy-dequeues allows that)`
       : explained > 0
@@ -188,7 +190,7 @@ function lostAnomaly(
     removals === 0
       ? 'never dequeued'
       : `dequeued only ${plural(removals, 'time')}, which is less often than it had been enqueued`;
-  const why = `${describeInvocation(add)} was acknowledged and ${describeInvocation(empty)}, which began later, found the queue empty, but the element was ${fate}${caveat}.`;
+  const why = `${describeInvocation(add)} was acknowledged and ${describeInvocation(empty)}, which began later, found the queue empty, but the element was ${fate}${remark}.${caveat}`;
   return keyAnomaly('lost', why, [add, empty], { element: add.invoke.value });
 }
 
