@@ -22,6 +22,15 @@ export function matchesSignature(known: string, signature: string): boolean {
   );
 }
 
+/** Returns the anomaly's signature, or the one that earlier versions gave it if only that is among the `known` ones. */
+export function getSignatureAmong(known: readonly string[], anomaly: Anomaly): string {
+  const signature = getSignature(anomaly);
+  const form = anomaly.detail?.['formerForm'];
+  if (typeof form !== 'string' || known.includes(signature)) return signature;
+  const former = getSignature({ type: anomaly.type, form });
+  return known.includes(former) ? former : signature;
+}
+
 /** Describes a crash by its first line or exit status, followed by its message or first frame if it has one. */
 export function formatCrash(header: string, detail: string | undefined): string {
   return `${shortenBanner(header)}${detail === undefined ? '' : `${DETAIL_MARK}${detail}`}`;
@@ -60,8 +69,14 @@ export function selectBySignature(
   signature: string | undefined,
 ): readonly Anomaly[] {
   return anomalies.filter(
-    (each) => signature === undefined || matchesSignature(signature, getSignature(each)),
+    (each) =>
+      signature === undefined || matchesSignature(signature, getSignatureAmong([signature], each)),
   );
+}
+
+/** Turns the message of a crash into a detail. Its absolute paths are masked too, because they differ between runs. */
+export function maskDetail(text: string): string {
+  return maskNumbers(text.replaceAll(/(?<=^|[\s"'`(=])\/[^\s"'`),]+/g, 'PATH'));
 }
 
 /** Turns a log line or an error message into a form, by replacing every word that contains a digit with `N`. */

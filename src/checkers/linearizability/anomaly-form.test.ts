@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
 import { parseTestHistory } from '../history.case.ts';
-import { matchesSignature } from '../signature.ts';
+import { matchesSignature, selectBySignature } from '../signature.ts';
 
 test.each([
   ['cas [null,1]; cas [null,2]', 'lost update'],
@@ -89,4 +89,27 @@ test('only the signature nonlinearizable matches all of its forms', () => {
     false,
   );
   expect(matchesSignature('crash', 'crash: exited with code 1')).toBe(false);
+});
+
+test.each([
+  ['write 1; write 2; read 2; read 1; read 1', [0, 0, 1, 2, 0], ['stale read', 'lost write']],
+  ['write 1; read null; read null; write 2; read 2', [0, 1, 0, 0, 1], ['lost write', 'stale read']],
+  ['write 1; write 2; read 1; read 1', [0, 0, 1, 0], ['lost write']],
+  ['write 1; write 2; read 1; read 2', [0, 0, 1, 0], ['stale read']],
+])('%s on the nodes %j also matches its signature of earlier versions', (text, nodes, forms) => {
+  const lines = text
+    .split('; ')
+    .flatMap((op, i) => [`${i} invoke ${op.replace(/^read.*/, 'read')}`, `${i} ok ${op}`]);
+  const history = parseTestHistory(lines.join('\n'), { initial: null });
+  const events = history.events.map((event) => ({
+    ...event,
+    node: `n${nodes[Number(event.process)]}`,
+  }));
+  const verdict = checkHistory({ ...history, events });
+  const anomalies = verdict.valid === false ? verdict.anomalies : [];
+  expect(anomalies.map(({ form }) => form)).toEqual(forms.slice(0, 1));
+  for (const form of ['lost write', 'stale read'])
+    expect(selectBySignature(anomalies, `nonlinearizable: ${form}`)).toHaveLength(
+      Number(forms.includes(form)),
+    );
 });

@@ -117,3 +117,17 @@ test('a round counts its faults and each of its failures once', () => {
     exposures: 2,
   });
 });
+
+test('a known signature covers only the anomalies to which earlier versions gave it', () => {
+  const stale = 'nonlinearizable: stale read';
+  const lost = { type: 'nonlinearizable', form: 'lost write', why: '' };
+  const renamed = { ...lost, detail: { formerForm: 'stale read' } };
+  const list = (anomalies: object[], known: string[]) =>
+    classify({ valid: false, anomalies }, {}, 100, known).slice(1);
+  expect(list([renamed], [])).toEqual(['new nonlinearizable: lost write']);
+  expect(list([renamed], [stale])).toEqual([`known ${stale}`]);
+  expect(list([renamed, lost], [stale])).toEqual([
+    `known ${stale}`,
+    'new nonlinearizable: lost write',
+  ]);
+});

@@ -1,7 +1,7 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import { getSignature, matchesSignature } from '../../checkers/signature.ts';
+import { getSignature, getSignatureAmong, matchesSignature } from '../../checkers/signature.ts';
 import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
@@ -109,7 +109,7 @@ export function classifyRun(
   const coverage = plan.steps?.isAlone ? findCoverage(history) : undefined;
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
-    failures: [...listDifferences(verdict), ...listFailures(verdict, plan)].map((failure) =>
+    failures: [...listDifferences(verdict), ...listFailures(verdict, plan, known)].map((failure) =>
       known.some((each) => matchesSignature(each, failure.signature))
         ? { ...failure, status: 'known' }
         : failure,
@@ -204,7 +204,7 @@ function listDifferences({ comparison }: Verdict): RunFailure[] {
   });
 }
 
-function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
+function listFailures(verdict: Verdict, plan: Plan, known: readonly string[]): RunFailure[] {
   if (verdict.valid === true) return [];
   if (verdict.valid === 'unknown')
     return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
@@ -213,7 +213,7 @@ function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
     verdict.consistency === undefined
       ? verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC)
       : verdict.anomalies.filter(({ type }, i) => i === 0 || CRASHES.has(type));
-  const bySignature = Map.groupBy(anomalies, getSignature);
+  const bySignature = Map.groupBy(anomalies, (each) => getSignatureAmong(known, each));
   return [...bySignature].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);
