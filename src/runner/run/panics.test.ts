@@ -52,6 +52,18 @@ test.each([
     'panic: runtime error: index out of range\n\ngoroutine 1 [running]:\npanic({0x4a, 0x5b})\n\t/go/panic.go:8 +0x2\nmain.(*Log).term(0xc0, {0x1, 0x2})',
     'main.(*Log).term',
   ],
+  [
+    `${REDIS_BANNER}\nEIP:\n/lib/libc.so.6(free+0x1a)[0x7f]\nserver :1(logStackTrace+0x43)[0x55]\nserver :1(sigsegvHandler+0x12)[0x55]\nmodule.so(flush+0x79)[0x7f]`,
+    'flush',
+  ],
+  [
+    `${REDIS_BANNER}\n\n12 bio_aof\nserver(waitForJobs+0x5c)[0x55]\n\n10 server *\nserver(apply+0x2a)[0x5a]`,
+    'apply',
+  ],
+  ...['j  store.Log.get(I)V+12', 'J 731 c2 store.Log.get(I)V (9 bytes) @ 0x7f'].map((frame) => [
+    `# A fatal error has been detected by the Java Runtime Environment:\n# ${frame}`,
+    'store.Log.get',
+  ]),
   ['WARNING: DATA RACE\nWrite at 0x00c0 by goroutine 7:\n  main.apply()', 'main.apply'],
   ["thread 'main' panicked at src/main.rs:2:5:\nthe term went back", 'the term went back'],
   [

@@ -265,3 +265,11 @@ test('the signature of an uncaught Java exception names its root cause', () => {
     anomalies: [{ form: 'exited with code 1 @ a.BadEpoch: N is old' }],
   });
 });
+
+test('the signature of a crash omits paths, because each run has its own directory', () => {
+  const log = ['Caused by: a.NoFile: cannot read "/tmp/run-aBcDeF/log" for a read/write'];
+  const verdict = decideRunVerdict(VALID, { ...quiet, crashes: [{ ...CRASH, log }] }, strict);
+  expect(verdict).toMatchObject({
+    anomalies: [{ form: 'exited with code 1 @ a.NoFile: cannot read "PATH" for a read/write' }],
+  });
+});

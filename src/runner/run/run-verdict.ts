@@ -5,7 +5,7 @@
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
 import { capitalize, duration, formatSeconds } from '../../base/format.ts';
-import { formatCrash, maskNumbers } from '../../checkers/signature.ts';
+import { formatCrash, maskDetail, maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Span } from '../plan/sim-conditions.ts';
@@ -178,7 +178,7 @@ function crashAnomaly(
 /** A Java server exits with the same code after any uncaught exception, which only the root cause tells apart. */
 function findRootCause(log: readonly string[]): string | undefined {
   const [, cause] = /^Caused by: (.+)/.exec(findException(log) ?? '') ?? [];
-  return cause && maskNumbers(cause);
+  return cause && maskDetail(cause);
 }
 
 /** A stack trace follows the line that names an uncaught exception. */
@@ -210,7 +210,7 @@ function formatPanicForm(
   { excerpt, detail }: Panic,
   header: string = maskNumbers(excerpt[0] ?? ''),
 ): string {
-  return formatCrash(header, detail && maskNumbers(detail));
+  return formatCrash(header, detail && maskDetail(detail));
 }
 
 function panicText({ node, line, excerpt, detail }: Panic): string {
