@@ -70,4 +70,28 @@ test('does not blame a system if only a later, stricter check fails', () => {
   const anomalies = [{ type: 'nonlinearizable' }];
   expect(describeFailureContext(plan, anomalies)).not.toEqual([]);
   expect(describeFailureContext(plan, anomalies, [])).toEqual([]);
+  const crash = [{ type: 'crash' }];
+  expect(describeFailureContext(plan, [...anomalies, ...crash], crash)).toEqual([]);
+  const withCaveat = { ...plan, caveat: 'A power loss may lose writes.' };
+  expect(describeFailureContext(withCaveat, anomalies, [])).toEqual([]);
+});
+
+test("does not blame a system for the user's settings or patterns", () => {
+  const describePostgres = (more: object): string => describeRun('postgres 15', ['crash'], more);
+  expect(describePostgres({ args: ['--fsync=off'] })).toBe('');
+  expect(describePostgres({ panicPatterns: ['ERROR'] })).toBe('');
+  const knobs = ['--shared_buffers=1MB'];
+  expect(describePostgres({ args: knobs, knobs })).toContain('probably a bug');
+});
+
+test("a caveat excuses neither the user's limits nor a value that was never written", () => {
+  const caveat = 'Writes may be lost.';
+  expect(describeRun('redis 7.0.15', ['log-pattern'], { caveat })).toBe('');
+  expect(describeRun('redis 7.0.15', ['lost', 'outage'], { caveat })).toContain(
+    'No caveat excuses the outage anomaly.',
+  );
+  const faults = [{ kind: 'kill' }];
+  const plan = { system: 'redis', workload: {}, faults, caveat } as unknown as Plan;
+  const phantom = { type: 'nonlinearizable', detail: { conflict: 'phantom' } };
+  expect(describeFailureContext(plan, [phantom]).join()).toMatch(/^resembles,no finding/);
 });

@@ -7,7 +7,7 @@ import type { Finding } from '../search/findings/finding.ts';
 import { findFix, hasFindings, listResemblingFindings } from '../search/findings/resemblance.ts';
 import { labelRows, type Line, withText } from './text.ts';
 
-type AnomalyTypes = readonly Pick<Anomaly, 'type'>[];
+type AnomalyTypes = readonly Pick<Anomaly, 'type' | 'detail'>[];
 
 /** More findings would push the evidence off the screen. */
 const MAX_FINDINGS = 2;
@@ -23,8 +23,9 @@ export function describeFailureContext(
   anomalies: AnomalyTypes,
   ofRun: AnomalyTypes = anomalies,
 ): Line[] {
+  if (!anomalies.every(({ type }) => ofRun.some((each) => each.type === type))) return [];
   const lines = describeKnownCauses(plan, anomalies);
-  if (lines.length > 0 || !isPromiseViolated(plan, ofRun)) return lines;
+  if (lines.length > 0 || !isPromiseViolated(plan, anomalies)) return lines;
   const system = [plan.system, plan.build?.version].filter(Boolean).join(' ');
   return [
     ['resembles', `no finding, and no caveat applies, so this is probably a bug of ${system}`],
@@ -35,7 +36,10 @@ export function describeFailureContext(
 /** Returns the caveat and the resembling findings, if there are any. */
 export function describeKnownCauses(plan: Plan, anomalies: AnomalyTypes): Line[] {
   const caveat = describeCaveat(plan, anomalies);
-  const findings = listResemblingFindings(plan, anomalies).slice(0, MAX_FINDINGS);
+  const findings = listResemblingFindings(plan, anomalies.filter(isExcusable)).slice(
+    0,
+    MAX_FINDINGS,
+  );
   const rows = findings.flatMap((finding) => [describeFinding(finding), finding.source]);
   return withText([
     ['caveat', caveat],
@@ -47,8 +51,23 @@ export function describeKnownCauses(plan: Plan, anomalies: AnomalyTypes): Line[]
 
 function describeCaveat(plan: Plan, anomalies: AnomalyTypes): string | undefined {
   const caveat = findCaveat(plan, anomalies);
-  if (caveat === undefined || anomalies.every(isCrash)) return undefined;
-  return anomalies.some(isCrash) ? `${caveat} No caveat excuses the crash.` : caveat;
+  if (caveat === undefined || !anomalies.some(isExcusable)) return undefined;
+  const other = anomalies.find((each) => !isExcusable(each));
+  return other === undefined ? caveat : `${caveat} No caveat excuses the ${nameAnomaly(other)}.`;
+}
+
+/** Caveats and findings concern the order and the durability of updates, so they explain none of the other anomalies. */
+function isExcusable(anomaly: AnomalyTypes[number]): boolean {
+  return !isCrash(anomaly) && !isPhantom(anomaly) && !USER_LIMITS.includes(anomaly.type);
+}
+
+function isPhantom({ detail }: AnomalyTypes[number]): boolean {
+  return detail?.['conflict'] === 'phantom';
+}
+
+function nameAnomaly(anomaly: AnomalyTypes[number]): string {
+  if (isPhantom(anomaly)) return 'value that was never written';
+  return isCrash(anomaly) ? 'crash' : `${anomaly.type} anomaly`;
 }
 
 function describeFinding({ name, system, status }: Finding): string {
@@ -63,12 +82,24 @@ function suggestNextStep([first]: readonly Finding[], { build }: Plan): string |
     : `Test ${fix} or later, which fixes ${first.name}.`;
 }
 
-/** The user's own tests, workloads and checkers may demand more than the system promises, without a caveat. */
+/** The user's own tests, workloads, checkers and settings may demand more than the system promises, without a caveat. */
 function isPromiseViolated(plan: Plan, anomalies: AnomalyTypes): boolean {
   const { workload, client, target, checkFlags, expect, suite } = plan;
-  const additions = [workload.module, workload.isTest, client, target, checkFlags, expect, suite];
+  const additions = [
+    workload.module,
+    workload.isTest,
+    client,
+    target,
+    checkFlags,
+    expect,
+    suite,
+    plan.panicPatterns,
+  ];
+  // The seed draws knobs only if the user has passed no arguments, which could disable fsync, for example.
+  const hasUserSettings = plan.args !== undefined && plan.knobs === undefined;
   return (
     hasFindings(plan) &&
+    !hasUserSettings &&
     additions.every((addition) => addition === undefined) &&
     anomalies.some(({ type }) => !USER_LIMITS.includes(type))
   );

@@ -86,6 +86,7 @@ describe('a plan', () => {
     expect(plan({}, { modes }).caveat).toBe(
       'Failovers lose writes. With --mode local, the run should pass.',
     );
+    expect(plan({ args: ['--no-fsync'] }, { modes }).caveat).toContain('local and without --arg');
     expect(plan({ mode: 'local' }, { modes }).caveat).toBeUndefined();
     expect(plan({ mode: 'local' }, { modes, workload: rmw }).caveat).toBe('Stale.');
     expect(plan({ mode: 'local', expect: ['linearizable'] }, { modes }).caveat).toMatch(

@@ -73,7 +73,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...expectations,
     ...(request.objects && { objects: listObjectFlags(request.objects) }),
     checks: listChecks(expectations, workload),
-    ...given({ checkFiles: context.checkFiles, caveat: planCaveat(request, context, faults) }),
+    ...given({
+      checkFiles: context.checkFiles,
+      caveat: planCaveat(request, context, faults, masked.args !== undefined),
+    }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),

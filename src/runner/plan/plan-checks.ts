@@ -72,6 +72,7 @@ export function planCaveat(
   request: PlanRequest,
   context: PlanContext,
   faults: Plan['faults'],
+  hasUserSettings = false,
 ): string | undefined {
   const mode = findMode(request.mode, context);
   const caveat = mode && joinCaveats(mode, request, context, faults);
@@ -81,7 +82,8 @@ export function planCaveat(
   );
   if (other === undefined) return caveat;
   const since = other.minVersion === undefined ? '' : ` (since ${other.minVersion})`;
-  return `${caveat} With --mode ${other.name}${since}, the run should pass.`;
+  const settings = hasUserSettings ? ' and without --arg' : '';
+  return `${caveat} With --mode ${other.name}${since}${settings}, the run should pass.`;
 }
 
 function joinCaveats(
