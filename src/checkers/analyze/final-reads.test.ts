@@ -310,3 +310,17 @@ describe('a final poll', () => {
     expect(await checkText(format(operations))).toMatch(/^unknown\n.*no final poll/);
   });
 });
+
+test('a poll that timed out excuses a skipped message only if it may have consumed it', async () => {
+  const sends = [0, 1].map((offset) => ({
+    process: 0,
+    f: 'send',
+    value: [['send', 'k', 10 + offset]],
+    result: [['send', 'k', [offset, 10 + offset]]],
+  }));
+  const poll = { process: 1, f: 'poll', value: [['poll']], result: [['poll', { k: [[1, 11]] }]] };
+  const timeout: Operation = { ...poll, process: 2, type: 'info' };
+  expect(await checkText(format([timeout, ...sends, poll]))).toMatch(/^false\nlost-write/);
+  expect(await checkText(format([...sends, poll, timeout]))).toMatch(/^false\nlost-write/);
+  expect(await checkText(format([...sends, timeout, poll]))).toMatch(/^unknown/);
+});

@@ -3,6 +3,7 @@
  * consumer starts at an offset that others have committed, so only the final polls must catch up. Those are marked as
  * final, or follow an assignment that seeks to the beginning, as in Jepsen and Maelstrom.
  */
+import { firstWhere } from '../../base/first-where.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -20,8 +21,8 @@ interface Consumer {
 }
 
 export class FinalPolls {
-  /** Whether some poll failed or is indeterminate. It may have committed offsets whose messages the history lacks. */
-  hasUnsuccessfulPoll = false;
+  /** The polls that failed or are indeterminate, each with the index of the latest completion among them so far. */
+  readonly #unsuccessful: { readonly call: number; readonly endIndex: number }[] = [];
   readonly #finals = new Set<Call>();
   /** The last empty poll of each log, by the key in an assignment and by the ID in a result. */
   readonly #assignedEnds = new Map<Value, Call>();
@@ -55,6 +56,16 @@ export class FinalPolls {
     return this.#finals.has(poll);
   }
 
+  /**
+   * Returns whether an unsuccessful poll may have received a message, and committed its offset, before another poll
+   * passed that offset.
+   */
+  mayBeConsumed(send: Call, passing: Call): boolean {
+    const polls = this.#unsuccessful;
+    const count = firstWhere(polls.length, (i) => (polls[i]?.call as number) > passing.ret);
+    return (polls[count - 1]?.endIndex ?? -1) > send.invoke.index;
+  }
+
   /** Returns a final poll that began after a send to the log, returned nothing, and was the last of its consumer. */
   findEnd(send: Call, log: Id): Call | undefined {
     if (this.#finals.size === 0) return undefined;
@@ -68,7 +79,13 @@ export class FinalPolls {
   }
 
   #addPoll(consumer: Consumer, poll: Call): void {
-    this.hasUnsuccessfulPoll ||= !isOk(poll);
+    if (!isOk(poll)) {
+      const endIndex = Math.max(
+        poll.end?.index ?? Infinity,
+        this.#unsuccessful.at(-1)?.endIndex ?? -1,
+      );
+      this.#unsuccessful.push({ call: poll.call, endIndex });
+    }
     if (!consumer.isRewound && poll.invoke.final !== true) return;
     this.#finals.add(poll);
     consumer.last = poll;

@@ -127,10 +127,14 @@ export class Logs {
       );
     if (undelivered.length === 0) return;
     const finals = new FinalPolls(records.calls);
-    const highest = this.#findHighest((poll) => !finals.hasUnsuccessfulPoll || finals.has(poll));
+    const highest = this.#findHighest(() => true);
+    const highestFinal = this.#findHighest((poll) => finals.has(poll));
     for (const send of undelivered) {
       const key = records.keyOf(send);
-      const beyond = highest[key] as number;
+      const passing = highest[key] as number;
+      const isDoubtful =
+        passing !== NONE && finals.mayBeConsumed(records.callOf(send), records.callOf(passing));
+      const beyond = isDoubtful ? (highestFinal[key] as number) : passing;
       const offset = records.offsetOf(send) ?? Infinity;
       if (beyond !== NONE && offset <= (records.offsetOf(beyond) as number))
         this.#findings.add('lost-write', [send, beyond], explainLostWrite);
