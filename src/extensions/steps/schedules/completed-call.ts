@@ -4,7 +4,11 @@ import type { Outcome } from '../../../base/operation.ts';
 import type { CompletedCall } from '../../../checkers/serial/serial-events.ts';
 import type { PlannedCall } from '../../../checkers/steps/step-events.ts';
 import type { PerformedCall } from './performed.ts';
-import { describeErrorStatus, describeForm, suspectError } from './returned-rejection.ts';
+import {
+  describeErrorStatus,
+  describeForm,
+  suspectError,
+} from '../../test-file/returned-rejection.ts';
 
 export function toCompleted({ action, input }: PlannedCall, call: PerformedCall): CompletedCall {
   const outcome = call.outcome as Outcome;

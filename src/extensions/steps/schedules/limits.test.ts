@@ -29,6 +29,13 @@ test.each<[unknown[], number | undefined]>([
     2,
   ],
   [['booked', 'booked', 'full', 'full'], 2],
+  [[2, 1, 0, null, null], 3],
+  [[2, 1, 0, -1], 3],
+  [[null, null, null, { reason: 'quota exceeded' }], 3],
+  [['ticket 1', 'ticket 2', 'sold out'], 2],
+  [[{ balance: 5 }, { balance: 0 }, { balance: 0, declined: true }], 2],
+  [[{ id: 'a1', sold: true }, { id: 'bb', sold: true }, { id: 'c3' }, { id: 'dd' }], 2],
+  [['red', 'green', 'blue', 'black'], undefined],
   [[1, 2, 3], undefined],
   [[null, null], undefined],
 ])('the first refusal among %j is at %j', (results, expected) => {

@@ -5,6 +5,7 @@ import { toCompleted } from './completed-call.ts';
 import { hasResponse } from './call.ts';
 import type { Oracle } from './oracle.ts';
 import type { PerformedCall } from './performed.ts';
+import { describeForm } from '../../test-file/returned-rejection.ts';
 import { listCalls, type Pair, type Round } from './rounds.ts';
 
 /** The search for the limit of one action, from the state in which a round starts. */
@@ -81,15 +82,28 @@ export class Limits {
 }
 
 /**
- * Returns the position of the first refusal among serial calls of one action. If none is an error, a refusal is recognized by a
- * result that lacks something of the first one, as `{ sold: false }` does, and that stays so.
+ * Returns the position of the first refusal among serial calls of one action. If none is an error, the refusals are the last
+ * results, provided that their form differs from that of the result before them, as that of `{ sold: false }` does.
  */
 export function findRefusal(calls: readonly PerformedCall[]): number | undefined {
   if (calls.some(isRejected)) return calls.findIndex(isRejected);
-  const forms = calls.map((call) => toCompleted(call, call).form ?? []);
-  const missing = forms.map((form) => forms[0]?.filter((entry) => !form.includes(entry)).join());
-  const last = missing.at(-1);
-  return last ? missing.findLastIndex((each) => each !== last) + 1 : undefined;
+  const forms = calls.map(describeResult);
+  const entries = forms.flat();
+  // A text that occurs only once is usually random, unless it is the only refusal and all earlier results agree.
+  const hasNoise = new Set(forms.slice(0, -1).map(String)).size > 1;
+  const isNoise = (entry: string): boolean =>
+    hasNoise && entry.includes('=') && entries.indexOf(entry) === entries.lastIndexOf(entry);
+  const stable = forms.map((form) => form.filter((entry) => !isNoise(entry)).join());
+  const position = stable.findLastIndex((form) => form !== stable.at(-1)) + 1;
+  return position > 0 ? position : undefined;
+}
+
+/** The last success may return a remainder of 0, which must differ from a refusal that returns null or -1. */
+function describeResult({ outcome }: PerformedCall): string[] {
+  const markSign = (_name: string, value: unknown): unknown =>
+    typeof value === 'number' && value <= 0 ? { [value < 0 ? 'negative' : 'zero']: true } : value;
+  const result = outcome?.type === 'ok' ? outcome.result : undefined;
+  return describeForm(JSON.parse(JSON.stringify(result ?? null, markSign))).toSorted();
 }
 
 function isRejected(call: PerformedCall): boolean {

@@ -1,5 +1,5 @@
 /** Describes the result of a call, so that the comparison can recognize a rejection that is returned instead of thrown. It is pure. */
-import { isObject } from '../../../base/json.ts';
+import { isObject } from '../../base/json.ts';
 
 const MAX_DEPTH = 6;
 /** A text with a digit is usually a name or an id, and says nothing about success. */
