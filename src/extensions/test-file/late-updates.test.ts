@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { LateUpdates } from './late-updates.ts';
@@ -60,3 +61,15 @@ test.each<[string, [string, number, string?][], boolean]>([
     hasNote ? [expect.stringContaining('the pause of worker')] : [],
   );
 });
+
+test.each<unknown>([false, { ok: false }, { status: 409 }])(
+  'the result %j is a refusal',
+  (result) => {
+    const updates = new LateUpdates();
+    const invocation = { f: 'book', time: 8e9 } as HistoryEvent;
+    updates.begin(PAUSE.id, 0);
+    updates.take({ ...invocation, type: 'ok', result: result as Value }, invocation);
+    updates.end(PAUSE, 10e9);
+    expect(updates.listNotes()).toHaveLength(1);
+  },
+);

@@ -8,6 +8,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { isReadName } from '../../runner/clients/updates.ts';
 import { describeDisturbance } from './disturbances.ts';
+import { describeErrorStatus, suspectError } from './returned-rejection.ts';
 
 /** A shorter fault has too few calls in its second half for their refusals to mean anything. */
 const MIN_FAULT_NS = 2e9;
@@ -26,8 +27,11 @@ export class LateUpdates {
 
   take(completion: HistoryEvent, { f, time }: HistoryEvent): void {
     if (isReadName(f)) return;
-    if (completion.type === 'ok') this.#successNs = Math.max(this.#successNs, time);
-    if (isRefusal(completion)) this.#refusalNs = Math.max(this.#refusalNs, time);
+    const { type, result } = completion;
+    const returnsRefusal =
+      describeErrorStatus(result) !== undefined || suspectError(result) !== undefined;
+    if (returnsRefusal || isRefusal(completion)) this.#refusalNs = Math.max(this.#refusalNs, time);
+    else if (type === 'ok') this.#successNs = Math.max(this.#successNs, time);
   }
 
   end(fault: Fault, nowNs: number): void {
