@@ -9,8 +9,8 @@ import { extendPasswords, PasswordFiles } from './password-file.ts';
 
 const HOME = testDirectory();
 
-function rewrite(env: Variables): Variables {
-  return replaceEndpoints(env, [], ({ endpoint }) =>
+function rewrite(env: Variables, ownPorts: readonly number[] = []): Variables {
+  return replaceEndpoints(env, ownPorts, ({ endpoint }) =>
     'path' in endpoint ? endpoint.path.replace('/run', '/relay') : '1',
   );
 }
@@ -48,11 +48,16 @@ test.each(['files', 'origin', 'frontend', 'public-api', 'callback', 'token'])(
     const endpoint = { host: '127.0.0.1', port: 3000 };
     const { remedy } = describeConnection({ service: 'api', endpoint, peer });
     const [, variable = '', port = ''] = /(\w+): 'localhost:\$(\w+)'/.exec(remedy) ?? [];
-    expect(rewrite({ [variable]: 'localhost:3000', [port]: '3000' })).toMatchObject({
+    expect(rewrite({ [variable]: 'localhost:3000', [port]: '3000' }, [3000])).toMatchObject({
       [variable]: 'localhost:1',
     });
   },
 );
+
+test.each(['LISTEN', 'PUBLIC', 'ADVERTISED'])('keeps %s_ADDRESS if it names no process', (name) => {
+  const env = { [`${name}_ADDRESS`]: 'localhost:9090', [`${name}_PORT`]: '9090' };
+  expect(rewrite(env, [3000])).toEqual({});
+});
 
 test('the advice names a variable that is kept because of its name', () => {
   const env = { ORIGIN_URL: 'http://localhost:3000', FILES_URL: 'http://localhost:3001' };

@@ -60,7 +60,7 @@ export function replaceEndpoints(
   replace: (mention: Mention) => string | undefined,
 ): Variables {
   const outbound = Object.entries(env).filter(
-    ([name]) => namesProcess(name, env) || !IDENTITY.some((each) => each.test(name)),
+    ([name]) => namesProcess(name, env, ownPorts) || !IDENTITY.some((each) => each.test(name)),
   );
   const withPorts = rewriteEnv(Object.fromEntries(outbound), ownPorts, (port, host, variable) =>
     Number(replace({ variable, endpoint: { host, port } }) ?? port),
@@ -73,10 +73,11 @@ export function replaceEndpoints(
 }
 
 /** The advice for a bypass proposes `NAME_ADDRESS: 'localhost:$NAME_PORT'`, which must work whatever the process is called. */
-function namesProcess(variable: string, env: Variables): boolean {
+function namesProcess(variable: string, env: Variables, ownPorts: readonly number[]): boolean {
   const [, name] = /^(\w+)_ADDRESS$/.exec(variable) ?? [];
-  const port = name && env[`${name}_PORT`];
-  return port !== undefined && env[variable]?.includes(`:${port}`) === true;
+  const port = Number(name && env[`${name}_PORT`]);
+  // An application may have such a pair for its own address, such as `LISTEN_ADDRESS` and `LISTEN_PORT`.
+  return ownPorts.includes(port) && env[variable]?.includes(`:${port}`) === true;
 }
 
 function replacePaths(
