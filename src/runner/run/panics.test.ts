@@ -60,10 +60,12 @@ test.each([
     `${REDIS_BANNER}\n\n12 bio_aof\nserver(waitForJobs+0x5c)[0x55]\n\n10 server *\nserver(apply+0x2a)[0x5a]`,
     'apply',
   ],
-  ...['j  store.Log.get(I)V+12', 'J 731 c2 store.Log.get(I)V (9 bytes) @ 0x7f'].map((frame) => [
-    `# A fatal error has been detected by the Java Runtime Environment:\n# ${frame}`,
-    'store.Log.get',
-  ]),
+  ...['j  store.Log.get(I)V+12', 'J 731 c2 store.Log.get(I)V (9 bytes) @ 0x7f'].map(
+    (frame): [string, string] => [
+      `# A fatal error has been detected by the Java Runtime Environment:\n# ${frame}`,
+      'store.Log.get',
+    ],
+  ),
   ['WARNING: DATA RACE\nWrite at 0x00c0 by goroutine 7:\n  main.apply()', 'main.apply'],
   ["thread 'main' panicked at src/main.rs:2:5:\nthe term went back", 'the term went back'],
   [
