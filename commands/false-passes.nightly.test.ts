@@ -20,14 +20,8 @@ const SERVER = `require('node:http').createServer(({ url }, response) => {
   routes[route](key).then((result) => response.end(JSON.stringify(result ?? null)), (error) => response.writeHead(error.status ?? 500).end());
 }).listen(process.env.PORT, 'localhost');`;
 
-/** Expects the bug's exit code and text, and a plain pass of the fix. */
-async function check(
-  application: string,
-  members: string,
-  code: number,
-  text: RegExp,
-  flags = ['--nemesis', 'steps'],
-) {
+/** Returns the arguments that run the test of an application. */
+function save(application: string, members: string, flags: readonly string[]): string[] {
   const directory = mkdtempSync(join(root, 'project-'));
   const file = join(directory, 'app.hermes.ts');
   writeFileSync(join(directory, 'app.cjs'), application + SERVER);
@@ -38,7 +32,18 @@ async function check(
       observe: ({ http, key }) => http.get('/get/' + key),
     };`,
   );
-  const args = ['fuzz', file, ...flags, '--seed', '1', '--store', directory];
+  return ['fuzz', file, ...flags, '--seed', '1', '--store', directory];
+}
+
+/** Expects the bug's exit code and text, and a plain pass of the fix. */
+async function check(
+  application: string,
+  members: string,
+  code: number,
+  text: RegExp,
+  flags = ['--nemesis', 'steps'],
+) {
+  const args = save(application, members, flags);
   const buggy = await start(args).ended;
   expect(buggy.stdout.replaceAll(/\s+/g, ' ')).toMatch(text);
   expect(buggy.code).toBe(code);
@@ -146,6 +151,24 @@ test('a process exits while its dependency is slow', { timeout: 600_000 }, () =>
     always: { counted: ({ ok, state }) => state >= ok.length }`;
   const text = / weak .*api exited during the pause of redis.*"Error: the deadline has passed"/;
   return check(application, members, 0, text, []);
+});
+
+test('a process that may exit loses its lease in a race', { timeout: 600_000 }, async () => {
+  const application = `${REDIS}
+    const routes = {
+      async add(key) {
+        const lease = setTimeout(() => process.exit(1), 2500);
+        await redis.incr(key);
+        await new Promise((done) => setTimeout(done, 1500));
+        clearTimeout(lease);
+      },
+      get: async (key) => Number(await redis.get(key)),
+    };`;
+  const members = `${WITH_REDIS.replace("app.cjs',", "app.cjs', instances: 2,")}, mayExit: ['api*'], faults: [],
+    always: { counted: ({ ok, state }) => state >= ok.length }`;
+  const { code, stdout } = await start(save(application, members, ['--nemesis', 'steps'])).ended;
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/api\d exited during a race, and was restarted/);
+  expect(code, stdout).not.toBe(1);
 });
 
 test('a sale goes wrong only late in a fault', { timeout: 600_000 }, () => {

@@ -43,6 +43,14 @@ export class Services {
     return work().finally(end);
   }
 
+  /** Runs a race. Its hold may outlast a lease, which explains an exit only of the services that `mayExit` lists. */
+  race<T>(work: () => Promise<T>): Promise<T> {
+    const { disturbances } = this.#test;
+    const disconnected = disturbances.mayExit;
+    const end = disturbances.begin({ text: 'a race', targets: [], disconnected, isDelay: true });
+    return work().finally(end);
+  }
+
   /** Resolves once the services that have exited run again. */
   revive(): Promise<void> {
     return this.#measure(this.#test.services.awaitRestarts());

@@ -32,6 +32,7 @@ export class Simulation implements Clock {
     exits: 0,
     revive: async () => {},
     conclude: async () => {},
+    race: (work) => work(),
     disturb: (work) => {
       this.#isDisturbed = true;
       return work().finally(() => (this.#isDisturbed = false));

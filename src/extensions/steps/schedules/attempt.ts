@@ -127,7 +127,7 @@ export class Attempt implements Performed {
       for (const call of before) if (goesOn()) await this.#runAlone(call, 1);
       if (!goesOn()) return this;
       if (schedule === undefined) this.steps = listRelevantSteps(await this.#runAlone(first, 0));
-      else if (schedule.kind === 'race') await this.#interleave(schedule);
+      else if (schedule.kind === 'race') await services.race(() => this.#interleave(schedule));
       else if (schedule.kind === 'stall')
         await services.disturb(() => this.#interleave(schedule), 'delay');
       else await services.disturb(() => this.#injectFault(schedule));
