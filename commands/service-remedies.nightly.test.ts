@@ -59,7 +59,8 @@ const REDIS = `redis: { command: 'redis-server --bind 127.0.0.1 --port $PORT --s
 const ENV = `env: { REDIS_URL: 'redis://localhost:$REDIS_PORT' }`;
 const LOGIN = `({ http }) => http.post('/login')`;
 const ADD = `add: ({ http, key, id }) => http.post('/add/' + key + '/' + id)`;
-const MANY_WRITES = `faults: ['kill'], always: { kept: ({ ok, state }) => state.length >= ok.length },
+/** Redis has no persistence here, so killing it would lose the writes. */
+const MANY_WRITES = `faults: [{ kind: 'kill', services: 'api' }], always: { kept: ({ ok, state }) => state.length >= ok.length },
   actions: { async add({ http, key, id }) { for (let i = 0; i < 20; i++) await http.post('/add/' + key + '/' + id); } }`;
 
 describe('a test of a service', { timeout: 300_000 }, () => {
