@@ -129,7 +129,9 @@ function classify(name: string, { history, needed }: CachedRun): string {
   const causes = listFaultIntervals(history.nemesis)
     .filter(({ value }) => needed.includes(value.id))
     .map(({ kind, fromNs }) => ({ kind, start: `from ${(fromNs / 1e6).toFixed(3)} ` }));
-  const named = (text.split('faults near')[1] ?? '').replaceAll(/\s+/g, ' ').split(/(?<=\.\d{3} ms)/);
+  const named = (text.split('faults near')[1] ?? '')
+    .replaceAll(/\s+/g, ' ')
+    .split(/(?<=\.\d{3} ms)/);
   const isHit = causes.some(({ kind, start }) =>
     named.some((line) => line.includes(start) && line.includes(`${kind} `)),
   );
