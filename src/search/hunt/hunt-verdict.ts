@@ -15,6 +15,7 @@ const STATUS_ORDER: readonly GroupStatus[] = ['new', 'unpromised', 'suspect', 'k
 /** Fewer runs or effective faults than this cover too little to say anything. */
 const MIN_RUNS = 10;
 const MIN_FAULTS = 10;
+const MORE_TIME = 'allow more time with --for';
 
 /**
  * A shared feature is reported if random runs would all have it with less than this probability. It is low because
@@ -31,16 +32,19 @@ export function conclude(tally: Tally, gap?: string): Conclusion {
   if (groups.some(({ status }) => status === 'new')) return { valid: false, ...tally, groups };
   const why = explainUnknown(tally) ?? gap;
   if (why !== undefined) return { valid: 'unknown', why, ...tally, groups };
-  const weakReason = explainWeakness(tally.coverage);
+  const weakReason = explainWeakness(tally);
   return { valid: true, ...(weakReason !== '' && { weak: true, weakReason }), ...tally, groups };
 }
 
-function explainWeakness(coverage: Tally['coverage']): string {
+function explainWeakness({ runs, coverage }: Tally): string {
+  const counted = countUseful(runs);
+  const { minRuns = MIN_RUNS } = coverage;
   const unmet = findUnmetFault(coverage.unsupportedFaults ?? [], coverage);
   const untested = describeUntested(coverage).join('; ');
   const reasons = [
     unmet && `${unmet.problem} (${unmet.remedy})`,
-    untested && `the hunt ended before it had tested ${untested} (allow more time with --for)`,
+    counted < minRuns && !untested && `only ${plural(counted, 'run')} finished (${MORE_TIME})`,
+    untested && `the hunt ended before it had tested ${untested} (${MORE_TIME})`,
   ];
   return reasons.filter(Boolean).join(', and ');
 }
@@ -84,7 +88,12 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     return 'In some runs, the system stopped responding, or did not recover after the faults were healed. Read the logs, or accept the signatures with --known.';
   if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
-  return counted < minRuns
+  // A plain round is a single run, but has the faults of many, and may take most of a short hunt.
+  const hasManyFaults =
+    coverage.needsFaults === true &&
+    minRuns === MIN_RUNS &&
+    coverage.faults.effective >= MIN_FAULTS;
+  return counted < minRuns && !hasManyFaults
     ? `${plural(counted, 'run')} finished, but a hunt needs ${minRuns} to pass. Allow more time with --for.`
     : explainMissingFaults(coverage);
 }
