@@ -145,6 +145,23 @@ test('the runs without faults with which a hunt begins cannot make it pass', () 
   expect([decide(0, true), decide(10, true), decide(0, false)]).toEqual(['unknown', true, true]);
 });
 
+test('a few runs with the faults of a plain round pass weakly', () => {
+  const decide = (effective: number, more = {}) =>
+    conclude({
+      runs: { ...EMPTY_TALLY.runs, passed: 2 },
+      groups: [],
+      coverage: {
+        ...EMPTY_TALLY.coverage,
+        needsFaults: true,
+        faults: { injected: effective, effective },
+        ...more,
+      },
+    });
+  expect(decide(10)).toMatchObject({ valid: true, weakReason: expect.stringMatching(/^only 2 /) });
+  const others = [decide(9), decide(10, { minRuns: 3 }), decide(10, { needsFaults: false })];
+  expect(others.map(({ valid }) => valid)).toEqual(['unknown', 'unknown', 'unknown']);
+});
+
 test('a pass is weak until some shard has injected the partitions that another could not', () => {
   const unsupportedFaults = [
     { kind: 'partition', origin: 'default', unsupported: 'use Docker' },
