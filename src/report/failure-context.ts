@@ -12,7 +12,7 @@ type AnomalyTypes = readonly Pick<Anomaly, 'type' | 'detail'>[];
 /** More findings would push the evidence off the screen. */
 const MAX_FINDINGS = 2;
 /** These anomalies violate a limit that the user has set, not a promise of the system. */
-const USER_LIMITS: readonly string[] = ['log-pattern', 'outage'];
+const USER_LIMITS: readonly string[] = ['outage', 'log-pattern'];
 
 /**
  * Returns the lines that follow an invalid verdict. There are none if hermes knows nothing about the system. `ofRun` holds
