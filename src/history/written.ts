@@ -51,7 +51,7 @@ export function describeMalformedResults(
 ): string | undefined {
   if (f !== 'txn' || !contradicts(f, invoked, completed)) return undefined;
   if (lacksResults(f, completed))
-    return `with ${JSON.stringify(completed).slice(0, 60)} instead of its micro-operations`;
+    return `with ${JSON.stringify(completed ?? null).slice(0, 60)} instead of its micro-operations`;
   const expected = microOperations(invoked).map(itemsOf);
   const found = microOperations(completed).map(itemsOf);
   if (found.length < expected.length)

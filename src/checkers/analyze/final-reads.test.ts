@@ -324,3 +324,19 @@ test('a poll that timed out excuses a skipped message only if it may have consum
   expect(await checkText(format([...sends, poll, timeout]))).toMatch(/^false\nlost-write/);
   expect(await checkText(format([...sends, timeout, poll]))).toMatch(/^unknown/);
 });
+
+test('set compares the unmarked final reads of several nodes, although no pause precedes them', async () => {
+  const check = (first: number[]): Promise<string> => {
+    const reads = [first, [1, 2]].map((result, i) => ({
+      process: 1 + i,
+      f: 'read',
+      value: null,
+      result,
+      fields: { node: `n${1 + i}` },
+    }));
+    const adds = [1, 2].map((element) => ({ process: 0, ...add(element) }));
+    return checkText(format([...adds, ...reads]), { request: { checkers: ['set'] } });
+  };
+  expect(await check([1, 2])).toMatch(/^true/);
+  expect(await check([1])).toMatch(/^false\nlost/);
+});

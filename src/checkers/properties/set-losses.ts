@@ -17,9 +17,12 @@ export function findLossRule({ header }: Calls, set: SetHistory, hasStaleRead?: 
   const reads = set.calls.filter(({ invoke }) => invoke.f === 'read');
   const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
   if (first !== undefined) return { ...MARKED, isFinal: ({ call }) => call >= first.call };
-  const mayBeStale =
-    header['staleReads'] === true || (hasStaleRead ?? trackElements(set, set.reads).hasStaleRead);
-  const rule = inferLossRule(set.calls.filter(isAdd), mayBeStale);
+  const adds = set.calls.filter(isAdd);
+  const showsLag = (): boolean => hasStaleRead ?? trackElements(set, set.reads).hasStaleRead;
+  // A system that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
+  const rule = header.checks?.includes('linearizable')
+    ? { ...inferLossRule(adds, false), caveat: '' }
+    : inferLossRule(adds, header['staleReads'] === true || showsLag());
   const unsuccessful = reads.filter((read) => !isOk(read));
   const lastFailure = new Map(unsuccessful.map(({ invoke, call }) => [invoke.node, call]));
   return {

@@ -50,7 +50,7 @@ export const setProperty: Property = {
     for (const set of readSets(calls)) {
       const { acknowledged, recovered, unproved } = checkFinalReads(
         set,
-        findLossRule(calls, set),
+        findSetRule(calls, set),
         findings,
       );
       keys++;
@@ -96,7 +96,7 @@ export const setProperty: Property = {
  */
 function injectViolations(calls: Calls): Calls[] {
   for (const set of readSets(calls)) {
-    const rule = findLossRule(calls, set);
+    const rule = findSetRule(calls, set);
     const final = finalReads(set).find(rule.isFinal);
     const reads = final === undefined ? listDecidingReads(set, rule) : [final];
     const read = reads.at(-1);
@@ -106,6 +106,13 @@ function injectViolations(calls: Calls): Calls[] {
     return [lost, withResult(calls, read, { value })];
   }
   return [];
+}
+
+/** Final reads that disagree show the loss on one node, so only the reads before them can show that reads are stale. */
+function findSetRule(calls: Calls, set: SetHistory): LossRule {
+  const first = Math.min(...finalReads(set).map(({ call }) => call));
+  const earlier = set.reads.filter(({ call }) => call <= first);
+  return findLossRule(calls, set, trackElements(set, earlier).hasStaleRead);
 }
 
 function finalReads(set: SetHistory): readonly Call[] {
