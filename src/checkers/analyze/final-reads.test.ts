@@ -183,6 +183,9 @@ const WORKLOADS: readonly (readonly [string, string, Workload, 'inferred' | 'nam
   ['increments', 'monotonic', monotonic, 'inferred'],
 ];
 
+/** An unknown verdict must not come from a self-check that has failed. */
+const NOT_INVALID = /^(?:true|unknown(?![^]*bug in the checker))/;
+
 describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, selection) => {
   const named = { request: { checkers: [checker] } };
   const requests = selection === 'inferred' ? [named, {}] : [named];
@@ -200,7 +203,7 @@ describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, select
             .map((each, i) => (each.type === 'open' ? { ...each, process: 10 + i } : each));
           const text = format([...load, ...broken]);
           const result = await checkText(text, request);
-          expect(result, text).toMatch(/^(?:true|unknown)/);
+          expect(result, text).toMatch(NOT_INVALID);
           if (request !== named) expect(result).toContain(`checked with ${checker},`);
         }
       }
@@ -209,7 +212,7 @@ describe.each(WORKLOADS)('%s, checked with %s', (name, checker, workload, select
   test('is not invalid without them', async () => {
     for (const { load, finals } of draw(false)) {
       const text = format([...load, ...finals.slice(0, r.pick([0, r.below(finals.length)]))]);
-      expect(await checkText(text, named), text).toMatch(/^(?:true|unknown)/);
+      expect(await checkText(text, named), text).toMatch(NOT_INVALID);
     }
   });
 
