@@ -84,7 +84,7 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
       set,
       set.reads,
     );
-    const rule = linearizable ? undefined : findLossRule(calls, set, hasStaleRead);
+    const rule = linearizable ? undefined : findLossRule(calls, set, () => hasStaleRead);
     const deciding = rule && listDecidingReads(set, rule);
     const readAt = (at = NONE): Call | undefined => (at === NONE ? undefined : set.reads[at]);
     keys++;

@@ -9,16 +9,20 @@ const MARKED = { confirmingReads: Infinity, caveat: '' };
 
 /**
  * The rule relies on what was invoked, so that an earlier read never replaces one that failed. `staleReads` in the header
- * states that reads may be stale even if the history has no example. `hasStaleRead` saves a pass over the reads.
+ * states that reads may be stale even if the history has no example. `showsLag` may need a pass over the reads,
+ * so it is called only if the rule depends on it.
  */
-export function findLossRule({ header }: Calls, set: SetHistory, hasStaleRead?: boolean): LossRule {
+export function findLossRule(
+  { header }: Calls,
+  set: SetHistory,
+  showsLag: () => boolean = () => trackElements(set, set.reads).hasStaleRead,
+): LossRule {
   if (hasFinalReads({ header }))
     return { ...MARKED, isFinal: ({ invoke }) => invoke.final === true };
   const reads = set.calls.filter(({ invoke }) => invoke.f === 'read');
   const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
   if (first !== undefined) return { ...MARKED, isFinal: ({ call }) => call >= first.call };
   const adds = set.calls.filter(isAdd);
-  const showsLag = (): boolean => hasStaleRead ?? trackElements(set, set.reads).hasStaleRead;
   // A system that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
   const rule = header.checks?.includes('linearizable')
     ? { ...inferLossRule(adds, false), caveat: '' }

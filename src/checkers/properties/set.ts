@@ -110,9 +110,11 @@ function injectViolations(calls: Calls): Calls[] {
 
 /** Final reads that disagree show the loss on one node, so only the reads before them can show that reads are stale. */
 function findSetRule(calls: Calls, set: SetHistory): LossRule {
-  const first = Math.min(...finalReads(set).map(({ call }) => call));
-  const earlier = set.reads.filter(({ call }) => call <= first);
-  return findLossRule(calls, set, trackElements(set, earlier).hasStaleRead);
+  return findLossRule(calls, set, () => {
+    const first = Math.min(...finalReads(set).map(({ call }) => call));
+    const earlier = set.reads.filter(({ call }) => call <= first);
+    return trackElements(set, earlier).hasStaleRead;
+  });
 }
 
 function finalReads(set: SetHistory): readonly Call[] {
