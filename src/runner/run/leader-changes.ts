@@ -38,7 +38,7 @@ export class LeaderPoll {
   }
 
   /**
-   * A system has no leader if it names none before the faults or after them, even if its target does not declare that.
+   * A system has no leader if it names one neither before the faults nor after them, even if its target does not declare that.
    * Whichever node it named in between was a lone survivor.
    */
   get #leaders(): readonly Sample[] {
