@@ -9,7 +9,7 @@ export default class NewCommand extends HermesCommand {
   static override examples = [
     '<%= config.bin %> new test orders && <%= config.bin %> fuzz orders.hermes.ts',
     '<%= config.bin %> new workload',
-    '<%= config.bin %> new target mystore && <%= config.bin %> fuzz --target ./mystore.ts --workload register',
+    '<%= config.bin %> new target mystore && <%= config.bin %> fuzz --target ./mystore.ts',
     '<%= config.bin %> new workload tests/bank && <%= config.bin %> fuzz --workload ./tests/bank.ts',
     '<%= config.bin %> new client kv',
     '<%= config.bin %> new suite && <%= config.bin %> fuzz --compose suite/compose.yaml --suite',

@@ -1,41 +1,57 @@
 /**
  * NAME: a system under test. The template starts a tiny HTTP store so that it runs as is. Replace the program and the
- * requests with your own.
+ * requests with your own. Run it without faults first, and then without flags:
  *
- *     hermes fuzz --target ./NAME.ts --workload register
+ *     hermes fuzz --target ./NAME.ts --nemesis none
+ *     hermes fuzz --target ./NAME.ts
  */
 import type { NodeInfo, NodePlace, Responses, Target } from '../../src/api.ts';
 
-/** The server that runs on each node. It reads with GET /key and writes with PUT /key. */
+/**
+ * The server that runs on each node. It reads with GET /key and writes with PUT /key. The first node keeps the data in
+ * SQLite, and the others forward to it. A node serves no data while /members/NODE is false.
+ */
 const SERVER = `
-  const values = new Map();
-  require('node:http').createServer(async (request, response) => {
-    let body = '';
-    for await (const part of request) body += part;
-    if (request.method === 'PUT') values.set(request.url, body);
-    response.end(values.get(request.url) ?? 'null');
-  }).listen(Number(process.argv[2]), process.argv[1]);`;
+  const [name, host, ports, primary, pragma = ''] = process.argv.slice(1);
+  const db = new (require('node:sqlite').DatabaseSync)('data.db');
+  db.exec('pragma journal_mode=wal; pragma synchronous=full; create table if not exists kv(key primary key, value)');
+  db.exec(pragma.replace('--', 'pragma '));
+  const get = (key) => db.prepare('select value from kv where key = ?').get(key)?.value ?? 'null';
+  async function serve({ method, url, headers: { node = name } }, body) {
+    if (primary) {
+      const response = await fetch(primary + url, { method, headers: { node }, body: body || undefined });
+      return [response.status, await response.text()];
+    }
+    if (!url.startsWith('/members/') && get('/members/' + node) === 'false') return [503, 'not a member'];
+    if (method === 'PUT') db.prepare('replace into kv values (?, ?)').run(url, body);
+    return [200, get(url)];
+  }
+  async function handle(request, response) {
+    const result = require('node:stream/consumers').text(request).then((body) => serve(request, body));
+    const [status, text] = await result.catch((error) => [502, String(error)]);
+    response.writeHead(status).end(text);
+  }
+  for (const port of ports.split(',')) require('node:http').createServer(handle).listen(port, host);`;
 
 const target: Target = {
   name: 'NAME',
   // The operations that the client supports: read, write, cas, add, append, txn, …
   operations: ['read', 'write'],
-  // This store is neither replicated nor durable, so it runs on one node and is never killed.
-  usualNodes: 1,
-  unable: { kill: 'it keeps its data in memory' },
   // The ports that a node needs besides `client`. Declaring them gives each node one address that all nodes share.
   ports: ['peer'],
+  // The time that the system needs to replace its leader. The faults and the timeouts follow from it.
+  failoverMs: 1_000,
 
   /**
    * Returns the command that starts a node. `places` has the host and the ports of every node, including this one. The
-   * node must bind its own, reach its peers at theirs, and keep its files in `dataDir`.
+   * node must bind its own, reach its peers at theirs, and keep its files in `dataDir`, where it starts.
    */
   program({ name, places = [] }) {
     const self = places.find((place) => place.name === name) as NodePlace;
-    // The tiny store ignores the member list, but a replicated system needs it.
-    const members = places.map(({ host, ports }) => `${host}:${ports['peer']}`).join(',');
-    const args = ['--eval', SERVER, self.host, String(self.ports['client']), members];
-    return { command: process.execPath, args };
+    const first = places[0] as NodePlace;
+    const ports = `${self.ports['client']},${self.ports['peer']}`;
+    const primary = first === self ? '' : `http://${first.host}:${first.ports['peer']}`;
+    return { command: process.execPath, args: ['--eval', SERVER, name, self.host, ports, primary] };
   },
 
   /** Checks whether a node is ready to serve requests, and throws if it is not. */
@@ -54,6 +70,27 @@ const target: Target = {
     },
     close: async () => {},
   }),
+
+  /* Once a run passes, adapt and enable these members one at a time, as the line `not tested` suggests. */
+
+  /* If acknowledged writes survive a crash, a run also kills all nodes at once. Otherwise, declare 'memory'. */
+  // survives: { data: 'disk' },
+
+  /* A knob makes rare code run often, such as snapshots. hermes appends its `args` to those of `program`. */
+  // knobs: () => ({ checkpoints: [{ args: ['--wal_autocheckpoint=1'] }] }),
+
+  /* A run also removes and adds nodes. It retries both methods, so they must succeed if nothing is left to do. */
+  // members: {
+  //   async join(node, signal) {
+  //     await send(node, 'PUT', `/members/${node.name}`, 'true', signal);
+  //   },
+  //   // The node may be down, so another one gets the request. If hermes names a recipient, it must be that one.
+  //   async leave(node, signal, recipient) {
+  //     const other = node.places?.find(({ name }) => name !== node.name) as NodePlace;
+  //     const voter = recipient ?? { ...node, host: other.outside, port: Number(other.ports['client']) };
+  //     await send(voter, 'PUT', `/members/${node.name}`, 'false', signal);
+  //   },
+  // },
 };
 
 async function send(

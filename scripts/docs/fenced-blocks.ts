@@ -11,6 +11,8 @@ export interface Block {
   readonly file: string | undefined;
   /** The expected exit code from `exit=N`. The default is 0. */
   readonly exit: number;
+  /** Whether the info string has the word `may-fail`, which also accepts an invalid run of a system with a rare bug. */
+  readonly mayFail: boolean;
   /** Whether the info string has the word `slow`, which leaves the command to the nightly tests. */
   readonly isSlow: boolean;
   /** The texts that the output must contain, from the `<!-- shows: TEXT -->` comments directly above the block. */
@@ -51,6 +53,7 @@ function toBlock(open: { line: number; info: string[]; text: string[] }, shows: 
     text: `${open.text.join('\n')}\n`,
     file: option('file'),
     exit: Number(option('exit') ?? 0),
+    mayFail: open.info.includes('may-fail'),
     isSlow: open.info.includes('slow'),
     shows,
   };

@@ -64,7 +64,7 @@ export function followGuides(
           env: readerEnvironment(),
         });
         const output = `${result.stdout}${result.stderr}`;
-        expect(result.status, output).toBe(block.exit);
+        expect(block.mayFail ? [0, 1] : [block.exit], output).toContain(result.status);
         for (const text of block.shows) expect(output).toContain(text);
       });
     }

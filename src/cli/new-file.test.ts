@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from '../../targets/url/http/template.ts';
@@ -40,6 +40,17 @@ test('a generated target runs unchanged (nightly)', async () => {
     store: dir,
   });
   expect(verdict).toMatchObject({ valid: true });
+});
+
+test('the optional members of a generated target work once they are enabled (nightly)', async () => {
+  const { file } = await writeNewFile('target', join(dir, 'declared'));
+  const [head, tail = ''] = readFileSync(file, 'utf8').split('Once a run passes');
+  writeFileSync(file, head + tail.replaceAll(/^ {2}\/\/ /gm, ''));
+  const { verdict, dir: run } = await fuzz({ target: file, timeLimit: 15, seed: 1, store: dir });
+  expect(verdict).toMatchObject({ valid: true });
+  const { knobs, faults } = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8'));
+  expect(JSON.stringify(knobs)).toContain('--wal_autocheckpoint=1');
+  expect(faults).toContainEqual(expect.objectContaining({ kind: 'member', bitten: true }));
 });
 
 test('a generated client is a valid HTTP template', async () => {
