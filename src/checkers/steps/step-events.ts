@@ -83,7 +83,7 @@ export type Trace = {
 };
 
 /** The value of a `steps` event. The first one ends the schedules, and the last one describes the whole run. */
-export type Coverage = {
+export type ScheduleCoverage = {
   /** For each kind, the schedules that are known, and those that reached their step and ended normally. */
   readonly schedules: Readonly<Partial<Record<ScheduleKind, { total: number; covered: number }>>>;
   /** The shapes of the requests and pushed messages that recurred, and those that no fault was aimed at. */
@@ -103,8 +103,8 @@ export type Coverage = {
   readonly reportedNs?: number;
 };
 
-export function findCoverage({ observer }: History): Coverage | undefined {
-  return observer?.findLast(({ f }) => f === 'steps')?.value as Coverage | undefined;
+export function findCoverage({ observer }: History): ScheduleCoverage | undefined {
+  return observer?.findLast(({ f }) => f === 'steps')?.value as ScheduleCoverage | undefined;
 }
 
 /** Returns how clearly the trace of each key shows a cause: by a replayed schedule, by a trap at its own request, or by any. */

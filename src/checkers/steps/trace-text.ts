@@ -1,6 +1,13 @@
 /** Formats the steps on a key, and the coverage of the schedules. */
 import { count, formatSeconds, joinList, plural } from '../../base/format.ts';
-import type { Coverage, ScheduleKind, StepText, Trace, TraceLine, Trap } from './step-events.ts';
+import type {
+  ScheduleCoverage,
+  ScheduleKind,
+  StepText,
+  Trace,
+  TraceLine,
+  Trap,
+} from './step-events.ts';
 import { listConflicts, type StepLine } from './conflicts.ts';
 import { shorten } from './shorten.ts';
 
@@ -130,7 +137,7 @@ export function withoutParameters(trace: Trace): Trace {
  * requests. The brief form omits them and the optional schedules, which name nothing that the user could change.
  */
 export function describeCoverage(
-  coverage: Coverage,
+  coverage: ScheduleCoverage,
   listsRequests = true,
   isBrief = false,
 ): string[] {
@@ -152,7 +159,7 @@ export function describeCoverage(
 }
 
 function describeRequests(
-  { requests, traps, isReplay }: Coverage,
+  { requests, traps, isReplay }: ScheduleCoverage,
   countsRequests: boolean,
 ): string[] {
   const { total = 0, undisturbed = [] } = requests ?? {};
@@ -170,7 +177,7 @@ function describeRequests(
   ].filter((line) => line !== false);
 }
 
-function listUndisturbed({ requests, traps, isReplay }: Coverage): string[] {
+function listUndisturbed({ requests, traps, isReplay }: ScheduleCoverage): string[] {
   if (requests === undefined || isReplay) return [];
   const listed = requests.undisturbed.slice(0, MAX_LISTED_REQUESTS);
   const others = requests.undisturbed.length - listed.length;

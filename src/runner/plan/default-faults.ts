@@ -28,13 +28,18 @@ export function selectDefaultFaults(
   const isVolatile =
     context.subject.volatile === true || findDataLocation(mode, context) === 'memory';
   const defaults = listDefaults(context, nodes, isVolatile);
+  // A kill would erase the only copy of the data. Unless the subject forbids it, the user may still name it, and gets a warning.
+  const isSpared = ({ kind, asked }: FaultChoice): boolean =>
+    kind === 'kill' &&
+    isVolatile &&
+    nodes.length === 1 &&
+    (!asked || context.subject.volatile === true);
   const all =
     names === undefined
       ? defaultMix(bugs, context, defaults)
-      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes, isVolatile));
+      : parseNemesis(names).map((each) => (isSpared(each) ? each : adaptToSingleNode(each, nodes)));
   const mix = names === undefined ? fitToDuration(all, options, random) : all;
-  const isLostByKill = isVolatile && nodes.length === 1 && isThirdParty(context.subject.target);
-  const support = { ...context.capabilities, ...disableUnnamed(all, context, isLostByKill) };
+  const support = { ...context.capabilities, ...disableUnnamed(all, context, isSpared) };
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
     partitionBySupport(
       context.services === undefined ? choices : choices.map(forServices),
@@ -60,17 +65,19 @@ export function selectDefaultFaults(
 function disableUnnamed(
   mix: readonly FaultChoice[],
   context: PlanContext,
-  isLostByKill: boolean,
+  isSpared: (choice: FaultChoice) => boolean,
 ): Record<string, string> {
   const reasons: Record<string, string> = {};
-  for (const { kind } of mix.filter(({ asked }) => !asked)) {
+  const isExternal = isThirdParty(context.subject.target);
+  for (const choice of mix.filter(({ asked }) => !asked)) {
+    const { kind } = choice;
     const risk =
-      kind === 'kill' && isLostByKill
+      isExternal && isSpared(choice)
         ? 'the only node keeps its data in memory'
         : explainRestartRisk(kind, context);
     if (risk !== undefined && context.capabilities[kind] === true)
       reasons[kind] = `${risk}; it runs only if --nemesis names it`;
-    if (KINDS[kind].needs === 'faultPoints' && isThirdParty(context.subject.target))
+    if (KINDS[kind].needs === 'faultPoints' && isExternal)
       reasons[kind] = 'on a third-party system, it runs only if --nemesis names it';
   }
   return reasons;
@@ -94,19 +101,10 @@ function fitToDuration(
   return mix.filter((choice) => selectedKinds.includes(choice));
 }
 
-/**
- * Lets the kill fault kill the only node of a cluster. If a target declares that its data is in memory, this needs `kill` by name
- * instead of `all` or `swarm`, and the run prints a warning.
- */
-function adaptToSingleNode(
-  choice: FaultChoice,
-  { subject }: PlanContext,
-  nodes: readonly NodeName[],
-  isVolatile: boolean,
-): FaultChoice {
+/** The usual shapes of a kill spare one node, so the only node of a cluster needs the shape `all`. */
+function adaptToSingleNode(choice: FaultChoice, nodes: readonly NodeName[]): FaultChoice {
   const isDefaultKill = choice.kind === 'kill' && !choice.shapesNamed;
-  const mayKill = choice.asked ? subject.volatile !== true : !isVolatile;
-  return isDefaultKill && nodes.length === 1 && mayKill ? { ...choice, shapes: ['all'] } : choice;
+  return isDefaultKill && nodes.length === 1 ? { ...choice, shapes: ['all'] } : choice;
 }
 
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */

@@ -12,7 +12,6 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
-import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
 import { nodeLogs, readLines } from './run-logs.ts';
 
 export interface LogExcerpt {
@@ -69,7 +68,7 @@ export async function readLogExcerpt(
     const records = times.get(node) ?? [];
     const total = records.at(-1)?.lines ?? 0;
     const before = records.findLast(({ time }) => time <= focus.timeNs)?.lines ?? 0;
-    const fatalLine = await findFatalLine(node, file, outcome);
+    const fatalLine = getFatalLine(node, outcome);
     const wanted = Math.max(
       limit,
       (fatalLine ?? focus.lines?.[node] ?? before) + Math.floor(limit * AFTER_SHARE),
@@ -92,15 +91,9 @@ export async function readLogExcerpt(
 }
 
 /** Thousands of lines of stack traces may separate the fatal line from the exit. */
-async function findFatalLine(
-  node: NodeName,
-  file: string,
-  { anomalies }: Outcome,
-): Promise<number | undefined> {
-  if (!anomalies.some(({ type, detail }) => type === 'crash' && detail?.['node'] === node))
-    return undefined;
-  const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
-  return (await findPanic(node, readLines(file), patterns, false))?.line;
+function getFatalLine(node: NodeName, { anomalies }: Outcome): number | undefined {
+  const crash = anomalies.find(({ type, detail }) => type === 'crash' && detail?.['node'] === node);
+  return crash?.detail?.['fatalLine'] as number | undefined;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

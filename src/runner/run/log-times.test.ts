@@ -141,11 +141,12 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
   for (const [node, line] of Object.entries(fatal))
     write(node, `${'serving\n'.repeat(5000)}${line}\n${'  a frame\n'.repeat(5000)}`);
   await watcher.save();
-  const crashes = Object.keys(fatal).map((node) => ({
+  const panics = await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, [], Object.keys(fatal));
+  const crashes = panics.map(({ node, line }) => ({
     type: 'crash',
     why: '',
     operations: [],
-    detail: { node },
+    detail: { node, fatalLine: line },
   }));
   const { nodes = [] } =
     (await excerpt([{ type: 'exit', node: 'db1', time: 10e6 }], crashes)) ?? {};

@@ -1,7 +1,11 @@
 /** Learns the steps of each round and runs its schedules, until none is left, the time is up or the oracle ends the search. */
 import { joinList, plural } from '../../../base/format.ts';
 import { MIN_SERIAL_RUNS } from '../../../checkers/serial/serial-model.ts';
-import type { Coverage, Schedule, ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type {
+  ScheduleCoverage,
+  Schedule,
+  ScheduleKind,
+} from '../../../checkers/steps/step-events.ts';
 import type { Reach } from '../step-obligations.ts';
 import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog.ts';
 import type { Footprint } from './footprint.ts';
@@ -54,7 +58,7 @@ export class Explorer {
     return this.#oracle.activity ?? this.#activity;
   }
 
-  get coverage(): Pick<Coverage, 'schedules' | 'dependencies' | 'gaps'> {
+  get coverage(): Pick<ScheduleCoverage, 'schedules' | 'dependencies' | 'gaps'> {
     const { rounds, executor, gaps } = this.#oracle;
     const { counts, dependencies, optional } = this.tasks;
     const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));

@@ -5,7 +5,7 @@ import {
   NO_POINT,
   type Subject,
 } from '../../../checkers/serial/serial-events.ts';
-import type { Coverage, ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type { ScheduleCoverage, ScheduleKind } from '../../../checkers/steps/step-events.ts';
 import type { Reach } from '../step-obligations.ts';
 import type { Task } from './catalog.ts';
 import type { Performed } from './performed.ts';
@@ -52,7 +52,7 @@ export class TaskQueue {
       .map(({ task }) => getSubject(task.schedule));
   }
 
-  get counts(): Coverage['schedules'] {
+  get counts(): ScheduleCoverage['schedules'] {
     const held = this.#listCounted().filter(({ task }) => task.schedule.point !== NO_POINT);
     const counts = Array.from(
       Map.groupBy(held, ({ task }) => task.schedule.kind),

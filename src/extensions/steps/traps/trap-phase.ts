@@ -1,5 +1,5 @@
 /** The traps of one run: their turns before and after the timed faults, and what they add to its coverage and traces. */
-import type { Coverage, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
+import type { ScheduleCoverage, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Plan } from '../../../runner/plan/plan.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
@@ -54,7 +54,7 @@ export class TrapPhase {
     return { name: 'traps', done, total: candidates.length, activity };
   }
 
-  get coverage(): NonNullable<Coverage['traps']> {
+  get coverage(): NonNullable<ScheduleCoverage['traps']> {
     const { firings, unrepeated } = this.#runner;
     const kills = firings.filter(({ trap }) => trap.kind === 'kill').length;
     return {

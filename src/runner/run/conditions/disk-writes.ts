@@ -8,9 +8,10 @@ import type { SystemDisks } from '../../../cluster/system.ts';
 import { ANY_SYNC, SAME_WRITE_MS } from '../../../nemesis/disk-steps.ts';
 import type { WriteTrigger } from '../../../nemesis/fault.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
+import { awaitRestart } from './await-restart.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 
-const RESTART_POLL_NS = 10e6;
+const POLL_NS = 10e6;
 /** A trap is set again after this long, so that it does not stay behind for long when its handover has ended. */
 const TRAP_TIMEOUT_MS = 500;
 
@@ -30,14 +31,14 @@ export function whenWritten(
     else if (trigger.count === 0) begin();
     else watchWrites(run, node, trigger, isOver, begin);
   };
-  // The writes of a restart are not steps of the handover.
-  const awaitRestart = (wasDown: boolean): void => {
-    if (isOver()) return;
-    const isDown = run.listActive().some((each) => isCrashed(each, node));
-    if (isDown || wasDown) run.at(run.nowNs() + RESTART_POLL_NS, () => awaitRestart(isDown));
-    else count();
-  };
-  return { arm: () => awaitRestart(false) };
+  const isDown = (active: FaultState): boolean => isCrashed(active, node);
+  // The writes of a restart are not steps of the handover, and may continue for a moment after it.
+  const arm = (): void =>
+    awaitRestart(run, { isDown, isOver, pollNs: POLL_NS }, (hasWaited) => {
+      if (hasWaited) run.at(run.nowNs() + POLL_NS, arm);
+      else count();
+    });
+  return { arm };
 }
 
 function watchWrites(

@@ -1,12 +1,12 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
 import { type FaultState, isCrashed } from '../fault-state.ts';
+import { awaitRestart, type RestartWait } from './await-restart.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 import type { Reactions } from './reactions.ts';
 import { whenTakenOver } from './takeover.ts';
 
 /** A handover continues for this long after a crash, so that the last messages of the node arrive. */
 const IN_FLIGHT_NS = 40e6;
-const RESTART_POLL_NS = 50e6;
 
 /** `handOver` starts the next handover before it heals this one, or the one that the fault accompanies. */
 export function createEndConditions(
@@ -35,16 +35,17 @@ function whenElapsed(entry: FaultState, run: ConditionContext, heal: () => void)
   return { arm };
 }
 
-/** No election can succeed while a node of the majority restarts, so that time does not count. */
+/** A node that is still restarting may be needed for the election, so the time counts from when it is back. */
 function whenBriefElapsed(entry: FaultState, run: ConditionContext, end: () => void): Condition {
-  const arm = (fromNs: number): void => {
-    if (entry.state !== 'on') return;
-    const isRestarting = run
-      .listActive()
-      .some((each) => each.state === 'stopping' && isCrashed(each));
-    if (isRestarting) run.at(run.nowNs() + RESTART_POLL_NS, () => arm(run.nowNs()));
-    else run.at(fromNs + (entry.fault.handover?.maxNs as number), end);
+  const wait: RestartWait = {
+    isDown: (active) => active.state === 'stopping' && isCrashed(active),
+    isOver: () => entry.state !== 'on',
+    pollNs: 50e6,
   };
+  const arm = (startNs: number): void =>
+    awaitRestart(run, wait, (hasWaited) => {
+      run.at((hasWaited ? run.nowNs() : startNs) + (entry.fault.handover?.maxNs as number), end);
+    });
   return { arm };
 }
 
