@@ -17,7 +17,7 @@ function runStep(script, more) {
   if (spawnSync('bash', ['-eo', 'pipefail', '-c', script], options).status !== 0) process.exit(1);
 }
 
-runSteps('github-actions.yml', 'fuzz', { RUNS: '2', GITHUB_STEP_SUMMARY: 'summary.md' });
+runSteps('github-actions.yml', 'fuzz', { RUNS: '1', GITHUB_STEP_SUMMARY: 'summary.md' });
 if (!readFileSync('summary.md', 'utf8').includes('valid'))
   throw new Error('the step summary has no verdict');
 

@@ -24,8 +24,10 @@ async function expectMoves(crash: string, flags: string) {
   expect(new Set(effective.map(({ kind }) => kind))).toEqual(new Set([crash]));
 }
 
-test('the built-in store loses the write that follows an observed one', { timeout: 180_000 }, () =>
-  expectMoves('disk', '--protocol raft --nodes 3'),
+test(
+  'the built-in store loses the write that follows an observed one (nightly)',
+  { timeout: 180_000 },
+  () => expectMoves('disk', '--protocol raft --nodes 3'),
 );
 
 test.each([

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { selectVariants } from '../src/base/cases.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
@@ -31,10 +32,12 @@ function withoutTimings(text: string): string {
 const fuzz = ['fuzz', '--store', join(dir, 'histories')];
 const simulated = [...fuzz, ...'--runtime sim --nodes 3 --ops 100 --time-limit 3'.split(' ')];
 
-test.each([
-  ['valid', ['--seeds', '1..4'], 0],
+const BATCHES = [
   ['invalid', ['--seeds', '1..4', '--bug', 'commit-before-all-acks'], 1],
-])('merges simulated seeds that are %s', async (_, flags, code) => {
+  ['valid', ['--seeds', '1..4'], 0],
+] as const;
+
+test.each(selectVariants(BATCHES))('merges simulated seeds that are %s', async (_, flags, code) => {
   const one = await hermes(...simulated, ...flags);
   const merged = await hermes('merge', ...(await shards(2, [...simulated, ...flags])));
   const known = withoutTimings(merged.stdout).replace(/^ {2}also invalid .*\n/gm, '');

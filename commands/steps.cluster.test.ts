@@ -136,7 +136,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
     );
   });
 
-  test('find a crash between two writes, which a replay repeats on the current code', async () => {
+  test('find a crash between two writes, which a replay repeats on the current code (nightly)', async () => {
     const directory = save('crash', `${PAIRED}, always: ${IS_PAIRED}`);
     const { code, summary, stored } = await run(directory, ['fuzz']);
     expect(code, summary).toBe(1);

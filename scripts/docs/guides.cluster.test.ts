@@ -4,12 +4,12 @@ import { followGuides } from './guides.case.ts';
 
 /** Each guide, with the fewest commands that it must contain. */
 const GUIDES: [path: string, commands: number][] = [
-  ['guides/tutorial.md', 3],
   ['guides/debugging.md', 5],
+  ['guides/tutorial.md', 3],
   ['store/cluster.md', 5],
-  ['guides/your-system.md', 5],
+  ['guides/your-system.md', 6],
   ['../README.md', 2],
 ];
 
 // Other tests already run commands like those of the later guides, so CI omits them.
-followGuides(selectVariants(GUIDES, 2), { includesSlow: false });
+followGuides(selectVariants(GUIDES), { includesSlow: false });

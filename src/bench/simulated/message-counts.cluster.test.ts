@@ -1,5 +1,6 @@
 /** Compares the simulator's messages per request at the busiest node with real replicas and with closed forms. */
 import { expect, test } from 'vitest';
+import { selectVariants } from '../../base/cases.case.ts';
 import {
   Connection,
   pause,
@@ -78,7 +79,7 @@ function expectClose(actual: number, expected: number): void {
   expect(Math.abs(actual / expected - 1), `${actual} against ${expected}`).toBeLessThan(TOLERANCE);
 }
 
-test.each(Object.keys(CLOSED_FORMS) as Store[])('%s', async (store) => {
+test.each(selectVariants(Object.keys(CLOSED_FORMS) as Store[]))('%s', async (store) => {
   const { protocol, mode } = resolveProtocolMode(store);
   const flags = ['--protocol', protocol.name, '--mode', mode.name, '--time-scale', '10'];
   await using cluster = await startReplicas(NODES, flags);

@@ -40,9 +40,10 @@ test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'member
   'a plain run finds $bug in half of its seeds',
   { timeout: 300_000 },
   async (bug) => {
+    const wanted = cases(8);
     let found = 0;
-    for (let seed = 101; seed <= 116 && found < 8; seed++)
+    for (let seed = 101; seed < 101 + 2 * wanted && found < wanted; seed++)
       if ((await runBlind(bug, seed, SIM)).valid === false) found++;
-    expect(found).toBe(8);
+    expect(found).toBe(wanted);
   },
 );

@@ -111,7 +111,7 @@ test(
         status: (box: Box, nowUs) => machine.status(box.inner, nowUs),
       },
     };
-    for (let seed = 1; seed <= 25; seed++) {
+    for (let seed = 1; seed <= cases(25); seed++) {
       const scenario = drawMembership(seed, { nodes: [3, 4], sweeps: seed % 2 === 0 });
       const options = { rejoins: true, checkEvery: 0, maxSettleSteps: 200_000 };
       const plain = simulate(RELIABLE, scenario, options).world;
