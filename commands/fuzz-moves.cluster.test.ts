@@ -14,7 +14,7 @@ async function expectMoves(crash: string, flags: string) {
   const args = ['fuzz', ...flags.split(' '), '--seed', '1', '--json', '--store', directory];
   const { stdout, stderr } = await start(args, { HERMES_STATE: directory }, 'bin/run.js').ended;
   const results = JSON.parse(stdout) as Results;
-  expect(results.valid, stderr).toBe(true);
+  expect(results.valid, stderr + JSON.stringify(results.anomalies)).toBe(true);
   expect(results.untested?.join()).not.toMatch(/moves|disk write/);
   const plan = JSON.parse(readFileSync(join(results.files['dir']!, 'plan.json'), 'utf8')) as Plan;
   const triggered = plan.faults.filter(({ afterWrites }) => afterWrites?.count === 1);
@@ -30,7 +30,11 @@ test(
   () => expectMoves('disk', '--protocol raft --nodes 3'),
 );
 
+/** These settings replace the knobs, with whose frequent snapshots etcd loses writes (`etcd-truncated-entries`). */
+const ETCD =
+  '--target etcd --arg=--election-timeout=500 --arg=--heartbeat-interval=50 --failover 1.5';
+
 test.each([
-  ['kill', '--target etcd'],
-  ['power', '--target etcd --nemesis partition,pause,power'],
+  ['kill', ETCD],
+  ['power', `${ETCD} --nemesis partition,pause,power`],
 ])('etcd gets a %s after a disk write (nightly)', { timeout: 300_000 }, expectMoves);

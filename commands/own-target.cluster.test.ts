@@ -15,14 +15,17 @@ const canMount =
   (await netnsSkipReason()) === undefined && process.getuid?.() === 0 && existsSync('/dev/fuse');
 const POLL = { timeout: 60_000, interval: 20 };
 
-/** The server exits unless it runs in its data directory, so that it never writes anywhere else. It never syncs. */
+/**
+ * The server exits unless it runs in its data directory, so that it never writes anywhere else. It never syncs, and it
+ * appends, because a file that was truncated becomes durable when it is closed.
+ */
 const SERVER = `
   const [host, port, dataDir] = process.argv.slice(1);
   assert.deepEqual([process.cwd(), process.env.PWD], [fs.realpathSync(dataDir), dataDir]);
   http.createServer((request, response) => {
     const [, key, value] = request.url.split('/');
-    if (value) fs.writeFileSync(key, value);
-    response.end((fs.existsSync(key) && fs.readFileSync(key, 'utf8')) || 'null');
+    if (value) fs.appendFileSync(key, ' ' + value);
+    response.end((fs.existsSync(key) && fs.readFileSync(key, 'utf8').split(' ').at(-1)) || 'null');
   }).listen(port, host);`;
 
 /** `apply` always times out, and its request arrives just before that, or just after an `undo` that was sent meanwhile. */

@@ -31,7 +31,8 @@ mount -t cgroup2 none /sys/fs/cgroup
 DOCKER_RAMDISK=1 dockerd --data-root /dev/shm/docker --userland-proxy=false >/tmp/dockerd.log 2>&1 &
 for try in $(seq 60); do docker version >/dev/null 2>&1 && break; sleep 1; done
 `,
-  flags: '--runtime docker --seed 1',
+  // The emulator is slow to start containers, so five nodes and the membership changes would take over 20 minutes.
+  flags: '--runtime docker --nodes 3 --no-membership --seed 1',
   programs: ['docker', 'dockerd', 'containerd', 'containerd-shim-runc-v2', 'runc', 'ldd', 'bash'],
 };
 

@@ -63,6 +63,23 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     found: '6 of 6 runs',
   },
   {
+    name: 'etcd-truncated-entries',
+    system: 'etcd 3.4.23',
+    promise: 'an acknowledged write is never rolled back',
+    seen: 'a member that restarts right after a snapshot restores entries that it had truncated, and votes for a candidate that lacks committed writes; not with the default snapshot count',
+    status: 'bug',
+    anomaly: 'nonlinearizable',
+    scope: {
+      systems: ['etcd'],
+      anomalies: LOSSES,
+      faults: ['kill', 'restart', 'power'],
+      setting: 'snapshot-count',
+    },
+    source: 'https://github.com/etcd-io/etcd/issues/22442',
+    run: '--target etcd --nemesis partition,pause,power',
+    holds: '--target etcd --nemesis partition,pause,power --no-knobs',
+  },
+  {
     name: 'etcd-lock',
     system: 'etcd 3.4.23',
     promise: 'a lock is held exclusively while its lease is kept alive',
