@@ -334,7 +334,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
       const foreground = event.code === 0 && 'Its command must stay in the foreground.';
       const hint = [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.';
-      reject(new EarlyExitError(event.node, text, hint));
+      reject(new EarlyExitError(event.node, status, text, hint));
     });
   });
 }

@@ -26,9 +26,12 @@ export class NotReadyError extends UserError {
 /** A node has exited before the cluster was up. */
 export class EarlyExitError extends UserError {
   readonly node: NodeName;
+  /** The signal or the exit code, such as `SIGSEGV` or `code 1`. */
+  readonly status: string;
 
-  constructor(node: NodeName, message: string, hint: string) {
+  constructor(node: NodeName, status: string, message: string, hint: string) {
     super(message, hint);
     this.node = node;
+    this.status = status;
   }
 }

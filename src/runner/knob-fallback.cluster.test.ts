@@ -38,7 +38,8 @@ test('a run whose knobs stop a node starts again without them, and its pass is w
   const { valid, weakReason, knobs } = JSON.parse(stdout);
   expect([code, valid, knobs]).toEqual([0, true, undefined]);
   const [, log = ''] =
-    /n1 exited during a start with snapshots=1,.*?\((\S+) /.exec(weakReason) ?? [];
+    /n1 exited with code 1 during a start with snapshots=1,.*?\(read (\S+)\)/.exec(weakReason) ??
+    [];
   expect(readFileSync(log, 'utf8')).toContain('Error: unknown setting');
 }, 60_000);
 

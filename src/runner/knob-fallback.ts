@@ -20,8 +20,8 @@ export function findKnobFallback(
     name: 'the knobs of the seed',
     level: 'default',
     reason: 'nothing-to-check',
-    problem: `${error.node} exited during a start with ${plan.knobs.join(' ')}, so this run has the default settings`,
-    remedy: `${join(directory.nodes, `${error.node}.log`)} shows whether it crashed or rejected a setting`,
+    problem: `${error.node} exited with ${error.status} during a start with ${plan.knobs.join(' ')}, so this run has the default settings`,
+    remedy: `read ${join(directory.nodes, `${error.node}.log`)}`,
   };
   const warnings = [...(setup.context.warnings ?? []), `${unmet.problem} (${unmet.remedy})`];
   return {
