@@ -117,10 +117,11 @@ function listPlainRounds(space: SearchSpace): Round[] {
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const hasChanges = allowsMemberChanges({ ...fixed, nemesis }) && changesMembers(space, mode);
   const failovers = hasChanges ? MEMBER_FAILOVERS : PLAIN_FAILOVERS;
-  // A round has a fixed budget, so it does not end by coverage.
-  const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil((failovers * failoverMs) / 1000));
   // The hunt identifies clusters and ingredients by the request, so the plan must not add settings to it.
   const settings = { ...applyKnobs(listPlainKnobs(space), fixed), knobs: false };
+  // A round has a fixed budget, so it does not end by coverage. A knob may have shortened the failover.
+  const { failoverS = failoverMs / 1000 } = settings;
+  const timeLimitS = Math.max(PLAIN_ROUND_S, Math.ceil(failovers * failoverS));
   const plain = { workload: plainWorkload, nemesis, ...settings };
   return [[given({ mode: mode.name, nodes, timeLimitS, ...given(fixed), ...plain })]];
 }
