@@ -68,6 +68,8 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
       /^disordered-event: a change/,
       /^different-event/,
     ],
+    // docs/reports/etcd-unsynced-log.md describes this panic.
+    others: /^crash: panic: tocommit/,
     endsEarly: true,
   },
   // A server with a gap in its log lacks a write, but only the kept run shows whether a kill and a power loss caused the
